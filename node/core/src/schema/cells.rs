@@ -1,7 +1,7 @@
 //! The cells of one schema row, as compact in memory as on disk.
 
 use super::{Cell, rows::encoded};
-use crate::ids::Micros;
+use crate::{ids::Micros, value::Value};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, ser::SerializeTuple as _};
 use std::{collections::BTreeMap, fmt, sync::Arc};
 
@@ -13,26 +13,101 @@ use std::{collections::BTreeMap, fmt, sync::Arc};
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Cells(Arc<[u8]>);
 
-impl Cells {
-    /// The cells, sorted by column name.
-    pub fn iter(&self) -> impl Iterator<Item = (&str, Cell)> {
-        self.with_bytes().map(|(column, cell, _)| (column, cell))
+/// A cell whose value is not decoded.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct EncodedCell<'a> {
+    pub column: &'a str,
+    pub at: Micros,
+    /// False for a tombstone.
+    pub has_value: bool,
+    /// The encoding of the column name and the cell.
+    pub bytes: &'a [u8],
+}
+
+impl<'a> EncodedCell<'a> {
+    /// Splits off the first cell. Returns `None` if the bytes do not begin with a valid cell.
+    pub fn take(bytes: &'a [u8]) -> Option<(Self, &'a [u8])> {
+        let ((column, at, has_value), value) = postcard::take_from_bytes(bytes).ok()?;
+        let rest = if has_value { after_value(value)? } else { value };
+        Some((Self { column, at, has_value, bytes: &bytes[..bytes.len() - rest.len()] }, rest))
     }
 
-    /// The cells, each with the encoding of its column name and its value.
-    pub(super) fn with_bytes(&self) -> impl Iterator<Item = (&str, Cell, &[u8])> {
+    pub fn decode(self) -> Option<Cell> {
+        postcard::from_bytes::<(&str, Cell)>(self.bytes).ok().map(|(_, cell)| cell)
+    }
+}
+
+/// The numbers of the variants of [`Value`] that are frequent in a schema and costly to decode.
+const TEXT: u8 = 0;
+const BLOB: u8 = 10;
+const MAP: u8 = 13;
+
+/// Returns the bytes after an encoded [`Value`], or `None` if the value is invalid.
+fn after_value(bytes: &[u8]) -> Option<&[u8]> {
+    let [MAP, rest @ ..] = bytes else { return after_element(bytes) };
+    let (pairs, rest) = postcard::take_from_bytes::<usize>(rest).ok()?;
+    (0..pairs).try_fold(rest, |rest, _| after_element(after_element(rest)?))
+}
+
+fn after_element(bytes: &[u8]) -> Option<&[u8]> {
+    fn after<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Option<&'a [u8]> {
+        postcard::take_from_bytes::<T>(bytes).ok().map(|(_, rest)| rest)
+    }
+    match bytes {
+        [TEXT, rest @ ..] => after::<&str>(rest),
+        [BLOB, rest @ ..] => after::<&[u8]>(rest),
+        _ => after::<Value>(bytes),
+    }
+}
+
+impl Cells {
+    /// Splits off the cells that [`Self::bytes`] has encoded. Returns `None` if they are invalid.
+    pub(super) fn take(bytes: &[u8]) -> Option<(Self, &[u8])> {
+        let (count, rest) = postcard::take_from_bytes::<usize>(bytes).ok()?;
+        let rest = (0..count).try_fold(rest, |rest, _| Some(EncodedCell::take(rest)?.1))?;
+        Some((Self(bytes[..bytes.len() - rest.len()].into()), rest))
+    }
+
+    /// Joins cells to a row. If a column occurs several times, its first cell is kept.
+    pub(super) fn join<'a>(cells: impl IntoIterator<Item = EncodedCell<'a>>) -> Self {
+        let mut cells: Vec<_> = cells.into_iter().collect();
+        cells.sort_by_key(|cell| cell.column);
+        cells.dedup_by_key(|cell| cell.column);
+        let mut bytes = encoded(&cells.len());
+        bytes.reserve(cells.iter().map(|cell| cell.bytes.len()).sum());
+        for cell in cells {
+            bytes.extend_from_slice(cell.bytes);
+        }
+        Self(bytes.into())
+    }
+
+    /// The cells, sorted by column name.
+    pub fn iter(&self) -> impl Iterator<Item = (&str, Cell)> {
         let mut rest = self.entries();
         std::iter::from_fn(move || {
-            let ((column, cell), after) = postcard::take_from_bytes(rest).ok()?;
-            let (bytes, after) = rest.split_at(rest.len() - after.len());
+            let (cell, after) = postcard::take_from_bytes(rest).ok()?;
             rest = after;
-            Some((column, cell, bytes))
+            Some(cell)
         })
+    }
+
+    /// Like [`Self::iter`], but decodes no value.
+    pub(super) fn encoded(&self) -> impl Iterator<Item = EncodedCell<'_>> {
+        let mut rest = self.entries();
+        std::iter::from_fn(move || {
+            let (cell, after) = EncodedCell::take(rest)?;
+            rest = after;
+            Some(cell)
+        })
+    }
+
+    pub(super) fn find(&self, column: &str) -> Option<EncodedCell<'_>> {
+        self.encoded().find(|cell| cell.column == column)
     }
 
     /// The cell of a column.
     pub fn get(&self, column: &str) -> Option<Cell> {
-        self.iter().find(|(name, _)| *name == column).map(|(_, cell)| cell)
+        self.find(column)?.decode()
     }
 
     /// Whether there is no cell.
@@ -42,17 +117,7 @@ impl Cells {
 
     /// Whether a cell is not deleted.
     pub fn is_live(&self) -> bool {
-        let mut rest = self.entries();
-        // A tombstone ends where its value would begin, so no value needs to be decoded.
-        while let Ok(((_, _, has_value), after)) =
-            postcard::take_from_bytes::<(&str, Micros, bool)>(rest)
-        {
-            if has_value {
-                return true;
-            }
-            rest = after;
-        }
-        false
+        self.encoded().any(|cell| cell.has_value)
     }
 
     /// The encoding of the cells in postcard.
@@ -110,5 +175,37 @@ impl Serialize for Cells {
 impl<'de> Deserialize<'de> for Cells {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         BTreeMap::deserialize(deserializer).map(Self::from)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    fn any_value() -> impl Strategy<Value = Value> {
+        let plain = prop_oneof![
+            ".{0,200}".prop_map(Value::Text),
+            any::<Vec<u8>>().prop_map(Value::Blob),
+            any::<i32>().prop_map(Value::Int),
+            any::<i64>().prop_map(Value::Timestamp),
+            any::<bool>().prop_map(Value::Boolean),
+        ];
+        plain.prop_recursive(2, 8, 3, |inner| {
+            prop_oneof![
+                prop::collection::vec(inner.clone(), 0..3).prop_map(Value::List),
+                prop::collection::vec(inner.clone(), 0..3).prop_map(Value::Set),
+                prop::collection::vec((inner.clone(), inner), 0..3).prop_map(Value::Map),
+            ]
+        })
+    }
+
+    proptest! {
+        #[test]
+        fn skipping_a_value_ends_where_decoding_it_ends(value in any_value()) {
+            let bytes = encoded(&(&value, 7_u8));
+            prop_assert_eq!(after_value(&bytes), Some(&[7_u8][..]));
+            prop_assert_eq!(after_value(&bytes[..bytes.len() - 2]), None);
+        }
     }
 }

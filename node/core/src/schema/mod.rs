@@ -31,6 +31,7 @@ pub use size::BYTES_MAX;
 pub use store::CorruptSchema;
 
 use crate::ids::Micros;
+use std::collections::BTreeSet;
 use uuid::Uuid;
 
 /// All schema rows of a node, with values that would be slow to compute from them.
@@ -44,6 +45,7 @@ pub struct Schema {
     /// Always equal to `rows.newest()`: anything that replaces or covers a cell is at least as new
     /// as the cell.
     newest: Option<Micros>,
+    tables: usize,
 }
 
 impl Schema {
@@ -72,11 +74,37 @@ impl Schema {
     /// See [`Rows::merge`]. The cost depends on the size of the change, not on that of the schema.
     pub fn merge(&mut self, other: &Rows) -> Merged {
         let merged = self.rows.merge(other);
-        self.digest =
-            self.digest.wrapping_sub(merged.gone.digest()).wrapping_add(merged.changed.digest());
-        self.bytes = (self.bytes + merged.changed.bytes()).saturating_sub(merged.gone.bytes());
-        self.newest = self.newest.max(merged.changed.newest());
+        self.account_for(&merged);
         merged
+    }
+
+    /// The number of tables and views.
+    pub const fn table_count(&self) -> usize {
+        self.tables
+    }
+
+    /// Updates the derived values after the rows have changed.
+    fn account_for(&mut self, merged: &Merged) {
+        for (_, row) in merged.changed.summaries() {
+            self.digest = self.digest.wrapping_add(row.digest);
+            self.bytes += row.bytes;
+            self.newest = self.newest.max(row.newest);
+        }
+        for (_, row) in merged.gone.summaries() {
+            self.digest = self.digest.wrapping_sub(row.digest);
+            self.bytes = self.bytes.saturating_sub(row.bytes);
+        }
+        let keys = merged.changed.cells.keys().chain(merged.gone.cells.keys());
+        let tables =
+            keys.filter(|key| matches!(key.table, SchemaTable::Tables | SchemaTable::Views));
+        for key in tables.collect::<BTreeSet<_>>() {
+            let values = |rows: &Rows| {
+                let cells = rows.cells.get(key).into_iter().flat_map(Cells::encoded);
+                cells.filter(|cell| cell.has_value).count()
+            };
+            let was_live = merged.gone.is_live(key) || values(&self.rows) > values(&merged.changed);
+            self.tables = self.tables + usize::from(self.rows.is_live(key)) - usize::from(was_live);
+        }
     }
 
     /// See [`Rows::rows_missing_from`].

@@ -10,7 +10,7 @@
 //! This module does not interpret the rows. [`super::Schema`] keeps the digest of a whole schema up
 //! to date.
 
-use super::Cells;
+use super::{Cells, cells::EncodedCell};
 use crate::{ids::Micros, value::Value};
 use imbl::OrdMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -186,7 +186,7 @@ impl Rows {
 
     /// The newest write timestamp. This reads every row.
     pub fn newest(&self) -> Option<Micros> {
-        let cells = self.cells.values().flat_map(|cells| cells.iter().map(|(_, cell)| cell.at));
+        let cells = self.cells.values().flat_map(|cells| cells.encoded().map(|cell| cell.at));
         cells.chain(self.deletions.values().copied()).max()
     }
 
@@ -231,14 +231,15 @@ impl Rows {
 
     /// Writes a cell while a change is being built. Replaces an existing cell.
     pub fn put(&mut self, key: &RowKey, column: &str, cell: Cell) {
-        self.extend(key, [(column, cell)]);
+        let bytes = encoded(&(column, cell));
+        self.extend(key, EncodedCell::take(&bytes).map(|(cell, _)| cell).as_slice());
     }
 
     /// Writes several cells of a row.
-    fn extend<'a>(&mut self, key: &RowKey, cells: impl IntoIterator<Item = (&'a str, Cell)>) {
-        let mut row = self.cells.get(key).map(Cells::to_map).unwrap_or_default();
-        row.extend(cells.into_iter().map(|(column, cell)| (column.to_owned(), cell)));
-        self.cells.insert(key.clone(), row.into());
+    fn extend(&mut self, key: &RowKey, cells: &[EncodedCell<'_>]) {
+        let former = self.cells.get(key).into_iter().flat_map(Cells::encoded);
+        let row = Cells::join(cells.iter().copied().chain(former));
+        self.cells.insert(key.clone(), row);
     }
 
     /// Merges `other` into these rows. Returns the parts of `other` that were newer, and what they
@@ -275,17 +276,17 @@ impl Rows {
 
     fn drop_covered(&mut self, key: &RowKey, at: Micros, gone: &mut Self) {
         let Some(cells) = self.cells.get(key).cloned() else { return };
-        let (covered, kept): (Vec<_>, Vec<_>) = cells.iter().partition(|(_, cell)| cell.at <= at);
+        let (covered, kept): (Vec<_>, Vec<_>) = cells.encoded().partition(|cell| cell.at <= at);
         if covered.is_empty() {
             return;
         }
         if kept.is_empty() {
             self.cells.remove(key);
         } else {
-            self.cells.insert(key.clone(), kept.into_iter().collect());
+            self.cells.insert(key.clone(), Cells::join(kept));
         }
         // A narrower deletion in the same merge may cover more cells of this row.
-        gone.extend(key, covered);
+        gone.extend(key, &covered);
     }
 
     fn merge_row(&mut self, key: &RowKey, cells: &Cells, merged: &mut Merged) {
@@ -294,12 +295,12 @@ impl Rows {
             return;
         }
         if let Some(former) = self.cells.get(key).cloned() {
-            let gone = former.iter().filter(|(column, _)| won.get(column).is_some());
+            let gone = former.encoded().filter(|cell| won.find(cell.column).is_some());
             let gone: Vec<_> = gone.collect();
             if !gone.is_empty() {
-                merged.gone.extend(key, gone);
+                merged.gone.extend(key, &gone);
             }
-            self.extend(key, won.iter());
+            self.cells.insert(key.clone(), Cells::join(won.encoded().chain(former.encoded())));
         } else {
             self.cells.insert(key.clone(), won.clone());
         }
@@ -316,12 +317,11 @@ impl Rows {
         if ours.is_none() && covered.is_none() {
             return cells.clone();
         }
-        let ours = ours.map(Cells::to_map).unwrap_or_default();
-        let wins = |column: &str, cell: &Cell| {
+        Cells::join(cells.encoded().filter(|cell| {
+            let former = ours.and_then(|ours| ours.find(cell.column)?.decode());
             covered.is_none_or(|since| cell.at > since)
-                && ours.get(column).is_none_or(|former| cell.beats(former))
-        };
-        cells.iter().filter(|(column, cell)| wins(column, cell)).collect()
+                && former.is_none_or(|former| cell.decode().is_some_and(|it| it.beats(&former)))
+        }))
     }
 
     /// The newest deletion at or above a key.
@@ -351,19 +351,22 @@ impl Rows {
     /// digests. Different rows practically never have the same digest. Because the digest is a sum,
     /// [`super::Schema::merge`] can update it without hashing the unchanged rows again.
     pub fn digest(&self) -> u128 {
-        let of_row = |(key, cells): (&RowKey, &Cells)| {
-            let key = encoded(key);
-            cells.with_bytes().map(|(.., cell)| hash(&key, cell)).fold(0, u128::wrapping_add)
-        };
-        let deletions = self.deletions.iter().map(|(key, at)| hash(&encoded(key), &encoded(at)));
-        self.cells.iter().map(of_row).chain(deletions).fold(0, u128::wrapping_add)
+        self.summaries().map(|(_, row)| row.digest).fold(0, u128::wrapping_add)
+    }
+
+    /// Summarizes each row and each deletion.
+    pub(super) fn summaries(&self) -> impl Iterator<Item = (&RowKey, Summary)> {
+        let rows = self.cells.iter().map(|(key, cells)| {
+            (key, Summary::of(key, cells.encoded().map(|cell| (cell.at, cell.bytes))))
+        });
+        let deletions = self.deletions.iter();
+        rows.chain(deletions.map(|(key, at)| (key, Summary::of(key, [(*at, &*encoded(at))]))))
     }
 
     /// The size of the buffer that [`Self::encode_into`] needs. A few bytes of it may remain free.
     pub fn encoded_size_max(&self) -> usize {
-        let size = |key| postcard::experimental::serialized_size(key).unwrap_or_default();
-        let cells = self.cells.iter().map(|(key, cells)| size(key) + cells.bytes().len());
-        let deletions = self.deletions.keys().map(|key| size(key) + LENGTH_MAX);
+        let cells = self.cells.iter().map(|(key, cells)| encoded_size(key) + cells.bytes().len());
+        let deletions = self.deletions.keys().map(|key| encoded_size(key) + LENGTH_MAX);
         cells.chain(deletions).sum::<usize>() + 2 * LENGTH_MAX
     }
 
@@ -382,10 +385,10 @@ impl Rows {
     /// in a transfer, where the cells of a row share its key. The size is a sum like
     /// [`Rows::digest`], so that [`super::Schema::merge`] can update it.
     pub fn bytes(&self) -> usize {
-        let cells = self
-            .cells
-            .iter()
-            .flat_map(|(key, cells)| cells.iter().map(move |cell| encoded_size(&(key, cell))));
+        let cells = self.cells.iter().flat_map(|(key, cells)| {
+            let key = encoded_size(key);
+            cells.encoded().map(move |cell| key + cell.bytes.len())
+        });
         let deletions = self.deletions.iter().map(|deletion| encoded_size(&deletion));
         cells.chain(deletions).sum()
     }
@@ -412,8 +415,7 @@ impl Rows {
     pub fn oversized(&self, max_bytes: usize) -> Option<(&RowKey, &str)> {
         self.cells.iter().find_map(|(key, cells)| {
             let room = max_bytes.saturating_sub(encoded_size(key) + LENGTH_MAX);
-            let mut cells = cells.with_bytes();
-            cells.find(|(.., bytes)| bytes.len() > room).map(|(column, ..)| (key, column))
+            cells.encoded().find(|cell| cell.bytes.len() > room).map(|cell| (key, cell.column))
         })
     }
 
@@ -432,17 +434,36 @@ impl Rows {
         for (key, cells) in self.cells {
             let key_size = encoded_size(&key) + LENGTH_MAX;
             let mut part = Vec::new();
-            for (column, cell, bytes) in cells.with_bytes() {
-                if !pieces.has_room(key_size + bytes.len()) {
+            for cell in cells.encoded() {
+                if !pieces.has_room(key_size + cell.bytes.len()) {
                     pieces.add(&key, &mut part);
                     pieces.begin();
                 }
-                pieces.size += key_size + bytes.len();
-                part.push((column, cell));
+                pieces.size += key_size + cell.bytes.len();
+                part.push(cell);
             }
             pieces.add(&key, &mut part);
         }
         pieces.finish()
+    }
+}
+
+/// The share of one row or deletion in the digest, the size and the newest timestamp of a schema.
+#[derive(Default)]
+pub(super) struct Summary {
+    pub digest: u128,
+    pub bytes: usize,
+    pub newest: Option<Micros>,
+}
+
+impl Summary {
+    fn of<'a>(key: &RowKey, cells: impl IntoIterator<Item = (Micros, &'a [u8])>) -> Self {
+        let key = encoded(key);
+        cells.into_iter().fold(Self::default(), |sum, (at, cell)| Self {
+            digest: sum.digest.wrapping_add(hash(&key, cell)),
+            bytes: sum.bytes + key.len() + cell.len(),
+            newest: sum.newest.max(Some(at)),
+        })
     }
 }
 
@@ -469,9 +490,9 @@ impl Pieces {
     }
 
     /// Moves cells of a row to the last piece.
-    fn add(&mut self, key: &RowKey, cells: &mut Vec<(&str, Cell)>) {
+    fn add(&mut self, key: &RowKey, cells: &mut Vec<EncodedCell<'_>>) {
         if !cells.is_empty() {
-            self.last.cells.insert(key.clone(), cells.drain(..).collect());
+            self.last.cells.insert(key.clone(), Cells::join(cells.drain(..)));
         }
     }
 
@@ -492,12 +513,13 @@ fn keys_below<T>(map: &OrdMap<RowKey, T>, above: &RowKey) -> Vec<RowKey> {
 }
 
 fn encoded_size<T: Serialize>(value: &T) -> usize {
-    encoded(value).len()
+    postcard::experimental::serialized_size(value).unwrap_or_default()
 }
 
 /// Encodes rows or a part of them. Encoding to memory does not fail for their types.
 pub(super) fn encoded<T: Serialize>(value: &T) -> Vec<u8> {
-    postcard::to_allocvec(value).unwrap_or_default()
+    // Most keys and cells fit into this capacity.
+    postcard::to_extend(value, Vec::with_capacity(64)).unwrap_or_default()
 }
 
 /// The hash of these bytes, one after the other.

@@ -46,7 +46,7 @@ impl Schema {
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
-    use crate::schema::{ddl::tests::World, rows::tests::any_rows};
+    use crate::schema::{RowKey, SchemaTable, ddl::tests::World, rows::tests::any_rows};
     use proptest::prelude::*;
 
     proptest! {
@@ -58,6 +58,9 @@ mod tests {
                 let foreseen = schema.size_after(change, 0, 0);
                 let _ = schema.merge(change);
                 prop_assert_eq!(schema.bytes(), schema.rows().bytes());
+                let count = |table| schema.rows().live_below(&RowKey::new(table, [])).count();
+                let tables = count(SchemaTable::Tables) + count(SchemaTable::Views);
+                prop_assert_eq!(schema.table_count(), tables);
                 prop_assert_eq!(foreseen, Some(schema.bytes()).filter(|after| *after > before));
             }
         }

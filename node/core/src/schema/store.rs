@@ -20,8 +20,6 @@ pub struct CorruptSchema {
     pub reason: String,
 }
 
-type Entry = (Cells, Option<Micros>);
-
 impl Schema {
     /// Returns the writes that update the stored schema after a merge. They are correct only if the
     /// stored schema is that from before the merge.
@@ -35,7 +33,6 @@ impl Schema {
         if cells.is_empty() && deletion.is_none() {
             return Write::Delete(Table::Schema, encode_key(key));
         }
-        // The encoding of an `Entry`.
         let entry = [cells.bytes(), &encoded(&deletion)].concat();
         Write::Put(Table::Schema, encode_key(key), entry)
     }
@@ -49,12 +46,19 @@ impl Schema {
             let corrupt = |reason: String| CorruptSchema { key: key_bytes.to_vec(), reason };
             let key =
                 decode_key(key_bytes).ok_or_else(|| corrupt("not the key of a row".to_owned()))?;
-            let (cells, deletion): Entry =
-                postcard::from_bytes(value).map_err(|error| corrupt(error.to_string()))?;
+            let (cells, rest) =
+                Cells::take(value).ok_or_else(|| corrupt("a cell is invalid".to_owned()))?;
+            let deletion: Option<Micros> =
+                postcard::from_bytes(rest).map_err(|error| corrupt(error.to_string()))?;
             rows.deletions.extend(deletion.map(|at| (key.clone(), at)));
-            rows.cells.insert(key, cells);
+            if !cells.is_empty() {
+                rows.cells.insert(key, cells);
+            }
         }
-        Ok(Self::from_rows(&rows))
+        // The store holds the result of merges, so its rows are in canonical form.
+        let mut schema = Self { rows: rows.clone(), ..Self::default() };
+        schema.account_for(&Merged { changed: rows, gone: Rows::default() });
+        Ok(schema)
     }
 }
 

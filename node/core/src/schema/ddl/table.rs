@@ -4,7 +4,7 @@ use super::{Draft, Outcome, check_name, compact, invalid, misconfigured, options
 use crate::{
     cql::ast::{CreateTable, Drop, Term},
     io::{CqlError, SchemaChange, SchemaTarget},
-    schema::{Column, ColumnRole, Layout, RowKey, SchemaTable, Table},
+    schema::{Column, ColumnRole, Layout, SchemaTable, Table},
     value::{CqlType, Value},
 };
 use std::collections::{BTreeMap, BTreeSet};
@@ -74,8 +74,7 @@ pub(super) fn already_exists(keyspace: &str, table: &str) -> CqlError {
 }
 
 pub(super) fn check_room(draft: &Draft, keyspace: &str, name: &str) -> Result<(), CqlError> {
-    let count = |table| draft.schema.rows().live_below(&RowKey::new(table, [])).count();
-    if count(SchemaTable::Tables) + count(SchemaTable::Views) < TABLES_MAX {
+    if draft.schema.table_count() < TABLES_MAX {
         return Ok(());
     }
     invalid(format!(
