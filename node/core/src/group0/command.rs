@@ -24,6 +24,16 @@ pub struct Command {
 }
 
 impl Command {
+    /// Whether the command may follow the state `last`. A merge of rows may follow any state.
+    pub fn applies_to(&self, last: Option<TimeUuid>) -> bool {
+        self.previous.is_none_or(|PreviousState(state)| state == last)
+    }
+
+    /// Encodes the command as the data of a log entry.
+    pub fn encode(&self) -> Vec<u8> {
+        postcard::to_allocvec(self).unwrap_or_default()
+    }
+
     /// Decodes the data of a log entry. `None` if it holds no command.
     pub fn read(data: &[u8]) -> Option<Self> {
         postcard::from_bytes(data).ok()

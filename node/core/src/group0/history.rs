@@ -4,7 +4,7 @@
 //! The last state id is that of the command applied last. It need not be the largest one. A command
 //! that only merges schema rows always takes effect, even after a command with a larger id.
 
-use super::{Command, HistoryRow, PreviousState};
+use super::{Command, HistoryRow, Mark};
 use crate::{
     ids::{Micros, TimeUuid},
     io::{Persist, Table, Write},
@@ -63,6 +63,13 @@ impl History {
         self.states.contains(&state)
     }
 
+    /// Returns the state id with which a proposed command took effect, if it did. The id differs
+    /// from `proposed` if the leader has rebased the command.
+    pub fn outcome_of(&self, proposed: TimeUuid) -> Option<TimeUuid> {
+        let mut later = self.states.range(proposed..).copied();
+        later.rfind(|state| Mark::of(*state) == Mark::of(proposed))
+    }
+
     /// Whether the history goes back far enough to contain the state id `state`. If the history is
     /// too short, it is unknown whether the command with this id was applied. The answer is correct
     /// only for commands that this process made.
@@ -76,8 +83,7 @@ impl History {
     /// applied before, and if it is based on the last state in the history. A command that only
     /// merges schema rows need not be based on any state.
     pub fn admits(&self, command: &Command) -> bool {
-        let on_last = command.previous.is_none_or(|PreviousState(state)| state == self.last());
-        on_last && !self.contains(command.state)
+        command.applies_to(self.last()) && !self.contains(command.state)
     }
 
     /// Appends a row to the history. Removes the rows that are too old or exceed [`ROWS_MAX`]. The
@@ -127,7 +133,7 @@ fn oldest_kept(newest: TimeUuid) -> Micros {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{ids::HostId, schema::Rows};
+    use crate::{group0::PreviousState, ids::HostId, schema::Rows};
 
     fn state(number: i64) -> TimeUuid {
         TimeUuid::new(Micros(number), 0)

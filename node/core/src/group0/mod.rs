@@ -5,6 +5,8 @@ mod command;
 mod history;
 pub mod joining;
 pub mod operation;
+mod proposal;
 
 pub use command::{Command, HistoryRow, PreviousState};
 pub use history::{BYTES_MAX as HISTORY_BYTES_MAX, History};
+pub use proposal::{Mark, Proposal, Source};

@@ -1,7 +1,8 @@
 //! The state machine of one schema change through group 0. The change is validated against the
 //! schema of this node, and proposed to the group as a command that is based on this schema. If
-//! another change is committed first, the command has no effect, and the change starts again, until
-//! its time limit has passed.
+//! another change comes first, the leader makes the command again on the newer schema. If the leader
+//! cannot do that, the command has no effect, and the change starts again, until its time limit has
+//! passed.
 //!
 //! The schema of this node may lag behind the group. A command that is based on an outdated schema
 //! is harmless, because it has no effect. An answer without a command would be wrong, for example
@@ -15,9 +16,6 @@
 /// The progress of a change.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Operation {
-    /// Whether an earlier command of this change was submitted. A late copy of it may still be
-    /// committed.
-    has_submitted: bool,
     /// Whether a read barrier has passed since the change began.
     has_passed_barrier: bool,
     phase: Phase,
@@ -45,10 +43,10 @@ pub enum Event {
     Prepared,
     /// According to the schema of this node, the change is invalid or changes nothing.
     Answered,
-    /// The command took effect. It may be an earlier command of this change, which seemed to be
-    /// superseded.
+    /// The command took effect.
     Applied,
-    /// The command was applied without effect, because another change was faster.
+    /// The command was applied without effect, because another change was faster. No copy of the
+    /// command can take effect later.
     Superseded,
     /// It is unknown whether a command of this change took effect, because the history does not go
     /// back far enough.
@@ -88,7 +86,7 @@ pub enum Action {
 impl Operation {
     /// A new change, which waits for its turn.
     pub const fn new() -> Self {
-        Self { has_submitted: false, has_passed_barrier: false, phase: Phase::Queued }
+        Self { has_passed_barrier: false, phase: Phase::Queued }
     }
 
     /// Whether the change waits for its turn.
@@ -121,23 +119,18 @@ pub fn step(state: &Operation, event: Event) -> (Operation, Option<Action>) {
             with(Phase::Preparing, Action::Prepare)
         }
         (Phase::Barrier, Event::BarrierPassed) => {
-            let next = Operation { has_passed_barrier: true, phase: Phase::Queued, ..*state };
+            let next = Operation { has_passed_barrier: true, phase: Phase::Queued };
             (next, Some(Action::Queue))
         }
         (Phase::Preparing, Event::Answered) => with(Phase::Done, Action::Answer),
         (Phase::Preparing, Event::Prepared) | (Phase::Proposed, Event::Unconfirmed) => {
             with(Phase::Proposed, Action::Submit)
         }
-        (Phase::Preparing | Phase::Proposed, Event::Applied) => with(Phase::Done, Action::Succeed),
-        (Phase::Proposed, Event::Superseded) => {
-            let next = Operation { has_submitted: true, phase: Phase::Queued, ..*state };
-            (next, Some(Action::Queue))
-        }
-        (Phase::Preparing | Phase::Proposed, Event::OutcomeUnknown) => {
-            with(Phase::Done, Action::ReportUnknown)
-        }
+        (Phase::Proposed, Event::Applied) => with(Phase::Done, Action::Succeed),
+        (Phase::Proposed, Event::Superseded) => with(Phase::Queued, Action::Queue),
+        (Phase::Proposed, Event::OutcomeUnknown) => with(Phase::Done, Action::ReportUnknown),
         (Phase::Queued | Phase::Barrier | Phase::Preparing, Event::Expired) => {
-            with(Phase::Done, Action::TimeOut { submitted: state.has_submitted })
+            with(Phase::Done, Action::TimeOut { submitted: false })
         }
         (Phase::Proposed, Event::Expired) => with(Phase::Done, Action::TimeOut { submitted: true }),
         _ => (state.clone(), None),
@@ -165,7 +158,6 @@ mod tests {
             run(&[Turn, Prepared, Superseded, Turn, Prepared, Applied]),
             Some(Action::Succeed)
         );
-        assert_eq!(run(&[Turn, Prepared, Superseded, Turn, Applied]), Some(Action::Succeed));
     }
 
     #[test]
@@ -192,7 +184,7 @@ mod tests {
         let mut events = [Event::Turn, Event::Prepared, Event::Superseded].repeat(100);
         assert_eq!(run(&events), Some(Action::Queue));
         events.push(Event::Expired);
-        assert_eq!(run(&events), Some(Action::TimeOut { submitted: true }));
+        assert_eq!(run(&events), Some(Action::TimeOut { submitted: false }));
     }
 
     #[test]
@@ -203,7 +195,7 @@ mod tests {
             Some(Action::ReportUnknown)
         );
         assert_eq!(
-            run(&[Turn, Prepared, Superseded, Turn, OutcomeUnknown]),
+            run(&[Turn, Prepared, Superseded, Turn, Prepared, OutcomeUnknown]),
             Some(Action::ReportUnknown)
         );
     }
@@ -215,8 +207,8 @@ mod tests {
         assert_eq!(run(&[Turn, Prepared, Expired]), Some(Action::TimeOut { submitted: true }));
         assert_eq!(
             run(&[Turn, Prepared, Superseded, Expired]),
-            Some(Action::TimeOut { submitted: true }),
-            "a second copy may still come"
+            Some(Action::TimeOut { submitted: false }),
+            "a superseded command never takes effect"
         );
         assert_eq!(run(&[Turn, Answered, BarrierPassed, Turn, Answered, Expired]), None);
     }

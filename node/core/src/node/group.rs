@@ -1,7 +1,8 @@
 //! This node's part in group 0: its member of the Raft group, and the transfer of leadership.
 
 use super::{
-    Node, barrier::Barriers, joining::JoinRetry, membership_change::Changes, snapshot::Snapshots,
+    Node, barrier::Barriers, joining::JoinRetry, membership_change::Changes, ordering::Ordering,
+    snapshot::Snapshots,
 };
 use crate::{
     gossip::Endpoint,
@@ -26,12 +27,15 @@ pub struct Group0 {
     pub changes: Changes,
     /// The snapshots that this member installs.
     pub snapshots: Snapshots,
+    /// The proposals that this node puts in order while it leads.
+    pub ordering: Ordering,
 }
 
 impl Group0 {
     /// Starts from the state that was loaded from the store.
     pub fn new(raft: Option<(GroupId, Group)>, joining: Joining) -> Self {
         Self {
+            ordering: Ordering::after(raft.as_ref().map_or(0, |(_, it)| it.status().applied)),
             raft,
             joining,
             join_retry: JoinRetry::default(),
@@ -58,7 +62,7 @@ impl Group0 {
 
     /// Whether this node leads.
     pub fn is_leader(&self) -> bool {
-        self.raft.as_ref().is_some_and(|(_, group)| group.status().is_leader)
+        self.raft.as_ref().is_some_and(|(_, group)| group.is_leader())
     }
 
     /// The applied index.

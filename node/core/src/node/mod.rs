@@ -7,8 +7,9 @@
 //! - the cluster: [`cluster`] keeps the gossip state and `system.peers`, and enables the cluster
 //!   feature that starts the upgrade; [`boot`] lets this node join the ring, [`departure`] lets it
 //!   leave or removes other hosts;
-//! - the schema: [`operations`] carries out the changes of clients, [`sync`] exchanges schemas with
-//!   other nodes, [`lag`] reports if that fails, [`tables`] answers `SELECT`;
+//! - the schema: [`operations`] carries out the changes of clients, [`ordering`] puts them in order
+//!   on the leader, [`agreement`] delays their answers; [`sync`] exchanges schemas with other nodes,
+//!   [`lag`] reports if that fails, [`tables`] answers `SELECT`;
 //! - the upgrade to group 0: [`upgrade`] and [`joining`] carry out the actions of the state
 //!   machines, [`founding`] starts the group;
 //! - group 0: [`group`] holds this node's member of the Raft group; [`raft_output`] carries out the
@@ -26,6 +27,7 @@
 //! merges its rows, and the upgrade state cannot change in between.
 
 mod admin;
+mod agreement;
 mod barrier;
 mod boot;
 mod calls;
@@ -41,6 +43,7 @@ mod lag;
 mod local;
 mod membership_change;
 mod operations;
+mod ordering;
 mod peers;
 mod raft_output;
 mod recovery;
@@ -140,7 +143,11 @@ impl Node {
     fn settle(&mut self) {
         self.fire_timers();
         self.settle_boot();
-        while self.settle_group() || self.settle_view() || self.settle_operations() {}
+        while self.settle_group()
+            || self.settle_view()
+            || self.settle_operations()
+            || self.settle_ordering()
+        {}
         self.settle_readiness();
         self.settle_lag();
         self.settle_endpoint();

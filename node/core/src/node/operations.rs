@@ -1,30 +1,26 @@
 //! Carries out the schema changes of clients. Before the upgrade, a change spreads through gossip.
 //! In the state `synchronize`, it is refused. After the upgrade, it goes through group 0.
 //!
-//! Each schema change through group 0 is an [`Operation`]. Queued operations that do not conflict are
-//! appended to the log together.
-//!
-//! The client gets its answer once all live nodes have applied the change, or after a short time
-//! limit. The reason is that drivers compare the schema versions of the nodes right after a change,
-//! and wait if they differ.
+//! Each schema change through group 0 is an [`Operation`]. This node validates the change and
+//! proposes its command. The leader puts the commands of all nodes in order: see [`super::ordering`].
 
 use super::{
     Node, Timer,
+    agreement::{Agreement, Missing},
     barrier::Waiter,
     boot::Boot,
     recovery::{Mode, RESTART_FIRST},
 };
 use crate::{
-    cql::ast::{Kind, Name, Statement},
     group0::{
-        Command, PreviousState,
+        Command, Mark, PreviousState, Source,
         operation::{self, Action, Event, Operation},
     },
     ids::{HostId, Micros, TimeUuid},
     io::{ClientReply, ClientRequest, CqlError, Reply, RequestId},
     raft::MAX_COMMAND_BYTES,
     schema::{
-        Rows,
+        Rows, Schema,
         ddl::{self, Change, DdlContext},
     },
     upgrade::{UpgradeState, machine},
@@ -32,19 +28,19 @@ use crate::{
 use bytes::Bytes;
 use std::{
     borrow::Cow,
-    collections::{BTreeMap, BTreeSet},
+    collections::{BTreeMap, BTreeSet, VecDeque},
     time::Duration,
 };
-
-/// The maximum delay of the answer to a client, while not all live nodes have the schema change.
-/// The change is already durable by then, so a slower node does no harm.
-const AGREEMENT_LIMIT: Duration = Duration::from_millis(500);
 
 /// The time after which a command is submitted again if this node has not seen it applied.
 const RESUBMIT_AFTER: Duration = Duration::from_millis(500);
 
 /// The maximum number of schema changes in progress at this node, over all connections.
 const OPERATIONS_MAX: usize = 4_096;
+
+/// The maximum number of commands that this node has proposed and not seen applied. Further changes
+/// wait at this node, so that one node cannot fill the queue of the leader.
+const IN_FLIGHT_MAX: usize = 64;
 
 /// The maximum size, in bytes, of the encoded rows in a command that only merges schema rows. This
 /// is half of the maximum size of a command. The other half is reserved for the other fields, and
@@ -75,52 +71,56 @@ const IN_SYNCHRONIZE: &str = "Cannot perform schema or topology changes during t
 #[derive(Debug, Default)]
 pub struct Operations {
     open: BTreeMap<RequestId, Open>,
-    by_state: BTreeMap<TimeUuid, RequestId>,
+    /// The operations that wait for their turn, oldest first. Some may have ended meanwhile.
+    queued: VecDeque<RequestId>,
+    /// Whether the first queued operation waits for the outcome of all commands in flight.
+    is_draining: bool,
+    /// The operations whose commands are proposed and not applied yet.
+    in_flight: BTreeMap<Mark, RequestId>,
+    in_flight_bytes: usize,
+    /// The operations that wait for the next read barrier.
+    before_barrier: Vec<RequestId>,
     /// The operations that wait for the read barrier that is under way. Empty if none is.
     behind_barrier: Vec<RequestId>,
-    agreements: BTreeMap<RequestId, Agreement>,
+    /// The completed changes whose clients are not answered yet.
+    pub agreements: BTreeMap<RequestId, Agreement>,
     last_internal: u64,
-    /// The size of the commands that [`Node::submit_queued`] has made so far, in bytes. They are
-    /// not in the schema yet. Otherwise 0.
-    made_bytes: usize,
+}
+
+impl Operations {
+    /// Returns the oldest queued operation if its command may be proposed now.
+    fn next(&mut self) -> Option<RequestId> {
+        self.is_draining &= !self.in_flight.is_empty();
+        let is_full =
+            self.in_flight.len() >= IN_FLIGHT_MAX || self.in_flight_bytes >= MAX_COMMAND_BYTES;
+        if self.is_draining || is_full { None } else { self.queued.pop_front() }
+    }
 }
 
 #[derive(Debug)]
 struct Open {
     operation: Operation,
     work: Work,
-    submitted: Option<(TimeUuid, Bytes)>,
+    submitted: Option<Submitted>,
     reply: ClientReply,
-    /// Earlier attempts of this operation: commands that had no effect, because another change was
-    /// applied first. A copy of such a command may still be in the log. It takes effect later if
-    /// the command on which it is based is applied directly before it. Each command is stored with
-    /// the reply to send to the client in that case.
-    earlier: Vec<(TimeUuid, ClientReply)>,
 }
 
+/// The command of an operation.
 #[derive(Debug)]
+struct Submitted {
+    state: TimeUuid,
+    /// The encoded [`crate::group0::Proposal`].
+    bytes: Bytes,
+    /// The name of the changed element, for the log. `None` for a merge of rows.
+    subject: Option<String>,
+}
+
+#[derive(Clone, Debug)]
 enum Work {
     /// A client's statement.
     Statement(Box<ClientRequest>),
     /// Schema rows to merge. `is_from_upgrade` is set for rows that the upgrade procedure submits.
     Merge { rows: Rows, description: String, is_from_upgrade: bool },
-}
-
-/// A completed schema change whose client has not been answered yet. The client gets its answer
-/// once all other live hosts have the change, or after `AGREEMENT_LIMIT`.
-#[derive(Debug)]
-struct Agreement {
-    reply: ClientReply,
-    missing: Missing,
-}
-
-#[derive(Debug)]
-enum Missing {
-    /// Hosts that have not answered our push.
-    Pushes(BTreeSet<HostId>),
-    /// The state id of the change. The client waits until every live host that has completed the
-    /// upgrade reports this id, or a later one, as its schema version.
-    Versions(TimeUuid),
 }
 
 impl Node {
@@ -159,7 +159,7 @@ impl Node {
     /// Merges the change locally and pushes it to live peers, in one step.
     fn change_by_gossip(&mut self, id: RequestId, request: &ClientRequest) {
         let at = self.next_timestamp(None);
-        let change = match self.prepare(request, at, None) {
+        let change = match self.prepare(&self.schema.clone(), request, at, None) {
             Ok(Some(change)) => change,
             Ok(None) => {
                 return self.effects.reply.push(Reply::Client { id, reply: ClientReply::Void });
@@ -187,8 +187,10 @@ impl Node {
         self.push_rows(&change.rows, Some(id));
     }
 
-    fn prepare(
+    /// Validates a statement against `schema`. Returns `None` if the statement changes nothing.
+    pub(super) fn prepare(
         &mut self,
+        schema: &Schema,
         request: &ClientRequest,
         at: Micros,
         version: Option<TimeUuid>,
@@ -200,9 +202,9 @@ impl Node {
             version: version.map(|state| state.0),
             data_centers: &self.data_centers(),
         };
-        let change = ddl::prepare(&self.schema, &request.statement, &context)?;
+        let change = ddl::prepare(schema, &request.statement, &context)?;
         if let Some(change) = &change {
-            self.schema.check_size(&change.rows, self.operations.made_bytes)?;
+            schema.check_size(&change.rows, 0)?;
         }
         Ok(change)
     }
@@ -216,7 +218,7 @@ impl Node {
     /// Returns the write timestamp for a schema change. It is later than the last change in group
     /// 0, every write timestamp in the schema, and `after`. So the new change overrides all earlier
     /// ones, even if they come from a host whose clock is fast.
-    fn next_timestamp(&self, after: Option<Micros>) -> Micros {
+    pub(super) fn next_timestamp(&self, after: Option<Micros>) -> Micros {
         let last = self.history.last().map(TimeUuid::micros);
         let newest =
             [last, self.schema.newest(), after].into_iter().flatten().max().unwrap_or_default();
@@ -226,14 +228,10 @@ impl Node {
     // Through group 0.
 
     fn open_operation(&mut self, id: RequestId, work: Work) {
-        let open = Open {
-            operation: Operation::new(),
-            work,
-            submitted: None,
-            reply: ClientReply::Void,
-            earlier: vec![],
-        };
+        let open =
+            Open { operation: Operation::new(), work, submitted: None, reply: ClientReply::Void };
         self.operations.open.insert(id, open);
+        self.operations.queued.push_back(id);
         self.timers.set(
             Timer::OperationExpired(id),
             self.now.elapsed + self.settings.raft_operation_timeout,
@@ -279,77 +277,58 @@ impl Node {
         self.propose_merge(rows, description, Some(()));
     }
 
-    /// Submits the queued schema changes to group 0, once the outcome of all earlier commands of this
-    /// node is known. Starts a read barrier for the changes that need one. Returns whether anything
-    /// has changed.
+    /// Proposes the queued schema changes to group 0, and starts a read barrier for the changes that
+    /// need one. Returns whether anything has changed.
     pub(super) fn settle_operations(&mut self) -> bool {
-        let operations = &self.operations;
-        let ids_where = |holds: fn(&Operation) -> bool| -> Vec<_> {
-            let found = operations.open.iter().filter(|(_, open)| holds(&open.operation));
-            found.map(|(id, _)| *id).collect()
-        };
-        if operations.by_state.is_empty() {
-            let queued = ids_where(Operation::is_queued);
-            if !queued.is_empty() {
-                self.submit_queued(&queued);
-                return true;
-            }
+        let mut has_changed = false;
+        while let Some(id) = self.operations.next() {
+            self.take_turn(id);
+            has_changed = true;
         }
-        if operations.behind_barrier.is_empty() {
-            let waiting = ids_where(Operation::awaits_barrier);
-            if !waiting.is_empty() {
-                self.operations.behind_barrier = waiting;
+        let Operations { before_barrier, behind_barrier, open, .. } = &mut self.operations;
+        if behind_barrier.is_empty() {
+            behind_barrier.extend(before_barrier.drain(..).filter(|id| open.contains_key(id)));
+            if !behind_barrier.is_empty() {
                 self.barrier(Waiter::Operations);
                 return true;
             }
         }
-        false
+        has_changed
     }
 
     pub(super) fn operations_barrier(&mut self, outcome: &Result<(), String>) {
         for id in std::mem::take(&mut self.operations.behind_barrier) {
-            let Some(open) = self.operations.open.get(&id) else { continue };
             match outcome {
                 Ok(()) => drop(self.operation_event(id, Event::BarrierPassed)),
                 Err(cause) => {
-                    let error = if open.earlier.is_empty() {
-                        self.unavailable(cause.clone())
-                    } else {
-                        unknown(cause)
-                    };
-                    self.close_operation(id, ClientReply::Error(error));
+                    self.close_operation(id, ClientReply::Error(self.unavailable(cause.clone())));
                 }
             }
         }
     }
 
-    /// Submits queued schema changes to group 0. Each client's change is based on the command before
-    /// it, and contains the state id of that command. A change that conflicts with an earlier one
-    /// stays in the queue.
-    fn submit_queued(&mut self, queued: &[RequestId]) {
-        let turn = if self.has_quorum() { Event::Turn } else { Event::TurnWithoutQuorum };
-        let (mut previous, mut after, mut taken) = (self.history.last(), None, Vec::new());
-        for &id in queued {
-            let Some(open) = self.operations.open.get(&id) else { continue };
-            let scope = scope(&open.work);
-            if taken.iter().any(|other| conflict(other, &scope)) {
-                continue;
-            }
-            taken.push(scope);
-            if self.operation_event(id, turn) != Some(Action::Prepare) {
-                continue;
-            }
-            if let Some(event) = self.earlier_outcome(id) {
-                self.operation_event(id, event);
-                continue;
-            }
-            let at = self.next_timestamp(after);
-            if let Some(state) = self.make_command(id, at, previous) {
-                (previous, after) = (Some(state), Some(at));
-                self.operation_event(id, Event::Prepared);
-            }
+    /// Validates a queued change, and proposes its command if it needs one.
+    fn take_turn(&mut self, id: RequestId) {
+        let Some(open) = self.operations.open.get(&id) else { return };
+        let (submitted, reply) = self.make_command(open.work.clone());
+        let size = submitted.as_ref().map(|submitted| submitted.bytes.len());
+        if let Some(size) = size.filter(|size| *size > MAX_COMMAND_BYTES) {
+            return self.close_operation(id, ClientReply::Error(too_large(size)));
         }
-        self.operations.made_bytes = 0;
+        if submitted.is_none() && !self.operations.in_flight.is_empty() {
+            // A command in flight may make the statement valid: a client can send CREATE KEYSPACE
+            // and CREATE TABLE without waiting for the first answer.
+            self.operations.is_draining = true;
+            return self.operations.queued.push_front(id);
+        }
+        let turn = if self.has_quorum() { Event::Turn } else { Event::TurnWithoutQuorum };
+        if self.operation_event(id, turn) == Some(Action::Prepare)
+            && let Some(open) = self.operations.open.get_mut(&id)
+        {
+            let event = if submitted.is_some() { Event::Prepared } else { Event::Answered };
+            (open.submitted, open.reply) = (submitted, reply);
+            self.operation_event(id, event);
+        }
     }
 
     /// Whether group 0 can probably commit a command now: a leader is known, and a majority of the
@@ -361,75 +340,35 @@ impl Node {
         })
     }
 
-    /// Checks whether an earlier attempt of this schema change took effect after all. Returns
-    /// [`Event::Applied`] if `system.group0_history` now contains a command of this change. Returns
-    /// [`Event::OutcomeUnknown`] if the history does not go back far enough to decide this.
-    /// Otherwise returns `None`.
-    fn earlier_outcome(&mut self, id: RequestId) -> Option<Event> {
-        let open = self.operations.open.get_mut(&id)?;
-        if let Some((state, reply)) =
-            open.earlier.iter().find(|(state, _)| self.history.contains(*state)).cloned()
-        {
-            (open.submitted, open.reply) = (Some((state, Bytes::new())), reply);
-            return Some(Event::Applied);
-        }
-        let is_forgotten =
-            open.earlier.iter().any(|(state, _)| !self.history.reaches_back_to(*state));
-        is_forgotten.then_some(Event::OutcomeUnknown)
-    }
-
-    /// Validates a schema change and makes its command. Returns the state id of the command, or
-    /// `None` if no command is needed.
-    fn make_command(
-        &mut self,
-        id: RequestId,
-        at: Micros,
-        previous: Option<TimeUuid>,
-    ) -> Option<TimeUuid> {
-        let state = self.random.time_uuid(at);
-        let open = self.operations.open.get(&id)?;
-        let (rows, description, reply, previous) = match &open.work {
+    /// Returns the command for a change, if it needs one, and the reply for the client.
+    ///
+    /// The command is based on the applied schema, never on a command in flight. An applied state
+    /// never becomes the last state again, so a command that was once superseded stays without
+    /// effect.
+    fn make_command(&mut self, work: Work) -> (Option<Submitted>, ClientReply) {
+        let at = self.next_timestamp(None);
+        let (state, creator) = (self.random.time_uuid(at), self.host);
+        let request = match work {
+            Work::Statement(request) => *request,
             Work::Merge { rows, description, .. } => {
-                (rows.clone(), description.clone(), ClientReply::Void, None)
-            }
-            Work::Statement(request) => {
-                let request = request.clone();
-                match self.prepare(&request, at, Some(state)) {
-                    Ok(Some(change)) => {
-                        tracing::info!(target: "schema", "Altering {} version={state}", change.subject);
-                        let description =
-                            format!("CQL DDL statement: \"{}\"", beginning(&request.text));
-                        (
-                            change.rows.clone(),
-                            description,
-                            success(&change),
-                            Some(PreviousState(previous)),
-                        )
-                    }
-                    Ok(None) => return self.answer_without_command(id, ClientReply::Void),
-                    Err(error) => {
-                        return self.answer_without_command(id, ClientReply::Error(error));
-                    }
-                }
+                let command = Command { rows, previous: None, state, creator, description };
+                let bytes = command.encode().into();
+                return (Some(Submitted { state, bytes, subject: None }), ClientReply::Void);
             }
         };
-        let command = Command { rows, previous, state, creator: self.host, description };
-        let bytes = Bytes::from(postcard::to_allocvec(&command).unwrap_or_default());
-        if bytes.len() > MAX_COMMAND_BYTES {
-            return self.close_operation(id, ClientReply::Error(too_large(bytes.len())));
-        }
-        self.operations.made_bytes += bytes.len();
-        let open = self.operations.open.get_mut(&id)?;
-        (open.submitted, open.reply) = (Some((state, bytes)), reply);
-        Some(state)
-    }
-
-    /// Answers the client without a command, now or after a read barrier. Always returns `None`, like
-    /// [`Self::close_operation`].
-    fn answer_without_command(&mut self, id: RequestId, reply: ClientReply) -> Option<TimeUuid> {
-        self.operations.open.get_mut(&id)?.reply = reply;
-        self.operation_event(id, Event::Answered);
-        None
+        let change = match self.prepare(&self.schema.clone(), &request, at, Some(state)) {
+            Ok(Some(change)) => change,
+            Ok(None) => return (None, ClientReply::Void),
+            Err(error) => return (None, ClientReply::Error(error)),
+        };
+        let reply = success(&change);
+        let ClientRequest { text, keyspace, .. } = request;
+        let description = format!("CQL DDL statement: \"{}\"", beginning(&text));
+        let previous = Some(PreviousState(self.history.last()));
+        let mut bytes =
+            Command { rows: change.rows, previous, state, creator, description }.encode();
+        Source { text, keyspace, applied: self.group0.applied() }.append_to(&mut bytes);
+        (Some(Submitted { state, bytes: bytes.into(), subject: Some(change.subject) }), reply)
     }
 
     /// Passes an event to the state machine of an operation and carries out the action, which is
@@ -452,39 +391,38 @@ impl Node {
                 self.close_operation(id, ClientReply::Error(CqlError::Unknown(text.into())));
             }
             Some(Action::TimeOut { submitted }) => self.operation_timed_out(id, submitted),
-            Some(Action::Queue | Action::Barrier) => self.forget_command(id),
+            Some(Action::Queue) => {
+                self.forget_command(id);
+                self.operations.queued.push_back(id);
+            }
+            Some(Action::Barrier) => self.operations.before_barrier.push(id),
             Some(Action::Prepare) | None => {}
         }
         action
     }
 
     fn submit(&mut self, id: RequestId) {
-        let Some((state, bytes)) =
-            self.operations.open.get(&id).and_then(|open| open.submitted.clone())
-        else {
-            return;
-        };
-        self.operations.by_state.insert(state, id);
-        self.timers.set(Timer::OperationUnconfirmed(id), self.now.elapsed + RESUBMIT_AFTER);
-        if let Some((_, group)) = &mut self.group0.raft {
-            // A dropped command is submitted again after `RESUBMIT_AFTER`.
-            let _ = group.propose(bytes);
+        let open = self.operations.open.get(&id);
+        let Some(submitted) = open.and_then(|open| open.submitted.as_ref()) else { return };
+        if self.operations.in_flight.insert(Mark::of(submitted.state), id).is_none() {
+            self.operations.in_flight_bytes += submitted.bytes.len();
         }
+        self.timers.set(Timer::OperationUnconfirmed(id), self.now.elapsed + RESUBMIT_AFTER);
+        self.propose(submitted.bytes.clone());
     }
 
-    fn forget_command(&mut self, id: RequestId) {
+    fn forget_command(&mut self, id: RequestId) -> Option<Submitted> {
         self.timers.unset(Timer::OperationUnconfirmed(id));
-        let Some(open) = self.operations.open.get_mut(&id) else { return };
-        if let Some((state, _)) = open.submitted.take() {
-            open.earlier.push((state, open.reply.clone()));
-            self.operations.by_state.remove(&state);
-        }
+        let submitted = self.operations.open.get_mut(&id)?.submitted.take()?;
+        self.operations.in_flight.remove(&Mark::of(submitted.state));
+        self.operations.in_flight_bytes -= submitted.bytes.len();
+        Some(submitted)
     }
 
     /// Submits the commands of this node again whose outcome is not known yet. The former leader may
     /// have lost them.
     pub(super) fn resubmit_commands(&mut self) {
-        for id in self.operations.by_state.values() {
+        for id in self.operations.in_flight.values() {
             self.timers.set(Timer::OperationUnconfirmed(*id), self.now.elapsed);
         }
     }
@@ -498,21 +436,28 @@ impl Node {
     }
 
     /// Handles a command that was applied. Does nothing if another host made the command.
-    pub(super) fn command_applied(&mut self, state: TimeUuid, event: Event) {
-        if let Some(id) = self.operations.by_state.get(&state).copied() {
-            self.operation_event(id, event);
-        }
+    pub(super) fn command_applied(&mut self, mark: Mark) {
+        let Some(&id) = self.operations.in_flight.get(&mark) else { return };
+        let open = self.operations.open.get_mut(&id);
+        let Some(submitted) = open.and_then(|open| open.submitted.as_mut()) else { return };
+        let event = match self.history.outcome_of(submitted.state) {
+            Some(state) => {
+                submitted.state = state;
+                Event::Applied
+            }
+            None if self.history.reaches_back_to(submitted.state) => Event::Superseded,
+            None => Event::OutcomeUnknown,
+        };
+        self.operation_event(id, event);
     }
 
     fn operation_succeeded(&mut self, id: RequestId) {
-        let Some(open) = self.operations.open.get_mut(&id) else { return };
-        let (reply, state) = (open.reply.clone(), open.submitted.as_ref().map(|(state, _)| *state));
-        let is_merge = matches!(open.work, Work::Merge { .. });
-        if let (false, Some(state)) = (is_merge, state) {
-            self.drop_operation(id);
-            self.await_agreement(id, reply, Missing::Versions(state));
-        } else {
-            self.close_operation(id, ClientReply::Void);
+        let Some(Submitted { state, subject: Some(subject), .. }) = self.forget_command(id) else {
+            return self.close_operation(id, ClientReply::Void);
+        };
+        tracing::info!(target: "schema", "Altering {subject} version={state}");
+        if let Some(open) = self.drop_operation(id) {
+            self.await_agreement(id, open.reply, Missing::Versions(state));
         }
     }
 
@@ -538,10 +483,10 @@ impl Node {
         self.operations.open.remove(&id)
     }
 
-    /// Ends an operation and sends `reply` to its client. Always returns `None`, so that
-    /// [`Self::make_command`] can return this result.
-    fn close_operation(&mut self, id: RequestId, reply: ClientReply) -> Option<TimeUuid> {
-        match self.drop_operation(id)?.work {
+    /// Ends an operation and sends `reply` to its client.
+    fn close_operation(&mut self, id: RequestId, reply: ClientReply) {
+        let Some(open) = self.drop_operation(id) else { return };
+        match open.work {
             Work::Statement(_) => self.effects.reply.push(Reply::Client { id, reply }),
             Work::Merge { rows, is_from_upgrade: true, .. } => {
                 self.upgrade_rows_ended(&explained(reply, &rows));
@@ -568,7 +513,6 @@ impl Node {
                 _ => {}
             },
         }
-        None
     }
 
     fn upgrade_rows_ended(&mut self, reply: &ClientReply) {
@@ -596,56 +540,6 @@ impl Node {
         tracing::debug!(target: "schema", why, "ending {} operations", agreements.len());
         for id in agreements {
             self.agreement_expired(id);
-        }
-    }
-
-    // Agreement.
-
-    fn await_agreement(&mut self, id: RequestId, reply: ClientReply, missing: Missing) {
-        self.operations.agreements.insert(id, Agreement { reply, missing });
-        self.timers.set(Timer::AgreementExpired(id), self.now.elapsed + AGREEMENT_LIMIT);
-        self.check_agreement(id);
-    }
-
-    pub(super) fn push_answered(&mut self, id: RequestId, host: HostId) {
-        if let Some(Agreement { missing: Missing::Pushes(hosts), .. }) =
-            self.operations.agreements.get_mut(&id)
-        {
-            hosts.remove(&host);
-        }
-        self.check_agreement(id);
-    }
-
-    /// The schema version or the liveness of a host has changed.
-    pub(super) fn agreement_changed(&mut self) {
-        let ids: Vec<_> = self.operations.agreements.keys().copied().collect();
-        for id in ids {
-            self.check_agreement(id);
-        }
-    }
-
-    fn check_agreement(&mut self, id: RequestId) {
-        let Some(agreement) = self.operations.agreements.get(&id) else { return };
-        let live = |host: &HostId| self.cluster.is_up(*host);
-        let agreed = match &agreement.missing {
-            Missing::Pushes(hosts) => !hosts.iter().any(live),
-            Missing::Versions(state) => {
-                let endpoints = self.cluster.endpoints().values();
-                let mut others = endpoints.filter(|endpoint| {
-                    endpoint.host != self.host && endpoint.is_final && live(&endpoint.host)
-                });
-                others.all(|endpoint| has_applied(endpoint.schema_version, *state))
-            }
-        };
-        if agreed {
-            self.agreement_expired(id);
-        }
-    }
-
-    pub(super) fn agreement_expired(&mut self, id: RequestId) {
-        self.timers.unset(Timer::AgreementExpired(id));
-        if let Some(Agreement { reply, .. }) = self.operations.agreements.remove(&id) {
-            self.effects.reply.push(Reply::Client { id, reply });
         }
     }
 }
@@ -689,13 +583,6 @@ fn explained(reply: ClientReply, rows: &Rows) -> ClientReply {
     }
 }
 
-/// Whether a host has applied the command with this state id. `version` is the schema version that
-/// the host reports. After the upgrade, that is the time-based id of its last command. If the host
-/// has applied no command yet, it is a digest of the schema, which contains no time.
-fn has_applied(version: uuid::Uuid, state: TimeUuid) -> bool {
-    version.get_version_num() == 1 && TimeUuid(version) >= state
-}
-
 /// The error for a submitted change whose outcome is unknown.
 fn unknown(why: &str) -> CqlError {
     CqlError::Unknown(format!(
@@ -706,49 +593,4 @@ fn unknown(why: &str) -> CqlError {
 
 fn success(change: &Change) -> ClientReply {
     change.events.first().cloned().map_or(ClientReply::Void, ClientReply::SchemaChange)
-}
-
-/// The part of the schema that a change reads and writes: a keyspace and a table. `None` stands for
-/// all keyspaces or all tables. A command that merges rows affects all of them.
-type Scope = (Option<String>, Option<String>);
-
-fn conflict(one: &Scope, other: &Scope) -> bool {
-    let same = |a: &Option<String>, b: &Option<String>| a.is_none() || b.is_none() || a == b;
-    same(&one.0, &other.0) && same(&one.1, &other.1)
-}
-
-fn scope(work: &Work) -> Scope {
-    let Work::Statement(request) = work else { return (None, None) };
-    let table = |name: &Name| {
-        (name.keyspace.clone().or_else(|| request.keyspace.clone()), Some(name.name.clone()))
-    };
-    match &request.statement {
-        Statement::CreateTable(create) => table(&create.name),
-        Statement::AlterTable(alter) => table(&alter.name),
-        Statement::Drop(drop) if drop.kind == Kind::Table => table(&drop.name),
-        Statement::CreateKeyspace(create) => (Some(create.name.clone()), None),
-        Statement::AlterKeyspace(alter) => (Some(alter.name.clone()), None),
-        Statement::Drop(drop) if drop.kind == Kind::Keyspace => {
-            (Some(drop.name.name.clone()), None)
-        }
-        _ => (None, None),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_digest_does_not_count_as_an_applied_state() {
-        let state = |micros| TimeUuid::new(Micros(micros), 0);
-        let digest = uuid::Builder::from_md5_bytes([0xff; 16]).into_uuid();
-        assert!(TimeUuid(digest) > state(5), "as a time, this digest would be late");
-        assert!(!has_applied(digest, state(5)));
-        assert!(
-            !has_applied(state(4).0, state(5))
-                && has_applied(state(5).0, state(5))
-                && has_applied(state(6).0, state(5))
-        );
-    }
 }

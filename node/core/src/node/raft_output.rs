@@ -1,8 +1,8 @@
 //! Carries out the output of Raft: writes, messages, committed commands and applied configurations.
 
-use super::{Node, Timer};
+use super::{Node, Timer, ordering::Ordering};
 use crate::{
-    group0::{Command, HistoryRow, operation},
+    group0::{Command, HistoryRow, Mark},
     ids::{GroupId, HostId},
     io::{Apply, Destination, Message, Point, Send},
     raft::{Configuration, Output, RaftMessage},
@@ -46,6 +46,11 @@ impl Node {
         match &message.snapshot {
             Some(snapshot) if snapshot.index > group.status().commit => {
                 self.pull_snapshot(id, message);
+            }
+            _ if group.is_proposal_to_leader(&message) => {
+                for entry in message.entries {
+                    self.propose(entry.data);
+                }
             }
             _ => group.step(message),
         }
@@ -92,12 +97,13 @@ impl Node {
             let send = self.raft_send(id, message);
             self.effects.send.extend(send);
         }
-        if snapshot.is_some() {
+        if let Some(snapshot) = snapshot {
+            self.group0.ordering = Ordering::after(snapshot.index);
             self.install_snapshot();
         }
         self.group0.snapshots.pulled = None;
-        for (_, _, command) in committed {
-            self.apply_command(&command);
+        for (index, _, command) in committed {
+            self.apply_command(index, &command);
         }
         if let Some(configuration) = configuration {
             self.configuration_changed(&configuration, &gone);
@@ -148,7 +154,7 @@ impl Node {
         }
     }
 
-    fn apply_command(&mut self, bytes: &Bytes) {
+    fn apply_command(&mut self, index: u64, bytes: &Bytes) {
         let command: Command = match postcard::from_bytes(bytes) {
             Ok(command) => command,
             Err(error) => {
@@ -158,20 +164,16 @@ impl Node {
                 );
             }
         };
-        let took_effect = self.history.admits(&command);
-        if took_effect {
+        if self.history.admits(&command) {
             self.merge_rows(&command.rows);
             let row = HistoryRow { state: command.state, description: command.description };
             self.history.append(&mut self.effects.persist, row);
             self.effects.persist.points.push(Point::Command);
             self.watchers.touch();
         }
-        let event = match took_effect || self.history.contains(command.state) {
-            true => operation::Event::Applied,
-            false if self.history.reaches_back_to(command.state) => operation::Event::Superseded,
-            false => operation::Event::OutcomeUnknown,
-        };
-        self.command_applied(command.state, event);
+        let mark = Mark::of(command.state);
+        self.group0.ordering.record(index, mark);
+        self.command_applied(mark);
     }
 
     /// Handles a newly applied configuration. `gone` holds the members that it no longer contains.

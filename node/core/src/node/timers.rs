@@ -1,7 +1,10 @@
 //! The timers of a node.
 
 use crate::{ids::HostId, io::RequestId};
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 /// The purpose of a timer. At most one timer exists for each purpose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -44,17 +47,23 @@ pub enum Timer {
 #[derive(Debug, Default)]
 pub struct Timers {
     at: BTreeMap<Timer, Duration>,
+    /// The same timers, the earliest first.
+    by_time: BTreeSet<(Duration, Timer)>,
 }
 
 impl Timers {
     /// Sets a timer, or moves it to another time.
     pub fn set(&mut self, timer: Timer, at: Duration) {
+        self.unset(timer);
         self.at.insert(timer, at);
+        self.by_time.insert((at, timer));
     }
 
     /// Removes a timer.
     pub fn unset(&mut self, timer: Timer) {
-        self.at.remove(&timer);
+        if let Some(at) = self.at.remove(&timer) {
+            self.by_time.remove(&(at, timer));
+        }
     }
 
     /// Whether it is set.
@@ -64,15 +73,16 @@ impl Timers {
 
     /// When the next one is due.
     pub fn next(&self) -> Option<Duration> {
-        self.at.values().min().copied()
+        self.by_time.first().map(|(at, _)| *at)
     }
 
     /// Removes the timers that are due, and returns them.
     pub fn due(&mut self, now: Duration) -> Vec<Timer> {
-        let due: Vec<_> =
-            self.at.iter().filter(|(_, at)| **at <= now).map(|(timer, _)| *timer).collect();
+        let due = self.by_time.iter().take_while(|(at, _)| *at <= now);
+        let mut due: Vec<_> = due.map(|(_, timer)| *timer).collect();
+        due.sort_unstable();
         for timer in &due {
-            self.at.remove(timer);
+            self.unset(*timer);
         }
         due
     }

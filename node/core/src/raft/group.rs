@@ -339,6 +339,18 @@ impl Group {
         self.node.raft.state == StateRole::Leader
     }
 
+    /// Whether this member has applied every entry of its log.
+    pub fn is_log_applied(&self) -> bool {
+        self.node.store().applied() == self.node.raft.raft_log.last_index()
+    }
+
+    /// Whether this member is the leader, and the message validly proposes commands to it.
+    pub fn is_proposal_to_leader(&self, message: &RaftMessage) -> bool {
+        self.is_leader()
+            && message.to == self.me
+            && admitted(message, self.stored_last) == Some(MessageType::MsgPropose)
+    }
+
     /// The state of the group, as far as this member knows it.
     pub fn status(&self) -> RaftStatus<'_> {
         let (raft, role) = (&self.node.raft, self.role());

@@ -19,6 +19,7 @@ mod lagging;
 mod limits;
 mod lost_while_joining;
 mod manual_recovery;
+mod ordering;
 mod oversized;
 mod quorum;
 mod recovery;

@@ -88,7 +88,7 @@ pub struct World {
     /// The time, the caller and the verb of each call.
     pub calls: Vec<(Duration, usize, &'static str)>,
     /// The sent messages, while a test records them.
-    overheard: Option<Vec<(usize, usize, Message)>>,
+    pub overheard: Option<Vec<(usize, usize, Message)>>,
     /// The answers to [`World::ask`].
     pub peer_replies: BTreeMap<RequestId, Result<PeerReply, Refusal>>,
 }

@@ -1,0 +1,68 @@
+//! A command on its way from the node that made it to the leader of group 0.
+
+use super::Command;
+use crate::{
+    ids::{Micros, TimeUuid},
+    raft::MAX_COMMAND_BYTES,
+};
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+/// A proposed command, with the statement from which it was made.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Proposal {
+    /// The command, based on the schema that the proposing node had applied.
+    pub command: Command,
+    /// The encoding of `command`.
+    pub encoded: Bytes,
+    /// Absent for a merge of rows, for a very long statement, and in proposals of release 0.1.0.
+    pub source: Option<Source>,
+}
+
+/// The input that the leader needs to rebase a command, which is to make it again on a newer schema.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Source {
+    /// The client's statement.
+    pub text: String,
+    /// The keyspace that the client's session uses.
+    pub keyspace: Option<String>,
+    /// The applied index of the proposing node. The command can only be at later indexes.
+    pub applied: u64,
+}
+
+impl Source {
+    /// Encodes a proposal: appends this source to an encoded command, if both fit into a log entry.
+    /// Release 0.1.0 ignores bytes after a command, so its leaders and followers accept the result.
+    pub fn append_to(&self, command: &mut Vec<u8>) {
+        let source = postcard::to_allocvec(self).unwrap_or_default();
+        if command.len() + source.len() <= MAX_COMMAND_BYTES {
+            command.extend(source);
+        }
+    }
+}
+
+impl Proposal {
+    /// Decodes a proposal. Returns `None` if the data does not begin with a command.
+    pub fn read(data: &Bytes) -> Option<Self> {
+        let (command, rest) = postcard::take_from_bytes(data).ok()?;
+        let encoded = data.slice(..data.len() - rest.len());
+        Some(Self { command, encoded, source: postcard::from_bytes(rest).ok() })
+    }
+}
+
+/// The random part of a state id. A rebased command has a later time but the same mark, by which
+/// the proposing node recognizes it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Mark(u64);
+
+impl Mark {
+    /// The mark of a state id.
+    pub const fn of(state: TimeUuid) -> Self {
+        Self(state.0.as_u64_pair().1)
+    }
+
+    /// The state id with this mark and that time.
+    pub fn state_at(self, at: Micros) -> TimeUuid {
+        TimeUuid::new(at, self.0)
+    }
+}

@@ -1,0 +1,108 @@
+//! Delays the answer to a schema change until all live nodes have the change, or until a short time
+//! limit. Drivers compare the schema versions of the nodes right after a change, and sleep if the
+//! versions differ.
+
+use super::{Node, Timer};
+use crate::{
+    ids::{HostId, TimeUuid},
+    io::{ClientReply, Reply, RequestId},
+};
+use std::{collections::BTreeSet, time::Duration};
+
+/// The maximum delay of the answer to a client, while not all live nodes have the schema change.
+/// The change is already durable by then, so a slower node does no harm.
+const AGREEMENT_LIMIT: Duration = Duration::from_millis(500);
+
+/// A completed schema change whose client has not been answered yet. The client gets its answer
+/// once all other live hosts have the change, or after `AGREEMENT_LIMIT`.
+#[derive(Debug)]
+pub struct Agreement {
+    reply: ClientReply,
+    missing: Missing,
+}
+
+/// The confirmations that an answer waits for.
+#[derive(Debug)]
+pub enum Missing {
+    /// Hosts that have not answered our push.
+    Pushes(BTreeSet<HostId>),
+    /// The state id of the change. The client waits until every live host that has completed the
+    /// upgrade reports this id, or a later one, as its schema version.
+    Versions(TimeUuid),
+}
+
+impl Node {
+    pub(super) fn await_agreement(&mut self, id: RequestId, reply: ClientReply, missing: Missing) {
+        self.operations.agreements.insert(id, Agreement { reply, missing });
+        self.timers.set(Timer::AgreementExpired(id), self.now.elapsed + AGREEMENT_LIMIT);
+        self.check_agreement(id);
+    }
+
+    pub(super) fn push_answered(&mut self, id: RequestId, host: HostId) {
+        if let Some(Agreement { missing: Missing::Pushes(hosts), .. }) =
+            self.operations.agreements.get_mut(&id)
+        {
+            hosts.remove(&host);
+        }
+        self.check_agreement(id);
+    }
+
+    /// The schema version or the liveness of a host has changed.
+    pub(super) fn agreement_changed(&mut self) {
+        let ids: Vec<_> = self.operations.agreements.keys().copied().collect();
+        for id in ids {
+            self.check_agreement(id);
+        }
+    }
+
+    fn check_agreement(&mut self, id: RequestId) {
+        let Some(agreement) = self.operations.agreements.get(&id) else { return };
+        let live = |host: &HostId| self.cluster.is_up(*host);
+        let agreed = match &agreement.missing {
+            Missing::Pushes(hosts) => !hosts.iter().any(live),
+            Missing::Versions(state) => {
+                let endpoints = self.cluster.endpoints().values();
+                let mut others = endpoints.filter(|endpoint| {
+                    endpoint.host != self.host && endpoint.is_final && live(&endpoint.host)
+                });
+                others.all(|endpoint| has_applied(endpoint.schema_version, *state))
+            }
+        };
+        if agreed {
+            self.agreement_expired(id);
+        }
+    }
+
+    pub(super) fn agreement_expired(&mut self, id: RequestId) {
+        self.timers.unset(Timer::AgreementExpired(id));
+        if let Some(Agreement { reply, .. }) = self.operations.agreements.remove(&id) {
+            self.effects.reply.push(Reply::Client { id, reply });
+        }
+    }
+}
+
+/// Whether a host has applied the command with this state id. `version` is the schema version that
+/// the host reports. After the upgrade, that is the time-based id of its last command. If the host
+/// has applied no command yet, it is a digest of the schema, which contains no time.
+fn has_applied(version: uuid::Uuid, state: TimeUuid) -> bool {
+    version.get_version_num() == 1 && TimeUuid(version) >= state
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::ids::Micros;
+
+    #[test]
+    fn a_digest_does_not_count_as_an_applied_state() {
+        let state = |micros| TimeUuid::new(Micros(micros), 0);
+        let digest = uuid::Builder::from_md5_bytes([0xff; 16]).into_uuid();
+        assert!(TimeUuid(digest) > state(5), "as a time, this digest would be late");
+        assert!(!has_applied(digest, state(5)));
+        assert!(
+            !has_applied(state(4).0, state(5))
+                && has_applied(state(5).0, state(5))
+                && has_applied(state(6).0, state(5))
+        );
+    }
+}

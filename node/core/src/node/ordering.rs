@@ -1,0 +1,180 @@
+//! Lets the leader of group 0 put the schema changes of all nodes in order.
+//!
+//! A command takes effect only on the schema state on which it is based. So of several concurrent
+//! commands, only the first would take effect. The leader therefore *rebases* the others: it
+//! validates the statement again, on the schema that results from the commands before it.
+//!
+//! If the leader cannot rebase a command, it appends the command unchanged. The command then has no
+//! effect, and the proposing node validates the statement again and answers its client.
+//!
+//! Nodes repeat their proposals, but each must take effect only once. So the leader rebases a
+//! proposal only if it knows that the log has no command with the same [`Mark`].
+//!
+//! The leader appends the next batch of commands once it has applied its whole log. All commands of
+//! a batch share one write to disk and one round trip.
+
+use super::Node;
+use crate::{
+    cql::parse::parse,
+    group0::{Command, Mark, PreviousState, Proposal},
+    ids::TimeUuid,
+    io::ClientRequest,
+    raft::MAX_COMMAND_BYTES,
+    schema::Schema,
+    upgrade::UpgradeState,
+};
+use bytes::Bytes;
+use std::collections::{BTreeSet, VecDeque};
+
+/// The maximum size in bytes of the proposals that wait at the leader. The leader drops further
+/// proposals, and their nodes repeat them.
+const WAITING_BYTES_MAX: usize = 16 << 20;
+
+/// A batch ends once it has this size in bytes, so that it delays no heartbeat for long.
+const BATCH_BYTES: usize = 1 << 20;
+
+/// The number of applied commands whose marks a node keeps. This covers the commands that 100 nodes
+/// can have in flight. The leader does not rebase proposals of a node that lags further behind.
+const MARKS_KEPT: usize = 8_192;
+
+/// The proposals that wait at the leader, and the marks of recently applied commands.
+#[derive(Debug, Default)]
+pub struct Ordering {
+    waiting: VecDeque<Bytes>,
+    waiting_bytes: usize,
+    /// The index and the mark of each applied command after the index `known_after`.
+    marks: VecDeque<(u64, Mark)>,
+    known_after: u64,
+}
+
+impl Ordering {
+    /// The state of a member that has started, or installed a snapshot, at this applied index.
+    pub fn after(applied: u64) -> Self {
+        Self { known_after: applied, ..Self::default() }
+    }
+
+    /// Records an applied command, whether it took effect or not.
+    pub fn record(&mut self, index: u64, mark: Mark) {
+        if self.marks.len() == MARKS_KEPT
+            && let Some((oldest, _)) = self.marks.pop_front()
+        {
+            self.known_after = oldest;
+        }
+        self.marks.push_back((index, mark));
+    }
+
+    /// Whether it is certain that no applied command after the index `after` has this mark.
+    fn is_new(&self, mark: Mark, after: u64) -> bool {
+        let mut later = self.marks.iter().rev().take_while(|(index, _)| *index > after);
+        after >= self.known_after && later.all(|(_, other)| *other != mark)
+    }
+
+    fn push(&mut self, proposal: Bytes) {
+        if self.waiting_bytes + proposal.len() <= WAITING_BYTES_MAX {
+            self.waiting_bytes += proposal.len();
+            self.waiting.push_back(proposal);
+        }
+    }
+
+    fn pop(&mut self) -> Option<Bytes> {
+        self.waiting.pop_front().inspect(|proposal| self.waiting_bytes -= proposal.len())
+    }
+}
+
+/// The schema and the last state id, as they will be once the whole log is applied.
+struct Tip {
+    schema: Schema,
+    last: Option<TimeUuid>,
+}
+
+impl Node {
+    /// Passes an encoded [`Proposal`] to the leader. The proposal may get lost.
+    pub(super) fn propose(&mut self, proposal: Bytes) {
+        match &mut self.group0.raft {
+            Some((_, group)) if group.is_leader() => self.group0.ordering.push(proposal),
+            Some((_, group)) => drop(group.propose(proposal)),
+            None => {}
+        }
+    }
+
+    /// Appends the next batch of proposals if the log is applied. Returns whether it has done so.
+    /// The caller must have carried out all output of Raft.
+    pub(super) fn settle_ordering(&mut self) -> bool {
+        let ordering = &mut self.group0.ordering;
+        let Some((_, group)) = self.group0.raft.as_ref().filter(|(_, it)| it.is_leader()) else {
+            // The nodes repeat their proposals when they learn of the new leader.
+            while ordering.pop().is_some() {}
+            return false;
+        };
+        let is_due = !ordering.waiting.is_empty() && group.is_log_applied();
+        if is_due {
+            self.append_batch();
+        }
+        is_due
+    }
+
+    fn append_batch(&mut self) {
+        let mut tip = Tip { schema: self.schema.clone(), last: self.history.last() };
+        let (mut marks, mut bytes) = (BTreeSet::new(), 0);
+        while bytes < BATCH_BYTES
+            && let Some(data) = self.group0.ordering.pop()
+        {
+            let Some(proposal) = Proposal::read(&data) else { continue };
+            if !marks.insert(Mark::of(proposal.command.state)) {
+                continue;
+            }
+            let Proposal { command, encoded, .. } =
+                self.rebase(&proposal, &tip).unwrap_or(proposal);
+            bytes += encoded.len();
+            let Some((_, group)) = &mut self.group0.raft else { return };
+            let takes_effect = group.propose(encoded).is_ok()
+                && command.applies_to(tip.last)
+                && !self.history.contains(command.state);
+            if takes_effect && !self.group0.ordering.waiting.is_empty() {
+                let _ = tip.schema.merge(&command.rows);
+                tip.last = Some(command.state);
+            }
+        }
+    }
+
+    /// Makes an outdated command again on `tip`. Returns `None` if it must be appended unchanged.
+    fn rebase(&mut self, proposal: &Proposal, tip: &Tip) -> Option<Proposal> {
+        let (proposed, source) = (&proposal.command, proposal.source.as_ref()?);
+        let mark = Mark::of(proposed.state);
+        // Until its own upgrade is complete, the leader's schema may differ from that of the group.
+        if proposed.applies_to(tip.last)
+            || self.upgrade_state() != UpgradeState::PostRaft
+            || !self.group0.ordering.is_new(mark, source.applied)
+        {
+            return None;
+        }
+        let (text, keyspace) = (source.text.clone(), source.keyspace.clone());
+        let request = ClientRequest { statement: parse(&text).ok()?, text, keyspace };
+        let newest_state = tip.last.max(Some(proposed.state)).map(TimeUuid::micros);
+        let at = self.next_timestamp(newest_state.max(tip.schema.newest()));
+        let state = mark.state_at(at);
+        let rows = self.prepare(&tip.schema, &request, at, Some(state)).ok()??.rows;
+        let previous = Some(PreviousState(tip.last));
+        let command = Command { rows, previous, state, ..proposed.clone() };
+        let encoded = Bytes::from(command.encode());
+        (encoded.len() <= MAX_COMMAND_BYTES).then_some(Proposal { command, encoded, source: None })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::ids::Micros;
+
+    #[test]
+    fn a_mark_is_new_only_if_all_later_commands_are_known() {
+        let mark = |number| Mark::of(TimeUuid::new(Micros(1), number));
+        let mut ordering = Ordering::after(10);
+        assert!(ordering.is_new(mark(11), 10) && !ordering.is_new(mark(11), 9));
+        for index in (11..).take(MARKS_KEPT + 1) {
+            ordering.record(index, mark(index));
+            assert!(!ordering.is_new(mark(11), 10));
+        }
+        assert!(ordering.is_new(mark(1), 11));
+    }
+}

@@ -1,0 +1,79 @@
+//! Tests that the leader puts concurrent schema changes in order, and that each takes effect once.
+
+use super::{agree, has_table, upgraded, world::World};
+use crate::io::{CqlError, Message};
+use std::time::Duration;
+
+const LIMIT: Duration = Duration::from_secs(10);
+const CREATE: &str = "CREATE TABLE ks.t (k int PRIMARY KEY)";
+
+fn leader(world: &World) -> usize {
+    (0..3).find(|host| world.node(*host).group0.is_leader()).unwrap()
+}
+
+#[test]
+fn changes_of_one_table_from_all_nodes_take_a_few_round_trips() {
+    let mut world = upgraded(3);
+    world.execute(0, CREATE);
+    let before = world.node(0).group0.applied();
+    let ids: Vec<_> =
+        (0..90).map(|n| world.client(n % 3, &format!("ALTER TABLE ks.t ADD c{n} int"))).collect();
+    world.run(8 * world.delay);
+    assert!(ids.iter().all(|id| world.acknowledges(*id)));
+    assert_eq!(world.node(0).group0.applied() - before, 90, "no command was superseded");
+    assert_eq!(world.node(0).schema.table("ks", "t").unwrap().columns.len(), 91);
+    agree(&mut world);
+}
+
+#[test]
+fn only_one_of_several_equal_changes_succeeds() {
+    let mut world = upgraded(3);
+    let ids: Vec<_> = (0..9).map(|n| world.client(n % 3, CREATE)).collect();
+    let errors: Vec<_> = ids.iter().filter_map(|id| world.outcome(*id, LIMIT).err()).collect();
+    assert_eq!(errors.len(), 8);
+    assert!(errors.iter().all(|error| matches!(error, CqlError::AlreadyExists { .. })));
+}
+
+#[test]
+fn statements_that_a_client_sends_without_waiting_keep_their_order() {
+    let mut world = upgraded(3);
+    for host in 0..3 {
+        let statements = [CREATE, "ALTER TABLE ks.t ADD v int", "DROP TABLE ks.t"].repeat(2);
+        let ids: Vec<_> = statements.iter().map(|text| world.client(host, text)).collect();
+        for id in ids {
+            assert_eq!(world.outcome(id, LIMIT), Ok(()));
+        }
+    }
+}
+
+#[test]
+fn a_late_copy_of_a_proposal_has_no_effect() {
+    // With the first statement on the leader, the proposal is rebased. With the second, it fails.
+    let rivals = ["CREATE TABLE ks.other (k int PRIMARY KEY)", CREATE];
+    for (rival, restarts) in rivals.into_iter().flat_map(|it| [(it, false), (it, true)]) {
+        let mut world = upgraded(3);
+        let first = leader(&world);
+        let follower = (first + 1) % 3;
+        world.client(first, rival);
+        world.overheard = Some(vec![]);
+        let id = world.client(follower, CREATE);
+        let Some((.., Message::Raft(group, mut copy))) = world.overheard.take().unwrap().pop()
+        else {
+            panic!("the follower has proposed nothing")
+        };
+        assert_eq!(world.outcome(id, LIMIT).is_ok(), rival != CREATE);
+        world.execute(first, "DROP TABLE ks.t");
+        for host in (0..3).filter(|_| restarts) {
+            world.crash(host);
+            world.start(host);
+        }
+        world.run(LIMIT);
+        let to = leader(&world);
+        let (from, applied) = ((to + 1) % 3, world.node(to).group0.applied());
+        (copy.from, copy.to) = (world.node(from).host, world.node(to).host);
+        world.send_message(to, world.header(from, copy.to), Message::Raft(group, copy));
+        agree(&mut world);
+        assert_eq!(world.node(to).group0.applied(), applied + 1, "the copy is in the log");
+        assert!(!has_table(&world, to, "t"));
+    }
+}
