@@ -1,5 +1,5 @@
-//! The node's store: one redb database with a few tables that map bytes to bytes. The node reads
-//! the whole database at its start, and only writes afterwards.
+//! The node's store: one redb database with a few tables that map bytes to bytes, behind a
+//! write-ahead log ([`wal`]). The node reads the whole store at its start, and only writes afterwards.
 //!
 //! The node refuses a database that fails its checksums. It also refuses one that has fewer
 //! transactions than a separate file has counted ([`witness`]). It never repairs a database: a Raft
@@ -7,22 +7,25 @@
 //! have counted its votes or acknowledgements. The error tells people what to do instead.
 
 mod space;
+mod tables;
+mod wal;
 mod witness;
 
-use group0_core::io::{Image, Persist, Table, Write};
-use redb::{
-    Database, DatabaseError, ReadableDatabase, ReadableTable, StorageBackend, StorageError,
-    TableDefinition, WriteTransaction,
-};
+use group0_core::io::{Image, Persist, Write};
+use redb::{Database, DatabaseError, StorageBackend, StorageError, backends::FileBackend};
 use std::{
     fs::{self, File},
     io::{self, ErrorKind},
     path::{Path, PathBuf},
+    sync::{Mutex, MutexGuard, PoisonError},
     thread,
 };
+use tables::Meta;
+use wal::{Change, Wal};
 use witness::Witness;
 
 pub use space::await_space;
+pub use wal::FILE as WAL_FILE;
 
 /// The name of the database in the work directory.
 pub const FILE: &str = "group0.redb";
@@ -31,18 +34,15 @@ const UNFINISHED: &str = "group0.redb.new";
 /// The maximum size in bytes of the memory in which redb keeps parts of the file. The node reads
 /// the file only once, at its start.
 const CACHE_BYTES: usize = 16 << 20;
-/// The format version of the tables that this release reads and writes.
-const FORMAT: u64 = 1;
-const META: TableDefinition<&str, u64> = TableDefinition::new("meta");
-const FORMAT_KEY: &str = "format";
-/// The number of committed transactions.
-const COMMITS_KEY: &str = "commits";
+/// The format of a database that has all transactions itself. Release 0.1.0 writes it.
+const FORMAT_WITHOUT_WAL: u64 = 1;
+/// The format of a database whose latest transactions are in the write-ahead log. The tables are
+/// the same, so the migration only creates the log.
+const FORMAT: u64 = 2;
 
 /// The name prefix of threads that open a database.
 const OPENING: &str = "open-database ";
 const PANICKED: &str = "its structure is damaged";
-
-type Bytes = TableDefinition<'static, &'static [u8], &'static [u8]>;
 
 /// Why the store cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -78,8 +78,8 @@ pub enum DiskError {
     },
     /// A release with another format wrote the database.
     #[error(
-        "the database {path} has format {found}, this release reads format {FORMAT}: start the \
-         release that wrote it"
+        "the database {path} has format {found}, this release reads formats up to {FORMAT}: start \
+         the release that wrote it"
     )]
     Format {
         /// The file.
@@ -106,6 +106,15 @@ pub struct Disk {
     database: Database,
     path: PathBuf,
     witness: Option<Witness>,
+    progress: Mutex<Progress>,
+}
+
+/// The part of the store that changes with each transaction.
+#[derive(Debug, Default)]
+struct Progress {
+    wal: Option<Wal>,
+    /// Counts the transactions in `wal`, too.
+    meta: Meta,
 }
 
 impl Disk {
@@ -134,14 +143,14 @@ impl Disk {
         fs::create_dir_all(workdir).map_err(|error| io_error(workdir, &error))?;
         let path = workdir.join(FILE);
         let io_error = |error| io_error(&path, &error);
-        let (witness, mut told) = Witness::open(workdir).map_err(io_error)?;
+        let (witness, mut witnessed) = Witness::open(workdir).map_err(io_error)?;
         if !path.try_exists().map_err(io_error)? {
             Self::make(workdir, &path)?;
             // The file that counts transactions may still have the count of a deleted database. Set
             // the count to 0 durably before the new database gets its final name. Otherwise the new
             // database would seem to lack transactions.
             witness.record(0).and_then(|()| witness.sync()).map_err(io_error)?;
-            told = None;
+            witnessed = None;
             fs::rename(workdir.join(UNFINISHED), &path)
                 .and_then(|()| sync(workdir))
                 .map_err(io_error)?;
@@ -150,9 +159,14 @@ impl Disk {
             .set_cache_size(CACHE_BYTES)
             .create(&path)
             .map_err(|error| open_error(&path, error))?;
-        let mut disk = Self::check(database, path)?;
-        disk.hear_witness(witness, told)?;
-        Ok(disk)
+        let mut options = File::options();
+        let wal = options.read(true).write(true).create(true).open(workdir.join(WAL_FILE));
+        let wal =
+            FileBackend::new(wal.map_err(io_error)?).map_err(|error| open_error(&path, error))?;
+        sync(workdir).map_err(io_error)?;
+        let disk = Self::recover(database, Some(Box::new(wal)), &path, witnessed)?;
+        witness.record(disk.progress().meta.commits).map_err(io_error)?;
+        Ok(Self { witness: Some(witness), ..disk })
     }
 
     /// Creates an empty database under a temporary name. If a crash or a full disk interrupts this,
@@ -166,63 +180,75 @@ impl Disk {
             _ => {}
         }
         let database = Database::create(&unfinished).map_err(|error| open_error(path, error))?;
-        drop(Self::check(database, path.to_owned())?);
+        drop(Self::recover(database, None, path, None)?);
         sync(&unfinished).map_err(|error| io_error(path, &error))
     }
 
-    /// Refuses a database that has fewer transactions than a separate file has counted. Otherwise
-    /// continues to count in that file. A transaction is missing if the last one fails its
-    /// checksums: redb then drops it, as if a crash had interrupted the write. But the node may
-    /// already have acknowledged this transaction to others.
-    fn hear_witness(&mut self, witness: Witness, told: Option<u64>) -> Result<(), DiskError> {
-        let found = self.commits().map_err(|error| self.error(error))?;
-        if let Some(told) = told.filter(|told| found < *told) {
-            return Err(self.corrupt(&format!(
-                "only {found} of the {told} transactions that were made durable are left"
+    /// Opens or creates a store without write-ahead log on a storage backend that is not a file.
+    /// `name` is its path in errors.
+    pub fn on(storage: impl StorageBackend, name: &Path) -> Result<Self, DiskError> {
+        Self::recover(database_on(storage, name)?, None, name, None)
+    }
+
+    /// Like [`Self::on`], with a write-ahead log.
+    pub fn with_wal_on<S: StorageBackend>(
+        storage: S,
+        wal: S,
+        name: &Path,
+    ) -> Result<Self, DiskError> {
+        Self::recover(database_on(storage, name)?, Some(Box::new(wal)), name, None)
+    }
+
+    /// Verifies the database, and moves the transactions of the write-ahead log into it.
+    ///
+    /// Refuses a store with fewer transactions than `witnessed`. Both the database and the log drop
+    /// a transaction that fails its checksums, as if a crash had interrupted the write. But the node
+    /// may already have acknowledged this transaction to others.
+    fn recover(
+        database: Database,
+        wal: Option<Box<dyn StorageBackend>>,
+        path: &Path,
+        witnessed: Option<u64>,
+    ) -> Result<Self, DiskError> {
+        let mut disk =
+            Self { database, path: path.to_owned(), witness: None, progress: Mutex::default() };
+        disk.verify()?;
+        let stored = tables::meta(&disk.database).map_err(|error| disk.error(error))?;
+        let format = if wal.is_some() { FORMAT } else { FORMAT_WITHOUT_WAL };
+        if stored.format > format {
+            return Err(DiskError::Format { path: disk.path, found: stored.format });
+        }
+        let opened = wal.map(|file| {
+            if stored.format < FORMAT {
+                Wal::create(&*file)?;
+            }
+            Wal::open(file, stored.checkpoints)
+        });
+        let (wal, logged) = opened.transpose().map_err(|error| io_error(path, &error))?.unzip();
+        let commits = stored.commits + logged.unwrap_or(0);
+        if let Some(witnessed) = witnessed.filter(|witnessed| commits < *witnessed) {
+            return Err(disk.corrupt(&format!(
+                "only {commits} of the {witnessed} transactions that were made durable are left"
             )));
         }
-        witness.record(found).map_err(|error| io_error(&self.path, &error))?;
-        self.witness = Some(witness);
-        Ok(())
-    }
-
-    fn commits(&self) -> Result<u64, redb::Error> {
-        let meta = self.database.begin_read()?.open_table(META)?;
-        Ok(meta.get(COMMITS_KEY)?.map_or(0, |commits| commits.value()))
-    }
-
-    /// Opens or creates the database on a storage backend that is not a file. `name` is its path in
-    /// errors.
-    pub fn on(storage: impl StorageBackend, name: &Path) -> Result<Self, DiskError> {
-        let database = Database::builder()
-            .create_with_backend(storage)
-            .map_err(|error| open_error(name, error))?;
-        Self::check(database, name.to_owned())
-    }
-
-    fn check(database: Database, path: PathBuf) -> Result<Self, DiskError> {
-        let mut disk = Self { database, path, witness: None };
-        disk.verify()?;
-        disk.check_format()?;
-        Ok(disk)
+        let mut progress = Progress { wal, meta: Meta { format, commits, ..stored } };
+        disk.checkpoint(&mut progress, &[]).map_err(|error| disk.error(error))?;
+        Ok(Self { progress: Mutex::new(progress), ..disk })
     }
 
     /// Reads all rows of all tables.
     pub fn load(&self) -> Result<Image, DiskError> {
-        let mut image = Image::new();
-        for table in Table::ALL {
-            self.load_table(table, &mut image).map_err(|error| self.error(error))?;
+        let mut progress = self.progress();
+        if progress.wal.as_ref().is_some_and(|wal| !wal.is_empty()) {
+            self.checkpoint(&mut progress, &[]).map_err(|error| self.error(error))?;
         }
-        Ok(image)
+        tables::load(&self.database).map_err(|error| self.error(error))
     }
 
-    /// Makes one transaction durable.
+    /// Makes a transaction and all earlier ones durable. With [`Persist::is_deferred`], the
+    /// transaction survives the end of the process, but a power failure may lose it.
     pub fn commit(&self, persist: &Persist) -> Result<(), DiskError> {
-        let commits = self.try_commit(persist).map_err(|error| self.error(error))?;
-        self.witness
-            .as_ref()
-            .map_or(Ok(()), |witness| witness.record(commits))
-            .map_err(|error| io_error(&self.path, &error))
+        self.try_commit(&mut self.progress(), persist).map_err(|error| self.error(error))
     }
 
     fn verify(&mut self) -> Result<(), DiskError> {
@@ -236,48 +262,35 @@ impl Disk {
         }
     }
 
-    fn check_format(&self) -> Result<(), DiskError> {
-        match self.format().map_err(|error| self.error(error))? {
-            FORMAT => Ok(()),
-            found => Err(DiskError::Format { path: self.path.clone(), found }),
-        }
-    }
-
-    fn format(&self) -> Result<u64, redb::Error> {
-        let transaction = self.database.begin_write()?;
-        let found = {
-            let mut meta = transaction.open_table(META)?;
-            let stored = meta.get(FORMAT_KEY)?.map(|format| format.value());
-            if stored.is_none() {
-                meta.insert(FORMAT_KEY, FORMAT)?;
+    fn try_commit(&self, progress: &mut Progress, persist: &Persist) -> Result<(), redb::Error> {
+        progress.meta.commits += 1;
+        if let Some(wal) = &mut progress.wal
+            && wal.append(&persist.writes)?
+        {
+            if persist.is_deferred {
+                return Ok(());
             }
-            stored.unwrap_or(FORMAT)
-        };
-        for table in Table::ALL {
-            transaction.open_table(definition(table))?;
+            wal.sync()?;
+        } else {
+            self.checkpoint(progress, &persist.writes)?;
         }
-        transaction.commit()?;
-        Ok(found)
+        Ok(self.witness.iter().try_for_each(|witness| witness.record(progress.meta.commits))?)
     }
 
-    fn load_table(&self, table: Table, image: &mut Image) -> Result<(), redb::Error> {
-        for row in self.database.begin_read()?.open_table(definition(table))?.iter()? {
-            let (key, value) = row?;
-            image.push((table, key.value().to_vec(), value.value().to_vec()));
+    /// Durably writes the transactions of the write-ahead log and then `writes` to the database.
+    fn checkpoint(&self, progress: &mut Progress, writes: &[Write]) -> Result<(), redb::Error> {
+        let mut changes = progress.wal.as_ref().map_or(Ok(vec![]), Wal::changes)?;
+        changes.extend(writes.iter().map(Change::from));
+        progress.meta.checkpoints += 1;
+        tables::write(&self.database, &changes, progress.meta)?;
+        if let Some(wal) = &mut progress.wal {
+            wal.restart(progress.meta.checkpoints);
         }
         Ok(())
     }
 
-    /// Commits one transaction. Returns the number of transactions including it.
-    fn try_commit(&self, persist: &Persist) -> Result<u64, redb::Error> {
-        let mut transaction = self.database.begin_write()?;
-        transaction.set_durability(redb::Durability::Immediate)?;
-        for write in &persist.writes {
-            apply(&transaction, write)?;
-        }
-        let commits = count(&transaction)?;
-        transaction.commit()?;
-        Ok(commits)
+    fn progress(&self) -> MutexGuard<'_, Progress> {
+        self.progress.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn error(&self, error: redb::Error) -> DiskError {
@@ -312,33 +325,8 @@ fn sync(path: &Path) -> io::Result<()> {
     File::open(path)?.sync_all()
 }
 
-fn definition(table: Table) -> Bytes {
-    TableDefinition::new(table.name())
-}
-
-fn apply(transaction: &WriteTransaction, write: &Write) -> Result<(), redb::Error> {
-    match write {
-        Write::Put(table, key, value) => {
-            transaction.open_table(definition(*table))?.insert(key.as_slice(), value.as_slice())?;
-        }
-        Write::Delete(table, key) => {
-            transaction.open_table(definition(*table))?.remove(key.as_slice())?;
-        }
-        Write::DeleteRange(table, from, to) if from < to => {
-            transaction
-                .open_table(definition(*table))?
-                .retain_in(from.as_slice()..to.as_slice(), |_, _| false)?;
-        }
-        Write::DeleteRange(..) => {}
-    }
-    Ok(())
-}
-
-fn count(transaction: &WriteTransaction) -> Result<u64, redb::Error> {
-    let mut meta = transaction.open_table(META)?;
-    let commits = meta.get(COMMITS_KEY)?.map_or(0, |commits| commits.value()) + 1;
-    meta.insert(COMMITS_KEY, commits)?;
-    Ok(commits)
+fn database_on(storage: impl StorageBackend, name: &Path) -> Result<Database, DiskError> {
+    Database::builder().create_with_backend(storage).map_err(|error| open_error(name, error))
 }
 
 fn open_error(path: &Path, error: DatabaseError) -> DiskError {

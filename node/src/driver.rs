@@ -60,7 +60,8 @@ pub trait Outgoing: std::marker::Send + 'static {
 
 /// Carries out the driver's transactions.
 pub trait Store: std::marker::Send + 'static {
-    /// Returns once the transaction is durable.
+    /// Returns once the transaction and all earlier ones are durable. May return earlier with
+    /// [`Persist::is_deferred`].
     fn commit(&mut self, persist: &Persist) -> Result<(), DiskError>;
 }
 
@@ -129,6 +130,8 @@ pub struct Driver<M, S, O> {
     /// Inputs that the last turn left unprocessed, because it had reached [`ROWS_MAX`].
     left: Vec<Delivery>,
     wake_at: Option<Duration>,
+    /// Whether the store has a transaction that may not be durable yet.
+    has_deferred: bool,
     fsyncs: Window,
     measured: Duration,
 }
@@ -137,7 +140,16 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
     /// A driver that has not started yet.
     pub fn new(machine: M, around: Surroundings<S, O>) -> Self {
         let (askers, left, fsyncs) = (BTreeMap::new(), Vec::new(), Window::default());
-        Self { machine, around, askers, left, wake_at: None, fsyncs, measured: Duration::ZERO }
+        Self {
+            machine,
+            around,
+            askers,
+            left,
+            wake_at: None,
+            has_deferred: false,
+            fsyncs,
+            measured: Duration::ZERO,
+        }
     }
 
     /// Carries out the first effects, then runs the loop until it is stopped.
@@ -268,15 +280,18 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
 
     fn persist(&mut self, persist: &Persist) -> Result<(), DiskError> {
         self.around.injections.strike("before", &persist.points);
-        if !persist.writes.is_empty() {
+        if !persist.writes.is_empty() || (self.has_deferred && !persist.is_deferred) {
             let begin = Instant::now();
             self.around.health.set_committing(true);
             let committed = self.around.store.commit(persist);
             self.around.health.set_committing(false);
             committed?;
             let took = begin.elapsed();
-            self.fsyncs.record(took);
-            self.around.metrics.fsync(took);
+            self.has_deferred = persist.is_deferred;
+            if !persist.is_deferred {
+                self.fsyncs.record(took);
+                self.around.metrics.fsync(took);
+            }
             self.around.metrics.steps(&persist.points);
         }
         self.around.injections.strike("after", &persist.points);

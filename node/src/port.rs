@@ -195,7 +195,7 @@ impl Port {
                 TrySendError::Closed(_) => PortError::Stopped,
             }
         })?;
-        Ok(Asked { id, answers: receiver, port: self.clone() })
+        Ok(Asked { id, answers: receiver, port: self.clone(), watches, is_open: true })
     }
 }
 
@@ -205,18 +205,25 @@ pub struct Asked<A> {
     id: RequestId,
     answers: mpsc::Receiver<A>,
     port: Port,
+    watches: bool,
+    /// Whether the driver may still send a reply.
+    is_open: bool,
 }
 
 impl<A> Asked<A> {
     /// The next reply; `None` after the last one, or if the driver has stopped.
     pub async fn next(&mut self) -> Option<A> {
-        self.answers.recv().await
+        let answer = self.answers.recv().await;
+        self.is_open = self.watches;
+        answer
     }
 }
 
 impl<A> Drop for Asked<A> {
     fn drop(&mut self) {
-        self.port.tell(Input::Gone(self.id));
+        if self.is_open {
+            self.port.tell(Input::Gone(self.id));
+        }
     }
 }
 

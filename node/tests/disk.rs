@@ -1,7 +1,7 @@
 //! Tests the store: committed data is present after reopening, and damage is reported.
 
 use group0_core::io::{Persist, Table, Write};
-use group0_node::disk::{Disk, DiskError, FILE};
+use group0_node::disk::{Disk, DiskError, FILE, WAL_FILE};
 use redb::{StorageBackend, backends::InMemoryBackend};
 use std::{
     fs::{self, File},
@@ -29,6 +29,8 @@ fn filled(workdir: &Path) {
             ],
         );
     }
+    // Moves the transactions from the write-ahead log into the database.
+    disk.load().expect("a healthy disk");
 }
 
 #[test]
@@ -176,4 +178,54 @@ fn a_truncated_or_foreign_file_is_corrupt() {
         .expect("written");
     let error = Disk::open(workdir.path()).expect_err("it is a text");
     assert!(matches!(error, DiskError::Corrupt { .. }), "{error}");
+}
+
+#[test]
+fn a_deferred_transaction_is_synced_by_the_next_other_one() {
+    let wal = Counting::default();
+    let counts = Arc::clone(&wal.counts);
+    let disk = Disk::with_wal_on(Counting::default(), wal, Path::new("memory")).expect("a store");
+    let writes = vec![put(Table::Schema, b"key", b"value")];
+    disk.commit(&Persist { writes, is_deferred: true, ..Persist::default() }).expect("written");
+    assert_eq!(counts.lock().expect("no panic").0, 1, "one write that is not synced");
+    commit(&disk, vec![]);
+    assert_eq!(counts.lock().expect("no panic").0, 0);
+}
+
+#[test]
+fn transactions_of_any_size_survive_checkpoints_and_restarts() {
+    let workdir = tempfile::tempdir().expect("a directory");
+    let mut expected = Vec::new();
+    for size in [50_000, 0, 262_100, 1, 300_000, 50_000, 0] {
+        let disk = Disk::open(workdir.path()).expect("it opens");
+        assert!(disk.load().expect("it loads") == expected, "before size {size}");
+        expected.clear();
+        for (number, table) in (0..).zip(Table::ALL) {
+            commit(&disk, vec![put(table, b"key", b"replaced")]);
+            commit(&disk, vec![put(table, b"key", &vec![number; size])]);
+            expected.push((table, b"key".to_vec(), vec![number; size]));
+        }
+    }
+}
+
+#[test]
+fn a_damaged_or_missing_write_ahead_log_is_refused_and_can_be_put_back() {
+    let workdir = tempfile::tempdir().expect("a directory");
+    let disk = Disk::open(workdir.path()).expect("a new database");
+    commit(&disk, vec![put(Table::Local, b"a", b"1")]);
+    commit(&disk, vec![put(Table::Local, b"b", b"2")]);
+    drop(disk);
+    let path = workdir.path().join(WAL_FILE);
+    let whole = fs::read(&path).expect("the log");
+    for place in 0..=whole.iter().rposition(|byte| *byte != 0).expect("records") {
+        let mut damaged = whole.clone();
+        damaged[place] ^= 1;
+        fs::write(&path, damaged).expect("written");
+        assert!(matches!(Disk::open(workdir.path()), Err(DiskError::Corrupt { .. })), "{place}");
+    }
+    fs::remove_file(&path).expect("removed");
+    let error = Disk::open(workdir.path()).expect_err("the log is missing");
+    assert!(error.to_string().contains("group0.wal is missing"), "{error}");
+    fs::write(&path, whole).expect("written");
+    assert_eq!(Disk::open(workdir.path()).and_then(|disk| disk.load()).expect("whole").len(), 2);
 }

@@ -1,5 +1,5 @@
 //! The simulated disk of a node. Its content survives when the node's process dies. After a crash,
-//! a transaction is there completely or not at all.
+//! a transaction is there completely or not at all. A crash may lose the last deferred transactions.
 //!
 //! Most disks store the tables in a map in memory. The others use the database redb, as a real node
 //! does, on simulated storage that may lose unsynced writes in a crash. Such a disk also has a map,
@@ -16,11 +16,14 @@ type Rows = BTreeMap<(Table, Vec<u8>), Vec<u8>>;
 #[derive(Debug, Default)]
 pub struct Store {
     rows: Rows,
+    /// The transactions after `rows`, which may not be durable yet.
+    deferred: Vec<Persist>,
     redb: Option<Redb>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Redb {
+    wal: SimulatedStorage,
     storage: SimulatedStorage,
     disk: Option<Disk>,
 }
@@ -28,10 +31,7 @@ struct Redb {
 impl Store {
     /// An empty store that uses redb.
     pub fn redb() -> Self {
-        Self {
-            rows: Rows::new(),
-            redb: Some(Redb { storage: SimulatedStorage::default(), disk: None }),
-        }
+        Self { redb: Some(Redb::default()), ..Self::default() }
     }
 
     /// All rows, for a process that starts. Fails if redb has other rows than it should.
@@ -54,39 +54,42 @@ impl Store {
         self.rows.iter().map(|((table, key), value)| (*table, key.clone(), value.clone())).collect()
     }
 
-    /// Makes a transaction durable.
+    /// Makes a transaction and all earlier ones durable, unless the transaction is deferred.
     pub fn commit(&mut self, persist: &Persist) -> Result<(), String> {
         if let Some(Redb { disk: Some(disk), .. }) = &self.redb {
             disk.commit(persist).map_err(|error| error.to_string())?;
         }
-        apply(&mut self.rows, persist);
+        if persist.is_deferred {
+            self.deferred.push(persist.clone());
+        } else {
+            self.deferred.drain(..).for_each(|earlier| apply(&mut self.rows, &earlier));
+            apply(&mut self.rows, persist);
+        }
         Ok(())
     }
 
-    /// Handles the end of the process, perhaps during a transaction. This transaction becomes
-    /// durable or not, at random. Returns whether it is durable.
-    pub fn crash(&mut self, during: Option<&Persist>, dice: &mut Dice) -> Result<bool, String> {
+    /// Handles the end of the process, perhaps during a transaction. Of the deferred transactions
+    /// and this one, the first few become durable, at random. Returns their number.
+    pub fn crash(&mut self, during: Option<&Persist>, dice: &mut Dice) -> Result<usize, String> {
+        let deferred = std::mem::take(&mut self.deferred);
+        let open = deferred.iter().chain(during);
         let Some(redb) = &mut self.redb else {
-            let durable = during.is_some() && dice.coin();
-            during
-                .filter(|_| durable)
-                .into_iter()
-                .for_each(|persist| apply(&mut self.rows, persist));
-            return Ok(durable);
+            let durable: Vec<_> = open.take_while(|_| dice.coin()).collect();
+            for persist in &durable {
+                apply(&mut self.rows, persist);
+            }
+            return Ok(durable.len());
         };
         redb.crash(during, dice);
         let found = redb.open()?;
         redb.disk = None;
-        let mut after = self.rows.clone();
-        if let Some(persist) = during {
-            apply(&mut after, persist);
-        }
-        let durable = found == after;
-        if !durable && found != self.rows {
-            return Err("half a transaction is durable, or less than before it".into());
+        let mut durable = (found == self.rows).then_some(0);
+        for (count, persist) in (1..).zip(open) {
+            apply(&mut self.rows, persist);
+            durable = (found == self.rows).then_some(count).or(durable);
         }
         self.rows = found;
-        Ok(durable && during.is_some())
+        durable.ok_or_else(|| "half a transaction is durable, or less than before it".into())
     }
 
     /// Whether a crash may lose or tear unsynced writes.
@@ -99,7 +102,7 @@ impl Redb {
     fn open(&mut self) -> Result<Rows, String> {
         let disk = match self.disk.take() {
             Some(disk) => disk,
-            None => Disk::on(self.storage.clone(), Path::new("storage"))
+            None => Disk::with_wal_on(self.storage.clone(), self.wal.clone(), Path::new("storage"))
                 .map_err(|error| error.to_string())?,
         };
         let image = disk.load().map_err(|error| error.to_string())?;
@@ -112,11 +115,13 @@ impl Redb {
     fn crash(&mut self, during: Option<&Persist>, dice: &mut Dice) {
         if let (Some(disk), Some(persist)) = (&self.disk, during) {
             self.storage.die_at_sync(dice.within(0..3));
+            self.wal.die_at_sync(dice.within(0..2));
             drop(disk.commit(persist));
         }
         self.storage.die();
         self.disk = None;
         self.storage.revive(dice);
+        self.wal.revive(dice);
     }
 }
 

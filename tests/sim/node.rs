@@ -77,6 +77,8 @@ pub struct NodeProcess {
     /// The clock of the host.
     pub clock: Clock,
     store: Store,
+    /// The turns whose transactions may not be durable yet. The invariants see only durable ones.
+    deferred: Vec<Turn>,
     dice: Dice,
     fault_rates: FaultRates,
     lives: u32,
@@ -145,6 +147,7 @@ impl NodeProcess {
             template,
             clock,
             store,
+            deferred: Vec::new(),
             dice,
             fault_rates,
             lives: 0,
@@ -303,7 +306,8 @@ impl NodeProcess {
         changes: Vec<Change>,
         out: &mut Outbox,
     ) {
-        let due = if effects.persist.writes.is_empty() {
+        let has_writes = !effects.persist.writes.is_empty() || !self.deferred.is_empty();
+        let due = if !has_writes || effects.persist.is_deferred {
             moment.now
         } else {
             moment.now + self.latency(moment)
@@ -343,11 +347,7 @@ impl NodeProcess {
             self.half_commit(moment, persist, changes, out);
             self.fail(moment, out);
         } else {
-            let result = self.store.commit(&persist);
-            self.is_durable(moment, persist, changes, out);
-            if let Err(why) = result {
-                out.notes.push(Note::Violation("disk", why));
-            }
+            self.commit(moment, persist, changes, out);
             if let Some((point, true)) = crash {
                 out.event(events::crash_at(point, true));
                 out.end = Some(End::Crash(format!("after {} is durable", point.name())));
@@ -406,6 +406,27 @@ impl NodeProcess {
         kill.filter(|kill| kill.number == number).map(|kill| (point, kill.after))
     }
 
+    fn commit(
+        &mut self,
+        moment: Moment<'_>,
+        persist: Persist,
+        changes: Vec<Change>,
+        out: &mut Outbox,
+    ) {
+        let (is_deferred, has_writes) = (persist.is_deferred, !persist.writes.is_empty());
+        if (has_writes || (!is_deferred && !self.deferred.is_empty()))
+            && let Err(why) = self.store.commit(&persist)
+        {
+            out.notes.push(Note::Violation("disk", why));
+        }
+        if has_writes || (!is_deferred && !changes.is_empty()) {
+            self.record(moment, persist, changes);
+        }
+        if !is_deferred {
+            self.report_durable(self.deferred.len(), out);
+        }
+    }
+
     /// Ends a transaction so that it may be durable or not.
     fn half_commit(
         &mut self,
@@ -417,32 +438,37 @@ impl NodeProcess {
         if self.store.is_torn() {
             out.event("writes lost and torn");
         }
-        match self.store.crash(Some(&persist), &mut self.dice) {
-            Ok(true) => self.is_durable(moment, persist, changes, out),
-            Ok(false) => {}
+        self.record(moment, persist.clone(), changes);
+        self.crash_store(Some(&persist), out);
+    }
+
+    fn crash_store(&mut self, during: Option<&Persist>, out: &mut Outbox) {
+        match self.store.crash(during, &mut self.dice) {
+            Ok(durable) => self.report_durable(durable, out),
             Err(why) => out.notes.push(Note::Violation("disk", format!("{}: {why}", self.name))),
+        }
+        if std::mem::take(&mut self.deferred).len() > usize::from(during.is_some()) {
+            out.event("deferred transaction lost");
         }
     }
 
-    fn is_durable(
-        &mut self,
-        moment: Moment<'_>,
-        persist: Persist,
-        changes: Vec<Change>,
-        out: &mut Outbox,
-    ) {
-        if persist.writes.is_empty() && changes.is_empty() {
-            return;
+    /// Passes the first `count` deferred turns to the invariants.
+    fn report_durable(&mut self, count: usize, out: &mut Outbox) {
+        for turn in self.deferred.drain(..count) {
+            self.last = Some(turn.host);
+            out.notes.push(Note::Turn(Box::new(turn)));
         }
+    }
+
+    fn record(&mut self, moment: Moment<'_>, persist: Persist, changes: Vec<Change>) {
         let Some(life) = &self.life else { return };
-        self.last = Some(life.node.host());
         let replaces =
             self.template.replaces.as_ref().map(|replaced| replaced.host).or(self.former);
         let turn = Turn {
             replaces,
             ..Turn::of(self.pid, &self.name, moment.now, &life.node, persist, changes)
         };
-        out.notes.push(Note::Turn(Box::new(turn)));
+        self.deferred.push(turn);
     }
 
     fn leave(&mut self, effects: Effects, moment: Moment<'_>, out: &mut Outbox) {
@@ -592,8 +618,8 @@ impl Process for NodeProcess {
             } else {
                 "crash during a commit, lost"
             });
-        } else if let Err(why) = self.store.crash(None, &mut self.dice) {
-            out.notes.push(Note::Violation("disk", format!("{}: {why}", self.name)));
+        } else {
+            self.crash_store(None, out);
         }
         self.life = None;
     }

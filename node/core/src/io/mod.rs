@@ -6,7 +6,8 @@
 //! and the core:
 //! 1. The driver loop carries out the effects of a step in the order persist → send → apply →
 //!    reply. It may join several steps into one turn with [`Effects::then`]. All writes of a turn
-//!    become durable in one transaction before anything is sent or answered.
+//!    become durable in one transaction before anything is sent or answered, except with
+//!    [`Persist::is_deferred`].
 //! 2. If a transaction fails, the driver loop sends and answers nothing of that turn, and takes no
 //!    further step.
 //! 3. Every [`Send::Call`] gets exactly one [`Input::Answer`], even after [`Send::Abort`]. A watch
@@ -286,6 +287,7 @@ impl Effects {
         persist.writes.extend(next_persist.writes);
         persist.points.extend(next_persist.points);
         persist.changes_log |= next_persist.changes_log;
+        persist.is_deferred &= next_persist.is_deferred;
         send.extend(next_send);
         apply.extend(next_apply);
         reply.extend(next_reply);

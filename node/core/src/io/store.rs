@@ -10,6 +10,10 @@ pub struct Persist {
     /// Whether the transaction changes the entries, the term or the vote of the Raft log. While it
     /// is not durable, no further message of Raft may leave: see [`super::Effects::ahead`].
     pub changes_log: bool,
+    /// Whether the other effects may leave before this transaction is durable. That is so if the
+    /// transaction only applies log entries, which the node can apply again after a power failure.
+    /// The next transaction without this flag makes all earlier ones durable, even if it is empty.
+    pub is_deferred: bool,
 }
 
 /// One write to the node's store, which consists of a few ordered tables of bytes.

@@ -20,7 +20,8 @@
 //!   this node and handles their answers;
 //! - tests of tools: [`standin`] imitates a ScyllaDB node;
 //! - helpers: [`local`] and [`peers`] are durable tables, [`timers`] wake the node, [`figures`]
-//!   measures the upgrade, [`inspect`] shows the state of the node to simulators.
+//!   measures the upgrade, [`inspect`] shows the state of the node to simulators, [`deferral`]
+//!   decides which steps need not wait for the disk.
 //!
 //! A node must not store the upgrade state `synchronize` in the middle of a schema change through
 //! gossip. This needs no lock. A single step checks the upgrade state, validates the change and
@@ -32,6 +33,7 @@ mod barrier;
 mod boot;
 mod calls;
 mod cluster;
+mod deferral;
 mod departure;
 mod failed;
 mod figures;
@@ -115,6 +117,9 @@ impl Node {
     pub fn step(&mut self, now: Now, input: Input) -> Effects {
         self.now = now;
         self.figures.begin_step();
+        let may_defer = deferral::permits_input(&input)
+            && self.upgrade_state() == UpgradeState::PostRaft
+            && self.group0.raft.is_some();
         match input {
             Input::Wake => {}
             Input::Message { header, message } => self.message(&header, message),
@@ -129,6 +134,7 @@ impl Node {
             Input::Shutdown => self.shut_down(Apply::Drained),
         }
         self.settle();
+        self.effects.persist.is_deferred = may_defer && deferral::permits_effects(&self.effects);
         self.finish_step()
     }
 

@@ -1,0 +1,36 @@
+//! Decides whether a step may skip the wait for the disk: see [`crate::io::Persist::is_deferred`].
+//!
+//! A committed command is durable in the logs of a majority, so its client need not wait until the
+//! applied rows are durable too. Only the steps on the path of a schema change skip the wait. Every
+//! read waits, so that no client sees a schema that a power failure could take back. So does every
+//! tick of Raft, which bounds the delay.
+
+use crate::io::{AdminReply, Apply, Effects, Input, Point, Reply, Send, Table, Write};
+
+/// Whether the input can be part of a schema change through group 0.
+pub fn permits_input(input: &Input) -> bool {
+    match input {
+        Input::Message { .. } => true,
+        Input::Client { request, .. } => request.statement.is_schema_change(),
+        _ => false,
+    }
+}
+
+/// Whether the effects only apply commands of the log and report them. The node must have completed
+/// the upgrade, because schema rows then come only from the log.
+pub fn permits_effects(Effects { persist, send, apply, reply, .. }: &Effects) -> bool {
+    let follows_from_log = |write: &Write| {
+        let (Write::Put(table, ..) | Write::Delete(table, _) | Write::DeleteRange(table, ..)) =
+            write;
+        matches!(table, Table::Schema | Table::History | Table::RaftState | Table::RaftLog)
+    };
+    let is_report = |reply: &Reply| {
+        matches!(reply, Reply::Client { .. } | Reply::Admin { reply: AdminReply::Status(_), .. })
+    };
+    !persist.changes_log
+        && persist.points.iter().all(|point| *point == Point::Command)
+        && persist.writes.iter().all(follows_from_log)
+        && send.iter().all(|send| matches!(send, Send::Message { .. }))
+        && apply.iter().all(|apply| matches!(apply, Apply::SchemaChanged(_)))
+        && reply.iter().all(is_report)
+}
