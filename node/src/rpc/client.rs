@@ -271,12 +271,13 @@ async fn one(
             let request = v1::SchemaCheckRequest { header: Some(header) };
             Ok(wire::schema_from(&client.schema_check_with_abort(request, call).await?)?)
         }
-        PeerRequest::MigrationRequest { snapshot_of } => {
+        PeerRequest::MigrationRequest { snapshot_of, known } => {
+            let known = known.as_ref().map(wire::versioned);
             let snapshot_of = snapshot_of.map(wire::group_bytes);
             migration(
                 client,
                 call,
-                v1::MigrationRequestRequest { header: Some(header), snapshot_of },
+                v1::MigrationRequestRequest { header: Some(header), snapshot_of, known },
             )
             .await
         }

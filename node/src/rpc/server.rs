@@ -164,7 +164,9 @@ impl peer_server::Peer for Peer {
     ) -> Result<Response<Self::MigrationRequestStream>, Status> {
         let request = request.into_inner();
         let snapshot_of = request.snapshot_of.as_deref().map(wire::group).transpose()?;
-        match self.ask(request.header, PeerRequest::MigrationRequest { snapshot_of }).await? {
+        let known = request.known.map(|it| wire::from_versioned(&it, "digests")).transpose()?;
+        match self.ask(request.header, PeerRequest::MigrationRequest { snapshot_of, known }).await?
+        {
             (PeerReply::Migration(migration), path) => {
                 // A large schema takes a while, and other requests must not wait for it.
                 let encode = spawn_blocking(move || wire::migration_head(&migration, path));

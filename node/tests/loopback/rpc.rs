@@ -106,8 +106,9 @@ fn answer_all(input: &Input) -> Vec<Reply> {
         PeerRequest::Group0ModifyConfig { .. } => {
             Err(Refusal::OtherGroup { ours: Some(GroupId::of(9)), theirs: GroupId::of(8) })
         }
-        PeerRequest::MigrationRequest { snapshot_of: None } => Ok((
+        PeerRequest::MigrationRequest { snapshot_of: None, .. } => Ok((
             PeerReply::Migration(Box::new(Migration {
+                digests: None,
                 rows: rows(),
                 state: state(UpgradeState::PreRaft),
                 version,
@@ -145,7 +146,7 @@ async fn every_verb_reaches_the_other_node_and_its_reply_comes_back() {
     let requests = [
         PeerRequest::SchemaCheck,
         PeerRequest::GetGroup0UpgradeState,
-        PeerRequest::MigrationRequest { snapshot_of: None },
+        PeerRequest::MigrationRequest { snapshot_of: None, known: None },
         PeerRequest::DefinitionsUpdate(rows()),
         PeerRequest::JoinRing { endpoint: endpoint(), replaces: Some(replaced()) },
         PeerRequest::RemoveHost { host: HostId::of(6), agreed: true },
@@ -218,6 +219,7 @@ fn answer_with_much(input: &Input) -> Vec<Reply> {
     let Input::Request { id, .. } = input else { return vec![] };
     let (rows, version) = (rows_of(12_000), uuid::Uuid::from_u128(7));
     let migration = Migration {
+        digests: None,
         rows,
         state: state(UpgradeState::PreRaft),
         version,
@@ -261,7 +263,7 @@ async fn a_schema_may_take_as_long_as_it_is_large_and_the_way_slow() {
     one.send(vec![call(
         Destination { address },
         1,
-        PeerRequest::MigrationRequest { snapshot_of: None },
+        PeerRequest::MigrationRequest { snapshot_of: None, known: None },
         2 * SECOND,
     )]);
     let (reply, _) = outcome(&mut one, 1).await.expect("all of it");

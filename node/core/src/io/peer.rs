@@ -6,7 +6,7 @@ use crate::{
     gossip::Endpoint,
     ids::{GroupId, HostId, Incarnation},
     raft::{Member, RaftMessage},
-    schema::Rows,
+    schema::{Digests, Rows},
 };
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -64,12 +64,14 @@ pub enum PeerRequest {
     },
     /// Asks for the schema version.
     SchemaCheck,
-    /// Asks for all schema rows.
+    /// Asks for the schema rows.
     MigrationRequest {
         /// The Raft group whose snapshot the caller needs. If set, the reply contains not only the
         /// schema, but also the history and the position of the snapshot: index, term and
         /// configuration. All parts describe the same moment.
         snapshot_of: Option<GroupId>,
+        /// The digests of the caller's schema. If set, the reply may omit rows that the caller has.
+        known: Option<Digests>,
     },
     /// Sends schema rows that have changed.
     DefinitionsUpdate(Rows),
@@ -205,11 +207,13 @@ pub enum ExchangeReply {
 /// The schema of a host, with the additional parts of a snapshot if one was requested.
 #[derive(Clone, Debug)]
 pub struct Migration {
-    /// All rows.
+    /// The rows of the schema.
     pub rows: Rows,
+    /// The digests of the whole schema, if `rows` omits rows that the caller has.
+    pub digests: Option<Digests>,
     /// The replier's upgrade state and group.
     pub state: StateReply,
-    /// The schema version that the rows have.
+    /// The version of the whole schema.
     pub version: uuid::Uuid,
     /// The position in the log. `None` unless a snapshot was requested.
     pub snapshot: Option<crate::raft::Snapshot>,

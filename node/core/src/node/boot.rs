@@ -384,12 +384,7 @@ impl Node {
         self.boot = Boot::PullingSchema(None);
         self.watchers.touch();
         self.timers.unset(Timer::BootRetry);
-        self.call_address(
-            address,
-            Some(host),
-            PeerRequest::MigrationRequest { snapshot_of: None },
-            Purpose::BootPull,
-        );
+        self.call_address(address, Some(host), self.pull_request(None), Purpose::BootPull);
     }
 
     /// Handles a failed schema pull. After a pause, the node asks again for permission to join. A

@@ -8,6 +8,7 @@ use crate::{
         RequestId, Send,
     },
     raft::RaftMessage,
+    schema::Schema,
     upgrade::machine::{Comparison, Event},
 };
 use std::{collections::BTreeMap, net::SocketAddr};
@@ -48,7 +49,8 @@ pub enum Purpose {
     /// The upgrade procedure pulls a schema after a comparison.
     ComparePull(HostId),
     /// The upgrade procedure pulls the schema of a member that has completed the upgrade.
-    Reconcile(HostId),
+    /// Contains the schema of this node at the time of the call.
+    Reconcile(HostId, Schema),
     /// Asks another host for its schema version, because this node or that host has started, or
     /// because that host is up again. Contains the gossip generation of that host at the time of
     /// the call, which shows whether the host has restarted since.
@@ -73,7 +75,7 @@ impl Purpose {
     pub const fn is_of_procedure_pass(&self) -> bool {
         matches!(
             self,
-            Self::GetState(_) | Self::Compare(_) | Self::ComparePull(_) | Self::Reconcile(_)
+            Self::GetState(_) | Self::Compare(_) | Self::ComparePull(_) | Self::Reconcile(..)
         )
     }
 }
@@ -216,8 +218,8 @@ impl Node {
                 };
                 self.upgrade_event(Event::Compared(host, comparison));
             }
-            (Purpose::Reconcile(host), PeerReply::Migration(migration)) => {
-                self.reconcile(host, &migration.rows, migration.state);
+            (Purpose::Reconcile(host, sent), PeerReply::Migration(migration)) => {
+                self.reconcile(host, &sent, &migration);
             }
             (Purpose::Exchange(address), PeerReply::Exchange { reply, incarnation }) => {
                 self.recovery.last_contact.record_incarnation(incarnation);
@@ -295,7 +297,7 @@ impl Node {
             Purpose::GetState(host)
             | Purpose::Compare(host)
             | Purpose::ComparePull(host)
-            | Purpose::Reconcile(host) => {
+            | Purpose::Reconcile(host, _) => {
                 self.upgrade_event(Event::Unresponsive(host, error.to_string()));
             }
             Purpose::WatchState(host) => self.watch_broken(host),

@@ -4,11 +4,12 @@ use super::{Node, admin::state_reply, barrier::Waiter};
 use crate::{
     gossip::{Endpoint, GossipInput, RingStatus},
     group0::joining,
-    ids::{HostId, Incarnation},
+    ids::{GroupId, HostId, Incarnation},
     io::{
         AdminReply, DiscoveryPeer, ExchangeReply, Header, JoinReply, Message, Migration, PeerReply,
         PeerRequest, Refusal, Replacement, Reply, RequestId,
     },
+    schema::Digests,
     upgrade::{
         UpgradeState,
         feature::{self, JoinDecision},
@@ -143,7 +144,9 @@ impl Node {
                     PeerReply::Schema { version: self.schema_version(), state: state_reply(self) };
                 self.reply(id, reply);
             }
-            PeerRequest::MigrationRequest { snapshot_of } => self.migrate(id, snapshot_of),
+            PeerRequest::MigrationRequest { snapshot_of, known } => {
+                self.migrate(id, snapshot_of, known.as_ref());
+            }
             PeerRequest::DefinitionsUpdate(rows) => {
                 self.receive_rows(&rows);
                 self.reply(id, PeerReply::Merged { version: self.schema_version() });
@@ -238,14 +241,15 @@ impl Node {
 
     // Schema and ring.
 
-    fn migrate(&mut self, id: RequestId, snapshot_of: Option<crate::ids::GroupId>) {
+    fn migrate(&mut self, id: RequestId, snapshot_of: Option<GroupId>, known: Option<&Digests>) {
         let snapshot = snapshot_of.and_then(|group| self.make_snapshot(group));
         if let (Some(theirs), None) = (snapshot_of, &snapshot) {
             let refusal = Refusal::OtherGroup { ours: self.group0.joining.group(), theirs };
             return self.effects.reply.push(Reply::Peer { id, outcome: Err(refusal) });
         }
         let migration = Migration {
-            rows: self.schema.rows().clone(),
+            rows: self.schema.rows_differing_from(known.unwrap_or(&Digests::default())),
+            digests: known.map(|_| self.schema.digests().clone()),
             state: state_reply(self),
             version: self.schema_version(),
             history: if snapshot.is_some() {

@@ -5,7 +5,7 @@
 use super::{Node, Purpose};
 use crate::{
     ids::{GroupId, HostId},
-    io::{CallError, Migration, PeerRequest, Point},
+    io::{CallError, Migration, Point},
     raft::{RaftMessage, Snapshot},
     upgrade::UpgradeState,
 };
@@ -24,7 +24,7 @@ impl Node {
     pub(super) fn pull_snapshot(&mut self, id: GroupId, message: RaftMessage) {
         if !self.calls.any(|purpose| matches!(purpose, Purpose::Snapshot(..))) {
             self.lag.snapshot_announced(self.group0.applied(), self.now.elapsed);
-            let request = PeerRequest::MigrationRequest { snapshot_of: Some(id) };
+            let request = self.pull_request(Some(id));
             self.call(message.from, request, Purpose::Snapshot(id, Box::new(message)));
         }
     }

@@ -6,7 +6,7 @@
 use super::{Node, Purpose, Timer, boot::Boot};
 use crate::{
     gossip::Endpoint,
-    ids::{Generation, HostId},
+    ids::{Generation, GroupId, HostId},
     io::{Apply, PeerRequest, RequestId, SchemaChange, SchemaEvent, SchemaTarget, Table, Write},
     schema::{Merged, RowKey, Rows, Schema, SchemaTable},
     upgrade::{UpgradeState, machine},
@@ -106,10 +106,21 @@ impl Node {
         }
     }
 
+    /// A request for the schema rows that this node lacks. During its first boot, the node asks for
+    /// all rows, because it may delete its own before the reply arrives.
+    pub(super) fn pull_request(&self, snapshot_of: Option<GroupId>) -> PeerRequest {
+        let known = self.boot.is_completed().then(|| self.schema.digests().clone());
+        PeerRequest::MigrationRequest { snapshot_of, known }
+    }
+
     fn pull_in_background(&mut self, host: HostId) {
         let start = self.cluster.generation_of(host);
-        if !self.calls.any(|purpose| matches!(purpose, Purpose::BackgroundPull(of, at) if (*of, *at) == (host, start))) {
-            self.call(host, PeerRequest::MigrationRequest { snapshot_of: None }, Purpose::BackgroundPull(host, start));
+        let is_running = |purpose: &Purpose| match purpose {
+            Purpose::BackgroundPull(of, at) => (*of, *at) == (host, start),
+            _ => false,
+        };
+        if !self.calls.any(is_running) {
+            self.call(host, self.pull_request(None), Purpose::BackgroundPull(host, start));
         }
     }
 

@@ -4,8 +4,8 @@
 use super::{Node, Purpose, Timer, barrier::Waiter, recovery::Mode};
 use crate::{
     ids::{Generation, HostId, Micros},
-    io::{Apply, InjectedFault, PeerRequest, Point, StateReply},
-    schema::Rows,
+    io::{Apply, InjectedFault, Migration, PeerRequest, Point, StateReply},
+    schema::{Rows, Schema},
     upgrade::{
         UpgradeState, UpgradeStep, View, WaitingOn,
         machine::{self, Action, Comparison, Event, Phase, Upgrade},
@@ -143,8 +143,8 @@ impl Node {
             Action::Reconcile(host) => {
                 self.call(
                     host,
-                    PeerRequest::MigrationRequest { snapshot_of: None },
-                    Purpose::Reconcile(host),
+                    self.pull_request(None),
+                    Purpose::Reconcile(host, self.schema.clone()),
                 );
             }
             Action::SubmitMissingRows => {
@@ -316,15 +316,19 @@ impl Node {
 
     /// Merges the schema rows of a member that has completed the upgrade into the schema of this
     /// node, and finds the rows that only this node has. This node then submits those rows to group
-    /// 0 and completes its own upgrade.
-    pub(super) fn reconcile(&mut self, host: HostId, rows: &Rows, state: StateReply) {
+    /// 0 and completes its own upgrade. `sent` is the schema of this node at the time of the request.
+    pub(super) fn reconcile(&mut self, host: HostId, sent: &Schema, migration: &Migration) {
+        let (rows, state) = (&migration.rows, migration.state);
         if state.upgrade_state != UpgradeState::PostRaft || self.why_foreign(&state).is_some() {
             return self.upgrade_event(Event::Unresponsive(
                 host,
                 "it no longer reports a completed upgrade in the group 0 of this node".into(),
             ));
         }
-        self.upgrade.missing_rows = self.schema.rows_missing_from(rows);
+        self.upgrade.missing_rows = match &migration.digests {
+            Some(peer) => self.schema.rows_missing_from_peer(sent, peer, rows),
+            None => self.schema.rows_missing_from(rows),
+        };
         self.merge_rows(rows);
         let missing_rows = !self.upgrade.missing_rows.is_empty();
         tracing::info!(
@@ -385,11 +389,7 @@ impl Node {
         if version == self.schema_version() {
             self.upgrade_event(Event::Compared(host, Comparison::Equal(state.upgrade_state)));
         } else {
-            self.call(
-                host,
-                PeerRequest::MigrationRequest { snapshot_of: None },
-                Purpose::ComparePull(host),
-            );
+            self.call(host, self.pull_request(None), Purpose::ComparePull(host));
         }
     }
 

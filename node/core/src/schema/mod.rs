@@ -3,11 +3,12 @@
 //! [`Rows`] holds the rows of a schema or of a change, and merges them. [`Cells`] is the content of
 //! a row. [`Schema`] is a whole schema with its digest and size. A clone of it costs no more than a pointer.
 //! The module `store` encodes a schema for the disk, and `lookup` reads it as tables and columns.
-//! `local_index` encodes the target of an index.
+//! `local_index` encodes the target of an index. `buckets` finds the rows in which two schemas differ.
 //!
 //! The module [`ddl`] turns schema statements into changes. The module `creation` does the
 //! opposite: it turns a schema into statements, with which [`describe()`] answers.
 
+mod buckets;
 mod cells;
 mod creation;
 pub mod ddl;
@@ -21,6 +22,7 @@ mod rows;
 mod size;
 mod store;
 
+pub use buckets::Digests;
 pub use cells::Cells;
 pub use creation::{Creation, Ids};
 pub use describe::{ClusterDescription, describe};
@@ -40,6 +42,7 @@ pub struct Schema {
     rows: Rows,
     /// Always equal to `rows.digest()`.
     digest: u128,
+    digests: Digests,
     /// Always equal to `rows.bytes()`.
     bytes: usize,
     /// Always equal to `rows.newest()`: anything that replaces or covers a cell is at least as new
@@ -85,12 +88,14 @@ impl Schema {
 
     /// Updates the derived values after the rows have changed.
     fn account_for(&mut self, merged: &Merged) {
-        for (_, row) in merged.changed.summaries() {
+        for (key, row) in merged.changed.summaries() {
+            self.digests.add(key, row.digest);
             self.digest = self.digest.wrapping_add(row.digest);
             self.bytes += row.bytes;
             self.newest = self.newest.max(row.newest);
         }
-        for (_, row) in merged.gone.summaries() {
+        for (key, row) in merged.gone.summaries() {
+            self.digests.add(key, row.digest.wrapping_neg());
             self.digest = self.digest.wrapping_sub(row.digest);
             self.bytes = self.bytes.saturating_sub(row.bytes);
         }

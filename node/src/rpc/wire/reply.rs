@@ -2,7 +2,7 @@
 
 use super::{
     WireError, from_versioned, group, group_bytes, header, id, path_from, path_to, raft, request,
-    state_from, state_to, uuid, versioned_schema,
+    state_from, state_to, uuid, versioned, versioned_schema,
 };
 use bytes::Bytes;
 use group0_api::v1;
@@ -127,6 +127,7 @@ pub fn migration_head(migration: &Migration, path: Path) -> (v1::MigrationHead, 
         version: id(migration.version),
         snapshot: migration.snapshot.as_ref().map(raft::snapshot_to),
         length: bytes.len() as u64,
+        digests: migration.digests.as_ref().map(versioned),
     };
     (head, bytes)
 }
@@ -140,6 +141,7 @@ pub fn migration_from(head: v1::MigrationHead, bytes: &[u8]) -> Answered {
     let (rows, history) = from_versioned(bytes, "a schema")?;
     let migration = Migration {
         rows,
+        digests: head.digests.map(|it| from_versioned(&it, "digests")).transpose()?,
         state,
         version: uuid(&head.version, "the schema version")?,
         snapshot: head.snapshot.map(raft::snapshot_from).transpose()?,

@@ -157,6 +157,7 @@ fn schemas_of_any_size() {
         rows.deletions.insert(key, Micros(number));
     }
     let migration = Migration {
+        digests: None,
         rows,
         state: state(),
         version: Uuid::from_u128(4),

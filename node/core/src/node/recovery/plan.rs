@@ -8,9 +8,7 @@ use super::super::Node;
 use crate::{
     group0::{Command, HistoryRow},
     ids::HostId,
-    io::{
-        AdminReply, Migration, PeerRequest, Persist, Point, RecoveryPlan, RecoveryStep, RequestId,
-    },
+    io::{AdminReply, Migration, Persist, Point, RecoveryPlan, RecoveryStep, RequestId},
     node::{
         calls::Purpose,
         local::{DamagedSetting, Local, key},
@@ -106,7 +104,7 @@ impl Node {
                 Action::PullSchema(donor) => {
                     self.call(
                         donor,
-                        PeerRequest::MigrationRequest { snapshot_of: None },
+                        self.pull_request(None),
                         Purpose::RollForward { id, plan: number },
                     );
                     reply = None;

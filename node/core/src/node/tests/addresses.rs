@@ -120,7 +120,7 @@ fn a_late_message_of_a_removed_host_is_refused() {
     for request in [
         PeerRequest::GetGroup0UpgradeState,
         PeerRequest::SchemaCheck,
-        PeerRequest::MigrationRequest { snapshot_of: None },
+        PeerRequest::MigrationRequest { snapshot_of: None, known: None },
     ] {
         let id = world.ask(0, header.clone(), request);
         let refusal = world.peer_replies[&id].as_ref().unwrap_err();

@@ -72,11 +72,13 @@ impl Sender {
                 PeerRequest::Group0ModifyConfig { group, add: vec![], remove: vec![self.victim] }
             }
             PeerRequest::Group0ModifyConfig { .. } => PeerRequest::SchemaCheck,
-            PeerRequest::SchemaCheck => PeerRequest::MigrationRequest { snapshot_of: None },
-            PeerRequest::MigrationRequest { snapshot_of: None } => {
-                PeerRequest::MigrationRequest { snapshot_of: Some(group) }
+            PeerRequest::SchemaCheck => {
+                PeerRequest::MigrationRequest { snapshot_of: None, known: None }
             }
-            PeerRequest::MigrationRequest { snapshot_of: Some(_) } => {
+            PeerRequest::MigrationRequest { snapshot_of: None, .. } => {
+                PeerRequest::MigrationRequest { snapshot_of: Some(group), known: None }
+            }
+            PeerRequest::MigrationRequest { snapshot_of: Some(_), .. } => {
                 PeerRequest::DefinitionsUpdate(self.rows.clone())
             }
             PeerRequest::DefinitionsUpdate(_) => PeerRequest::JoinRing { endpoint, replaces: None },
@@ -291,7 +293,7 @@ enum Expected {
 const fn expected(request: &PeerRequest) -> Expected {
     match request {
         PeerRequest::Group0ModifyConfig { .. }
-        | PeerRequest::MigrationRequest { snapshot_of: Some(_) } => Expected::OtherGroup,
+        | PeerRequest::MigrationRequest { snapshot_of: Some(_), .. } => Expected::OtherGroup,
         PeerRequest::DefinitionsUpdate(_) | PeerRequest::RemoveHost { .. } => {
             Expected::EarlierGroup
         }
@@ -299,7 +301,7 @@ const fn expected(request: &PeerRequest) -> Expected {
         | PeerRequest::WatchGroup0UpgradeState
         | PeerRequest::Group0PeerExchange { .. }
         | PeerRequest::SchemaCheck
-        | PeerRequest::MigrationRequest { snapshot_of: None }
+        | PeerRequest::MigrationRequest { snapshot_of: None, .. }
         | PeerRequest::JoinRing { .. } => Expected::GroupReported,
     }
 }

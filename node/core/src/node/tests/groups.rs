@@ -115,7 +115,9 @@ fn a_node_without_a_group_refuses_requests_about_one() {
         add: vec![],
         remove: vec![host(&world, 1)],
     };
-    for request in [members, PeerRequest::MigrationRequest { snapshot_of: Some(theirs) }] {
+    for request in
+        [members, PeerRequest::MigrationRequest { snapshot_of: Some(theirs), known: None }]
+    {
         let id = world.ask(0, header.clone(), request);
         assert_eq!(
             world.peer_replies[&id].as_ref().err(),

@@ -258,6 +258,7 @@ fn snapshot_of(
         priority: 0,
     };
     let migration = Migration {
+        digests: None,
         rows: foreign_rows(),
         state: says(leader, upgrade_state, Some(*id), leader.local.incarnation()),
         version: uuid::Uuid::nil(),

@@ -1,0 +1,120 @@
+//! Finds the rows in which two schemas differ, so that nodes need not send whole schemas.
+//!
+//! Each row belongs to a bucket, and all rows of a table belong to the same one. A node sends the
+//! digest of each bucket, and gets the rows of the buckets whose digests differ.
+
+use super::{RowKey, Rows, Schema};
+use imbl::OrdMap;
+use serde::{Deserialize, Serialize};
+
+/// The number of buckets. With 10,000 tables, all digests take about as many bytes as the rows of
+/// one bucket. This number and [`bucket`] are part of the protocol between nodes.
+const BUCKETS: u16 = 1_024;
+
+/// The digest of each bucket that has rows: see [`Rows::digest`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Digests(OrdMap<u16, u128>);
+
+impl Digests {
+    /// Adds to the digest of the key's bucket. The sum wraps around.
+    pub(super) fn add(&mut self, key: &RowKey, digest: u128) {
+        let bucket = bucket(key);
+        let sum = self.0.entry(bucket).or_default();
+        *sum = sum.wrapping_add(digest);
+        if *sum == 0 {
+            self.0.remove(&bucket);
+        }
+    }
+
+    fn differs(&self, other: &Self, bucket: u16) -> bool {
+        self.0.get(&bucket) != other.0.get(&bucket)
+    }
+}
+
+impl Schema {
+    /// The digests of the buckets.
+    pub const fn digests(&self) -> &Digests {
+        &self.digests
+    }
+
+    /// The rows of the buckets that differ from those of another schema. Merging them into that
+    /// schema has the same effect as merging all rows.
+    pub fn rows_differing_from(&self, other: &Digests) -> Rows {
+        self.rows_in(|bucket| self.digests.differs(other, bucket))
+    }
+
+    /// Returns the rows that a peer lacks. The peer has received the digests of `sent`, an earlier
+    /// state of this schema. It has answered with its own digests and its `differing` rows.
+    pub fn rows_missing_from_peer(&self, sent: &Self, peer: &Digests, differing: &Rows) -> Rows {
+        let changed_since = sent.rows_in(|bucket| {
+            !sent.digests.differs(peer, bucket) && self.digests.differs(peer, bucket)
+        });
+        self.rows_differing_from(peer)
+            .rows_missing_from(differing)
+            .rows_missing_from(&changed_since)
+    }
+
+    fn rows_in(&self, is_chosen: impl Fn(u16) -> bool) -> Rows {
+        let chosen: Vec<u16> = self.digests.0.keys().copied().filter(|it| is_chosen(*it)).collect();
+        if chosen.is_empty() {
+            return Rows::default();
+        } else if chosen.len() == self.digests.0.len() {
+            return self.rows.clone();
+        }
+        let is_in = |key| chosen.binary_search(&bucket(key)).is_ok();
+        let cells = self.rows.cells.iter().filter(|(key, _)| is_in(key));
+        let deletions = self.rows.deletions.iter().filter(|(key, _)| is_in(key));
+        Rows {
+            cells: cells.map(|(key, cells)| (key.clone(), cells.clone())).collect(),
+            deletions: deletions.map(|(key, at)| (key.clone(), *at)).collect(),
+        }
+    }
+}
+
+/// The bucket of a row: from the FNV-1a hash of its keyspace and its table or type.
+fn bucket(key: &RowKey) -> u16 {
+    let name = key.part(0).bytes().chain([0]).chain(key.part(1).bytes());
+    let hash =
+        name.fold(0x811c_9dc5_u32, |hash, byte| (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193));
+    let [a, b, c, d] = hash.to_be_bytes();
+    u16::from_be_bytes([a ^ c, b ^ d]) % BUCKETS
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::schema::{SchemaTable, rows::tests::any_rows};
+    use proptest::prelude::*;
+
+    fn with(schema: &Schema, rows: &Rows) -> Schema {
+        let mut merged = schema.clone();
+        let _ = merged.merge(rows);
+        merged
+    }
+
+    proptest! {
+        #[test]
+        fn the_differing_rows_do_the_work_of_all_rows(
+            common in any_rows(), ours in any_rows(), theirs in any_rows(), later in any_rows(),
+        ) {
+            let common = Schema::from_rows(&common);
+            let (sent, peer) = (with(&common, &ours), with(&common, &theirs));
+            let (now, differing) = (with(&sent, &later), peer.rows_differing_from(sent.digests()));
+            prop_assert_eq!(with(&now, &differing), with(&now, peer.rows()));
+            let missing = now.rows_missing_from_peer(&sent, peer.digests(), &differing);
+            prop_assert_eq!(missing, now.rows_missing_from(peer.rows()));
+        }
+    }
+
+    #[test]
+    fn one_change_among_many_tables_sends_few_rows() {
+        let dropped = |numbers: std::ops::Range<u32>| {
+            let key = |number| RowKey::new(SchemaTable::Tables, ["ks", &format!("t{number}")]);
+            let deletions = numbers.map(|number| (key(number), crate::ids::Micros(1))).collect();
+            Rows { deletions, ..Rows::default() }
+        };
+        let ours = Schema::from_rows(&dropped(1..10_000));
+        let sent = with(&ours, &dropped(0..1)).rows_differing_from(ours.digests());
+        assert!((1..30).contains(&sent.deletions.len()), "{}", sent.deletions.len());
+    }
+}
