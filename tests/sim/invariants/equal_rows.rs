@@ -1,6 +1,7 @@
 //! Checks at the end of a run that the schemas of all nodes are equal row by row, timestamps
 //! included. At that time, all nodes have completed the upgrade and no change is in progress. This
-//! is invariant S7 in `ARCHITECTURE.md`.
+//! is invariant S7 in `ARCHITECTURE.md`. Old deletions may differ, because each node purges them at
+//! its own time.
 
 use super::{Invariant, Verdict};
 use crate::events::Events;
@@ -15,7 +16,8 @@ impl Invariant for EqualRows {
 
     fn at_end(&mut self, schemas: &[(String, Rows)], _: &mut Events) -> Verdict {
         let Some(((first, rows), others)) = schemas.split_first() else { return Ok(()) };
-        if let Some((name, other)) = others.iter().find(|(_, other)| other != rows) {
+        let differs = |other: &Rows| other.cells != rows.cells || other.newest() != rows.newest();
+        if let Some((name, other)) = others.iter().find(|(_, other)| differs(other)) {
             let (ours, theirs) = (
                 Schema::from_rows(rows).rows_missing_from(other),
                 Schema::from_rows(other).rows_missing_from(rows),

@@ -54,13 +54,20 @@ impl History {
     }
 
     /// All rows, oldest first.
-    pub fn rows(&self) -> impl Iterator<Item = &HistoryRow> {
+    pub fn rows(&self) -> impl DoubleEndedIterator<Item = &HistoryRow> {
         self.rows.values()
     }
 
     /// Whether that state was ever reached, as far back as the history goes.
     pub fn contains(&self, state: TimeUuid) -> bool {
         self.states.contains(&state)
+    }
+
+    /// Whether the schema version of another member is a state id that this node has not reached
+    /// yet. A digest is no state id.
+    pub fn is_ahead(&self, version: uuid::Uuid) -> bool {
+        version.get_version_num() == 1
+            && self.states.last().is_some_and(|it| TimeUuid(version) > *it)
     }
 
     /// Returns the state id with which a proposed command took effect, if it did. The id differs

@@ -305,10 +305,10 @@ impl Node {
             Purpose::JoinGroup => self.group_join_answered(Err(error.clone())),
             Purpose::BootIntoGroup => self.boot_into_group_answered(&Err(error.clone())),
             Purpose::ForwardModify(id) => self.forwarded_modify_answered(id, Err(error.clone())),
-            Purpose::Exchanged(host, _) => self.exchange_failed(host),
+            Purpose::Exchanged(host, _) => self.compare_later(host),
             Purpose::BackgroundPull(host, _) => {
                 self.lag.pull_failed(host, self.now.elapsed, error);
-                self.exchange_failed(host);
+                self.compare_later(host);
             }
             Purpose::Push(host, Some(operation)) => self.push_answered(operation, host),
             Purpose::Push(_, None) | Purpose::CheckRemoved => {}

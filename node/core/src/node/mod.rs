@@ -9,7 +9,7 @@
 //!   leave or removes other hosts;
 //! - the schema: [`operations`] carries out the changes of clients, [`ordering`] puts them in order
 //!   on the leader, [`agreement`] delays their answers; [`sync`] exchanges schemas with other nodes,
-//!   [`lag`] reports if that fails, [`tables`] answers `SELECT`;
+//!   [`lag`] reports if that fails, [`purge`] removes old deletions, [`tables`] answers `SELECT`;
 //! - the upgrade to group 0: [`upgrade`] and [`joining`] carry out the actions of the state
 //!   machines, [`founding`] starts the group;
 //! - group 0: [`group`] holds this node's member of the Raft group; [`raft_output`] carries out the
@@ -47,6 +47,7 @@ mod membership_change;
 mod operations;
 mod ordering;
 mod peers;
+mod purge;
 mod raft_output;
 mod recovery;
 mod serve;
@@ -96,6 +97,7 @@ pub struct Node {
     history: History,
     sync: sync::Sync,
     lag: lag::Lag,
+    purge: purge::Purge,
     operations: operations::Operations,
     upgrade: upgrade::Upgrading,
     group0: group::Group0,
@@ -205,6 +207,7 @@ impl Node {
                 Timer::OperationExpired(id) => self.operation_expired(id),
                 Timer::AgreementExpired(id) => self.agreement_expired(id),
                 Timer::SyncCheck(host) => self.sync_check(host),
+                Timer::Purge => self.check_purge(),
             }
         }
         if let Some((_, group)) = self.group0.raft.as_mut().filter(|_| takes_part) {

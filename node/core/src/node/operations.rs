@@ -428,6 +428,15 @@ impl Node {
     }
 
     pub(super) fn operation_unconfirmed(&mut self, id: RequestId) {
+        // Never repeat rows that a DROP has covered meanwhile. Other members may purge that deletion.
+        if let Some(Work::Merge { rows, is_from_upgrade: false, .. }) =
+            self.operations.open.get(&id).map(|open| &open.work)
+            && let missing = rows.rows_missing_from(self.schema.rows())
+            && missing != *rows
+        {
+            self.drop_operation(id);
+            return self.propose_merge(missing, "schema rows from a node outside group 0", None);
+        }
         self.operation_event(id, Event::Unconfirmed);
     }
 

@@ -10,7 +10,7 @@ use super::{
     local::{DamagedSetting, Local, key},
     operations,
     peers::Peers,
-    recovery, serve, shutdown, sync,
+    purge, recovery, serve, shutdown, sync,
     timers::Timers,
     upgrade,
 };
@@ -158,6 +158,7 @@ impl Node {
             history: History::load(rows(Table::History)).ok_or(StartError::History)?,
             sync: sync::Sync::default(),
             lag: lag::Lag::default(),
+            purge: purge::Purge::default(),
             operations: operations::Operations::default(),
             upgrade: upgrade::Upgrading::new(settings.fails_before_synchronize),
             group0: Group0::new(group, joining),
@@ -228,6 +229,7 @@ impl Node {
         self.note_membership();
         self.boot_begin();
         self.procedure_begin();
+        self.check_purge();
         self.settle();
     }
 

@@ -134,6 +134,7 @@ impl Node {
         let moved =
             self.sync.seen.insert(host, endpoint.schema_version) != Some(endpoint.schema_version);
         if moved {
+            self.follow_purge(endpoint.schema_version);
             self.agreement_changed();
             if self.upgrade.machine.step().is_some() {
                 self.upgrade_event(machine::Event::VersionChanged(host));
@@ -196,9 +197,8 @@ impl Node {
         }
     }
 
-    /// Handles a failed schema exchange. If the host is still up, the exchange is repeated after a
-    /// delay, or earlier if gossip reports a change of the host.
-    pub(super) fn exchange_failed(&mut self, host: HostId) {
+    /// Compares schemas with a host after a delay, if the host is still up by then.
+    pub(super) fn compare_later(&mut self, host: HostId) {
         self.timers.set(Timer::SyncCheck(host), self.now.elapsed + PULL_DELAY);
     }
 }

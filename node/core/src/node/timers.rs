@@ -41,6 +41,8 @@ pub enum Timer {
     AgreementExpired(RequestId),
     /// To check whether the schema version of a host still differs.
     SyncCheck(HostId),
+    /// To purge the deletions that no member needs any more.
+    Purge,
 }
 
 /// The timers that are set.

@@ -71,7 +71,7 @@ impl Schema {
 
     /// The schema version, derived from the digest. Equal for equal rows.
     pub const fn version(&self) -> Uuid {
-        uuid::Builder::from_md5_bytes(self.digest.to_be_bytes()).into_uuid()
+        self.version_without(0)
     }
 
     /// See [`Rows::merge`]. The cost depends on the size of the change, not on that of the schema.
@@ -79,6 +79,35 @@ impl Schema {
         let merged = self.rows.merge(other);
         self.account_for(&merged);
         merged
+    }
+
+    /// The deletions that are older than `before`. Omits those with the newest timestamp of the
+    /// schema: later changes must get later timestamps, also after a purge and a restart.
+    pub fn deletions_before(
+        &self,
+        before: Micros,
+    ) -> impl Iterator<Item = (RowKey, Micros)> + use<> {
+        let before = self.newest.map_or(before, |newest| newest.min(before));
+        self.rows.deletions.clone().into_iter().filter(move |(_, at)| *at < before)
+    }
+
+    /// Removes these deletions, unless they were replaced. If another node still has rows that they
+    /// cover, the next merge brings those rows back.
+    pub fn purge(&mut self, deletions: impl IntoIterator<Item = (RowKey, Micros)>) -> Merged {
+        let mut merged = Merged::default();
+        for (key, at) in deletions {
+            if self.rows.deletions.get(&key) == Some(&at) {
+                self.rows.deletions.remove(&key);
+                merged.gone.deletions.insert(key, at);
+            }
+        }
+        self.account_for(&merged);
+        merged
+    }
+
+    /// The version that the schema would have after a purge of deletions with this digest.
+    pub const fn version_without(&self, digest: u128) -> Uuid {
+        uuid::Builder::from_md5_bytes(self.digest.wrapping_sub(digest).to_be_bytes()).into_uuid()
     }
 
     /// The number of tables and views.

@@ -21,12 +21,14 @@ mod lost_while_joining;
 mod manual_recovery;
 mod ordering;
 mod oversized;
+mod purge;
 mod quorum;
 mod recovery;
 mod recovery_plans;
 mod refusals;
 mod replacement;
 mod rules;
+mod scale;
 mod schema;
 mod world;
 

@@ -52,6 +52,8 @@ pub struct Host {
     pub fast: Duration,
     /// The number of steps.
     pub steps: u64,
+    /// The number of messages and calls that the host has sent.
+    pub sent: usize,
     /// The number of transactions so far.
     pub transactions: usize,
     /// Whether it was ever started.
@@ -133,6 +135,7 @@ impl Host {
             crash_in: None,
             fast: Duration::ZERO,
             steps: 0,
+            sent: 0,
             transactions: 0,
             started: false,
             joined: vec![],
@@ -316,6 +319,7 @@ impl World {
 
     fn send(&mut self, from: usize, send: Send) {
         let at = self.now + self.delay;
+        self.hosts[from].sent += 1;
         if let Send::Call { request, .. } = &send {
             self.calls.push((self.now, from, request.verb()));
         }
