@@ -9,16 +9,18 @@
 //!
 //! [`floor`] measures the machine: no replicated change can be faster than a round trip and a write
 //! to disk. [`changes`] measures schema changes by one client and by many. [`sizes`] measures how
-//! the figures grow with the number of tables.
+//! the figures grow with the number of tables, and [`cycles`] what dropped tables leave behind.
 
 mod agreement;
 mod changes;
 mod cql;
+mod cycles;
 mod etcd;
 mod floor;
 mod load;
 mod nodes;
 mod options;
+mod python;
 mod reading;
 mod report;
 mod schema;
@@ -68,6 +70,9 @@ async fn measure(options: &Options, setup: &mut Setup) -> Result<(), Why> {
     }
     if options.has(Part::Tables) {
         sizes::measure(options, setup).await?;
+    }
+    if options.has(Part::Cycles) {
+        cycles::measure(setup).await?;
     }
     report::end(&load_average)
 }

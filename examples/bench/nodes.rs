@@ -7,6 +7,7 @@ use std::{
     fs::{self, File},
     io,
     net::{IpAddr, SocketAddr},
+    os::unix::fs::MetadataExt as _,
     path::{Path, PathBuf},
     process::Stdio,
     time::Duration,
@@ -22,7 +23,7 @@ use tokio::{
 const FILE: &str = "upgrade.yaml";
 /// The number of nodes, and of members of etcd.
 pub const NODES: u8 = 3;
-/// The time limit of an upgrade. With 10,000 tables it takes about a minute.
+/// The time limit of an upgrade.
 const UPGRADE_MAX: Duration = Duration::from_mins(5);
 /// The time limit for a node to become ready after its restart.
 const RESTART_MAX: Duration = Duration::from_mins(1);
@@ -162,6 +163,14 @@ impl Nodes {
             memory.ok_or_else(|| format!("{path}: no VmRSS or VmHWM"))
         };
         (0..NODES).map(of_node).collect()
+    }
+
+    /// The disk space that the data of the first node takes, in MB.
+    pub fn disk_megabytes(&self) -> Result<u64, Why> {
+        let folder = self.folder.join("nodes/0/data");
+        let blocks: io::Result<u64> = fs::read_dir(&folder)
+            .and_then(|files| files.map(|file| Ok(file?.metadata()?.blocks())).sum());
+        Ok(blocks.map_err(|error| format!("{}: {error}", folder.display()))? * 512 / 1_000_000)
     }
 
     /// The address of each node.

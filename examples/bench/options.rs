@@ -14,7 +14,7 @@ pub struct Options {
     #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u64).range(1..=60))]
     pub seconds: u64,
     /// The numbers of tables for the part `tables`.
-    #[arg(long, value_delimiter = ',', num_args = 1.., default_values_t = [300, 3000])]
+    #[arg(long, value_delimiter = ',', num_args = 1.., default_values_t = [300, 10_000])]
     pub tables: Vec<usize>,
     /// The folder for the data of all servers; it decides which disk is measured. The default is
     /// Cargo's build folder.
@@ -33,6 +33,8 @@ pub enum Part {
     Many,
     /// Reads, schema changes, upgrade, restart and memory with hundreds of tables or more
     Tables,
+    /// Disk, memory and restart after many tables were created and dropped
+    Cycles,
 }
 
 impl Options {

@@ -53,6 +53,15 @@ pub fn create(client: usize, change: usize) -> String {
     format!("CREATE TABLE {KEYSPACE}.c{client}_{change} ({COLUMNS})")
 }
 
+/// Creates a table with one change, and drops it with the next.
+pub fn create_or_drop(client: usize, change: usize) -> String {
+    if change % 2 == 1 {
+        create(client, change)
+    } else {
+        format!("DROP TABLE {KEYSPACE}.c{client}_{}", change - 1)
+    }
+}
+
 /// Creates the keyspace, and a table for each of `clients` that use [`alter`].
 pub async fn prepare(nodes: &[SocketAddr], clients: usize) -> Result<(), Why> {
     let mut session = Session::open(*nodes.first().ok_or("there is no node")?).await?;

@@ -8,6 +8,7 @@ use crate::{
     load::{Load, Outcome},
     nodes::{Memory, Nodes},
     options::Options,
+    python,
     reading::{Columns, Connecting},
     report::{self, Figure},
     schema::{self, Changing, create},
@@ -19,7 +20,7 @@ use std::{collections::BTreeMap, net::SocketAddr, time::Duration};
 use tokio::time::Instant;
 
 /// The number of clients that create the tables before the upgrade.
-const FILLING: usize = 16;
+const FILLING: usize = 32;
 /// The time limit for them.
 const FILLING_MAX: Duration = Duration::from_mins(10);
 /// The number of tables that one client creates after the upgrade.
@@ -63,7 +64,6 @@ impl Size<'_> {
         let addresses = nodes.cql()?;
         self.fill(&addresses, tables).await?;
         self.upgrade(nodes, &addresses).await?;
-        self.memory(nodes)?;
         let leaders = setup.targets().await?.leaders();
         let turns = turns::measure(&leaders, 1, time, setup.folder()).await?;
         report::times("ALTER TABLE, one client", &turns.changes, turns.puts())?;
@@ -71,9 +71,16 @@ impl Size<'_> {
         let mut creating = Load::new(Changing::clients(&leaders.nodes, 1, create_more).await?);
         creating.run(time, CREATED).await?;
         report::times("CREATE TABLE, one client", &creating.outcome, turns.puts())?;
-        for leader in leaders.nodes {
+        self.time("ALTER TABLE, one client, p50", turns.changes.percentile(50))?;
+        self.time("CREATE TABLE, one client, p50", creating.outcome.percentile(50))?;
+        for &leader in &leaders.nodes {
             self.read(leader, &addresses, time).await?;
+            python::measure(leader, DRIVERS).await?;
         }
+        if setup.targets().await?.leaders().nodes != leaders.nodes {
+            report::note("the leader of group 0 has changed meanwhile")?;
+        }
+        self.memory(setup.nodes()?)?;
         let restart = setup.nodes()?.restart().await?;
         self.time("restart of a node until it is ready", restart)
     }
@@ -87,7 +94,7 @@ impl Size<'_> {
         let mut filling = Load::new(Changing::clients(one, FILLING, create).await?);
         filling.run(FILLING_MAX, left / FILLING).await?;
         let rate = Figure::Rate(filling.outcome.rate());
-        self.figure("CREATE TABLE before the upgrade, 16 clients", rate)?;
+        self.figure("CREATE TABLE before the upgrade, 32 clients", rate)?;
         report::errors(&filling.outcome)
     }
 
@@ -111,7 +118,7 @@ impl Size<'_> {
         let highest = |of: fn(&Memory) -> u64| {
             Figure::Megabytes(memory.iter().map(of).max().unwrap_or_default())
         };
-        self.figure("memory after the upgrade (VmRSS), highest node", highest(|node| node.now))?;
+        self.figure("memory after all this (VmRSS), highest node", highest(|node| node.now))?;
         self.figure("  peak since its restart (VmHWM), highest node", highest(|node| node.peak))?;
         let each: Vec<_> = memory.iter().map(|m| format!("{}/{}", m.now, m.peak)).collect();
         report::note(&format!("  of each node: {} MB", each.join(", ")))

@@ -67,6 +67,7 @@ fn required() -> Vec<String> {
         "a wrong hash approved",
         "action of an operator",
         "address changed",
+        "deferred transaction lost",
         "address of another host taken",
         "read answered after a failed transaction",
         "call aborted",
