@@ -201,9 +201,9 @@ impl Action {
         Self::Recreate { node: node.clone(), uid: String::new(), version: 0 }
     }
 
-    /// Returns a placeholder for a request to change the pod template of this StatefulSet. As with
-    /// [`Self::lost_recreate`], an earlier operator may have sent it. `TouchSet` makes the API
-    /// server refuse it.
+    /// Returns a placeholder for a change of the pod template that an earlier operator may have
+    /// requested before its journal was lost. `TouchSet` changes the version of the StatefulSet, so
+    /// that the API server refuses such a late request.
     pub fn lost_template(set: &str) -> Self {
         Self::SetTemplate { set: set.into(), version: 0, flag: false }
     }
