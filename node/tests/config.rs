@@ -343,3 +343,14 @@ fn whoever_has_errors_injected_at_startup_may_inject_others_later() {
     );
     assert!(!may("error_injections_at_startup: [before_left]\nenable_error_injections: false"));
 }
+
+#[test]
+fn blank_seeds_are_reported_unless_another_key_names_some() {
+    for file in ["seeds: ''", "seeds: ' , '", "seed_provider: [{parameters: [{seeds: ''}]}]"] {
+        assert!(read(file, &[]).expect(file).missing.concat().starts_with("seeds is"), "{file}");
+        assert!(read(file, &[("GROUP0_SEEDS", "a")]).expect(file).missing.is_empty(), "{file}");
+    }
+    for file in ["", "seeds: []", "seeds: ''\nseed_provider: [{parameters: [{seeds: a}]}]"] {
+        assert!(read(file, &[]).expect(file).missing.is_empty(), "{file}");
+    }
+}

@@ -127,6 +127,16 @@ impl Keys {
         Ok(Section { key, map })
     }
 
+    /// Whether the seeds are a text without any address, as a template leaves it that was not
+    /// filled in. Must be called before [`Self::seeds`], which consumes the keys.
+    pub fn has_blank_seeds(&self) -> bool {
+        let provider = self.left.get("seed_provider");
+        let nested = provider.and_then(|provider| provider.pointer("/0/parameters/0/seeds"));
+        let given = || self.left.get("seeds").into_iter().chain(nested);
+        let is_blank = |value: &Value| texts(value).is_none_or(|seeds| seeds.is_empty());
+        given().any(Value::is_string) && given().all(is_blank)
+    }
+
     /// Returns the configured seeds: the value of `seeds`, or else that of
     /// `seed_provider[0].parameters[0].seeds`. A provider without this key is an error, because a
     /// node without seeds would found a cluster of its own.

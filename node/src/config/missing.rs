@@ -1,6 +1,6 @@
 //! Finds configuration keys that ask for protection which ScyllaDB has and this release lacks. The
 //! node must not ignore these keys: people would wrongly believe that clients need a password, or
-//! that a dead node is being replaced.
+//! that a dead node is being replaced. Blank seeds are reported in the same way.
 
 use super::keys::{ConfigError, Keys};
 
@@ -28,6 +28,13 @@ pub fn protection(keys: &mut Keys) -> Result<Vec<String>, ConfigError> {
                  a live node lists it"
             ));
         }
+    }
+    if keys.has_blank_seeds() {
+        found.push(
+            "seeds is an empty text, so a new node would found a cluster of its own. Name a node \
+             of the cluster, or leave the key out to found one"
+                .into(),
+        );
     }
     Ok(found)
 }
