@@ -8,6 +8,7 @@ use super::{
     codec::FrameError,
     intake::{self, Chosen, Received, Room},
     places::Start,
+    roster::Listed,
     session::{Answer, Read, Session},
     traces::Trace,
 };
@@ -18,7 +19,6 @@ use group0_core::cql::frame::{
 };
 use std::{
     io,
-    net::IpAddr,
     pin::pin,
     sync::{Arc, atomic::Ordering},
     time::Instant,
@@ -47,7 +47,7 @@ struct Outgoing {
 /// Serves a connection until either side ends it.
 pub(super) async fn run<B: Backend>(
     server: Arc<CqlServer<B>>,
-    client: IpAddr,
+    client: Listed,
     read: impl AsyncRead + Send + Unpin + 'static,
     write: impl AsyncWrite + Unpin,
     start: &Arc<Start>,
@@ -114,7 +114,7 @@ struct Connection<B> {
     frames: BoxStream<'static, Result<Received, FrameError>>,
     events: broadcast::Receiver<Event>,
     session: Arc<Session<B>>,
-    client: IpAddr,
+    client: Listed,
     /// The version of the protocol that the client used last.
     version: u8,
     share: Share,
@@ -169,6 +169,9 @@ impl<B: Backend> Connection<B> {
         self.version = header.version;
         match body.and_then(|body| Request::read(&header, &body)) {
             Ok(request) => {
+                if let Request::Startup(options) = &request {
+                    self.client.start(header.version, options);
+                }
                 self.start(&header, request, room);
                 Next::Go
             }
@@ -185,7 +188,7 @@ impl<B: Backend> Connection<B> {
         let share = self.share.clone();
         let asks = header.flags & flags::TRACING != 0;
         let statement = if asks { session.statement(&request) } else { None };
-        let trace = statement.map(|statement| Trace::begin(self.client, &statement));
+        let trace = statement.map(|statement| Trace::begin(self.client.address.ip(), &statement));
         let id = trace.as_ref().map(|trace| trace.id);
         let to = ReplyTo { version: header.version, stream: header.stream, trace: id };
         self.tasks.spawn(async move {

@@ -12,6 +12,7 @@
 //! * `session` answers requests
 //! * `answers` limits the memory of the answers
 //! * `prepared` stores prepared statements
+//! * `roster` lists the open connections
 //! * `traces` stores the traces of requests
 //! * `client` is a small client for tests and tools
 
@@ -23,6 +24,7 @@ mod connection;
 mod intake;
 mod places;
 mod prepared;
+mod roster;
 mod server;
 mod session;
 mod traces;

@@ -8,10 +8,9 @@
 use super::{Backend, PREPARED_BYTES_MAX, PREPARED_MAX};
 use group0_core::{
     cql::{
-        ast::{Name, Select, SelectItem, Statement, Term},
+        ast::{Select, SelectItem, Statement, Term},
         bind,
         frame::PreparedBody,
-        paging::Page,
         parse::{self, Prepared},
         prepared_id,
         wire::UserTypes,
@@ -20,7 +19,7 @@ use group0_core::{
     value::{CqlType, Value},
 };
 use std::{
-    collections::{BTreeMap, VecDeque},
+    collections::{BTreeMap, VecDeque, btree_map::Entry},
     sync::{Arc, Mutex, PoisonError},
 };
 
@@ -105,27 +104,34 @@ pub(super) async fn describe<B: Backend>(
         id: prepared_id(keyspace.as_deref(), text).to_vec(),
         ..PreparedBody::default()
     };
-    let table = match &prepared.statement {
+    let names = match &prepared.statement {
         Statement::Select(select) => {
-            let result = ask.columns_of(select.items.clone(), &select.from).await?;
-            body.columns = Some(result.columns);
-            (body.keyspace, body.table) = (result.keyspace, result.table);
-            &select.from
+            body.columns = Some(ask.columns_of(select).await?.columns);
+            vec![&select.from]
         }
-        Statement::Modify(modify) => &modify.table,
+        Statement::Modify(modify) => vec![&modify.table],
+        Statement::Batch(writes) => writes.iter().map(|write| &write.table).collect(),
         Statement::Unsupported(what) => {
             return Err(CqlError::Invalid(format!("{what} is not supported by a metadata node")));
         }
-        _ => return Ok(body),
+        _ => Vec::new(),
     };
-    let all = ask.columns_of(Vec::new(), table).await?;
-    body.markers = bind::describe(prepared, text, &all)?;
-    if !body.markers.is_empty() {
-        body.key_markers = key_markers(&ask.partition_key(&all).await, &body.markers);
+    let mut known = BTreeMap::new();
+    for &name in &names {
+        if let Entry::Vacant(entry) = known.entry(name) {
+            let all = ask.columns_of(&Select { from: name.clone(), ..Select::default() }).await?;
+            body.user_types.extend(user_types(backend, &all.keyspace, &all.columns).await);
+            entry.insert(all);
+        }
     }
-    (body.keyspace, body.table) = (all.keyspace, all.table);
-    let columns = body.columns.iter().flatten().chain(&body.markers).cloned().collect::<Vec<_>>();
-    body.user_types = user_types(backend, &body.keyspace, &columns).await;
+    let tables: Vec<_> = names.iter().filter_map(|name| known.get(name)).collect();
+    body.markers = bind::describe(prepared, text, &tables, &body.user_types)?;
+    if let Some(first) = tables.first() {
+        if !body.markers.is_empty() && known.len() == 1 {
+            body.key_markers = key_markers(&ask.partition_key(first).await, &body.markers);
+        }
+        (body.keyspace, body.table) = (first.keyspace.clone(), first.table.clone());
+    }
     Ok(body)
 }
 
@@ -158,22 +164,11 @@ impl<B: Backend> Ask<'_, B> {
         }
     }
 
-    /// Runs a `SELECT` of `items` from a table, to learn the columns of its result. The query has a
+    /// Runs a `SELECT` without its markers, to learn the columns of its result. The query has a
     /// limit of one row, because the caller does not need the rows.
-    async fn columns_of(&self, items: Vec<SelectItem>, from: &Name) -> Result<ResultSet, CqlError> {
+    async fn columns_of(&self, select: &Select) -> Result<ResultSet, CqlError> {
         let limit = Some(Term::Number("1".to_owned()));
-        let (filter, order) = (Vec::new(), Vec::new());
-        let select = Select {
-            json: false,
-            distinct: false,
-            items,
-            from: from.clone(),
-            filter,
-            order,
-            limit,
-            allow_filtering: true,
-            page: Page::default(),
-        };
+        let select = Select { filter: Vec::new(), partition_limit: None, limit, ..select.clone() };
         self.rows(Statement::Select(select), "SELECT, to prepare it".to_owned()).await
     }
 

@@ -6,6 +6,7 @@ use super::{
     connection,
     places::{Place, Places},
     prepared::PreparedCache,
+    roster::Roster,
     traces::Traces,
 };
 use crate::descriptors;
@@ -80,6 +81,7 @@ impl Counts {
 pub struct CqlServer<B> {
     pub(super) backend: B,
     pub(super) prepared: PreparedCache,
+    pub(super) roster: Roster,
     pub(super) traces: Traces,
     pub(super) counts: Arc<Counts>,
     /// Limits the size of all large requests together to [`LARGE_BYTES_MAX`].
@@ -94,6 +96,7 @@ impl<B: Backend> CqlServer<B> {
         Self {
             backend,
             prepared: PreparedCache::default(),
+            roster: Roster::default(),
             traces: Traces::default(),
             counts: Arc::default(),
             room,
@@ -164,9 +167,10 @@ impl<B: Backend> CqlServer<B> {
         shutdown: CancellationToken,
     ) {
         let _open = Open::new(self.counts.clone());
+        let client = self.roster.add(peer, tls.is_some());
         let Some(tls) = tls else {
             let (read, write) = socket.into_split();
-            return connection::run(self, peer.ip(), read, write, &place.start, shutdown).await;
+            return connection::run(self, client, read, write, &place.start, shutdown).await;
         };
         let greeted = tokio::select! {
             greeted = tls.greet(socket) => greeted,
@@ -175,7 +179,7 @@ impl<B: Backend> CqlServer<B> {
         };
         if let Some(stream) = greeted {
             let (read, write) = tokio::io::split(stream);
-            connection::run(self, peer.ip(), read, write, &place.start, shutdown).await;
+            connection::run(self, client, read, write, &place.start, shutdown).await;
         }
     }
 }

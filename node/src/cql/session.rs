@@ -259,7 +259,7 @@ impl<B: Backend> Session<B> {
         } else {
             false
         };
-        let reply = match self.traced(&request) {
+        let reply = match self.own_table(&request) {
             Some(reply) => reply,
             None => self.server.backend.query(request).await,
         };
@@ -286,13 +286,16 @@ impl<B: Backend> Session<B> {
         }
     }
 
-    /// Answers a `SELECT` from the keyspace of the traces, which only this server has. Returns
+    /// Answers a `SELECT` of the traces or the connections, which only this server has. Returns
     /// `None` for any other statement.
-    fn traced(&self, request: &ClientRequest) -> Option<ClientReply> {
+    fn own_table(&self, request: &ClientRequest) -> Option<ClientReply> {
         let Statement::Select(select) = &request.statement else { return None };
         let keyspace = select.from.keyspace.as_ref().or(request.keyspace.as_ref());
-        keyspace.filter(|keyspace| *keyspace == traces::KEYSPACE)?;
-        let rows = self.server.traces.select(select);
+        let rows = match (keyspace?.as_str(), select.from.name.as_str()) {
+            (traces::KEYSPACE, _) => self.server.traces.select(select),
+            ("system", "clients") => self.server.roster.select(select),
+            _ => return None,
+        };
         Some(rows.map_or_else(ClientReply::Error, ClientReply::Rows))
     }
 

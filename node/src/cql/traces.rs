@@ -44,8 +44,7 @@ pub(super) struct Traces(Mutex<VecDeque<Trace>>);
 impl Trace {
     /// Begins a trace.
     pub fn begin(client: IpAddr, statement: &str) -> Self {
-        let elapsed = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        let start = Micros(i64::try_from(elapsed.as_micros()).unwrap_or(i64::MAX));
+        let start = now();
         // Each RandomState hashes with other keys. So two traces that start at the same time get
         // different ids.
         let id = TimeUuid::new(start, RandomState::new().hash_one(start.0)).0;
@@ -102,18 +101,32 @@ impl Traces {
     /// Answers a `SELECT` from a table of [`KEYSPACE`].
     pub fn select(&self, select: &Select) -> Result<ResultSet, CqlError> {
         let name = select.from.name.as_str();
-        let table = system::find_table(&Schema::default(), KEYSPACE, name)
-            .ok_or_else(|| CqlError::Invalid(format!("unconfigured table {name}")))?;
         let traces = self.0.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let rows: Vec<_> = match name {
             "sessions" => traces.iter().map(Trace::session).collect(),
             "events" => traces.iter().flat_map(Trace::events).collect(),
             _ => Vec::new(),
         };
-        let row = |mut row: BTreeMap<&str, Value>| {
-            table.columns.iter().map(|column| row.remove(column.name.as_str())).collect()
-        };
-        let rows = rows.into_iter().map(row).collect();
-        select::select(&system::table_data(table, rows), select, Moment::new(Micros(0), 0))
+        select_from(KEYSPACE, rows, select)
     }
+}
+
+/// Answers a `SELECT` from a system table that has these rows. A missing column is null.
+pub(super) fn select_from(
+    keyspace: &str,
+    rows: Vec<BTreeMap<&str, Value>>,
+    select: &Select,
+) -> Result<ResultSet, CqlError> {
+    let table = system::read::resolve(&Schema::default(), &select.from, Some(keyspace))?;
+    let row = |mut row: BTreeMap<&str, Value>| {
+        table.columns.iter().map(|column| row.remove(column.name.as_str())).collect()
+    };
+    let rows = rows.into_iter().map(row).collect();
+    let moment = Moment::new(now(), RandomState::new().hash_one(0));
+    select::select(&system::table_data(table, rows), select, moment)
+}
+
+fn now() -> Micros {
+    let elapsed = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    Micros(i64::try_from(elapsed.as_micros()).unwrap_or(i64::MAX))
 }

@@ -154,3 +154,21 @@ async fn a_traced_request_can_be_looked_up() {
         assert_eq!(found.set.rows.len(), rows, "{text}");
     }
 }
+
+#[tokio::test]
+async fn a_connection_is_listed_until_it_is_closed() {
+    let (address, _, _) = start().await;
+    let mut listed = TcpStream::connect(address).await.unwrap();
+    exchange(&mut listed, &startup(&[("DRIVER_NAME", "mine")]).write(1)).await;
+    let mut asking = TcpStream::connect(address).await.unwrap();
+    exchange(&mut asking, &startup(&[]).write(1)).await;
+    let select = query("SELECT * FROM system.clients WHERE driver_name = 'mine'").write(1);
+    let mut count = async || match exchange(&mut asking, &select).await.1 {
+        Response::Rows(body) => body.set.rows.len(),
+        other => panic!("{other:?}"),
+    };
+    assert_eq!(count().await, 1);
+    listed.shutdown().await.unwrap();
+    listed.read_to_end(&mut Vec::new()).await.unwrap();
+    assert_eq!(count().await, 0);
+}

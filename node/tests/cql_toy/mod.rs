@@ -94,6 +94,7 @@ impl Toy {
             let columns =
                 std::iter::once(column(key, ColumnRole::PartitionKey)).chain(others).collect();
             toy.add(TableData {
+                user_types: BTreeMap::new(),
                 keyspace: keyspace.to_owned(),
                 table: table.to_owned(),
                 columns,
@@ -201,6 +202,7 @@ impl Toy {
             .map(|column| (column.name.clone(), column.kind.clone(), role(&column.name)))
             .collect();
         let data = TableData {
+            user_types: BTreeMap::new(),
             keyspace: keyspace.to_owned(),
             table: create.name.name.clone(),
             columns,

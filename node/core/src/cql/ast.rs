@@ -33,9 +33,11 @@ pub enum Statement {
     Select(Select),
     /// `INSERT`, `UPDATE`, `DELETE` and `TRUNCATE`
     Modify(Modify),
+    /// `BEGIN BATCH … APPLY BATCH`. A batch with writes can be prepared, but not executed.
+    Batch(Vec<Modify>),
     /// `DESCRIBE`
     Describe(Describe),
-    /// A statement that a metadata node does not support, such as `GRANT`, `BATCH` or
+    /// A statement that a metadata node does not support, such as `GRANT` or
     /// `CREATE FUNCTION`. The text names the unsupported part.
     Unsupported(String),
 }
@@ -60,7 +62,7 @@ impl Statement {
 }
 
 /// `[keyspace.]name`. Parts without quotes are already in lower case.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Name {
     /// If `None`, the keyspace of the session applies.
     pub keyspace: Option<String>,
@@ -350,9 +352,9 @@ pub enum Kind {
 }
 
 /// `SELECT`
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Select {
-    /// `SELECT JSON`, which the executor refuses.
+    /// `SELECT JSON`
     pub json: bool,
     /// `DISTINCT`
     pub distinct: bool,
@@ -362,6 +364,10 @@ pub struct Select {
     pub from: Name,
     /// The relations after `WHERE`. All of them must hold.
     pub filter: Vec<Relation>,
+    /// `GROUP BY`
+    pub groups: Vec<String>,
+    /// `PER PARTITION LIMIT`
+    pub partition_limit: Option<Term>,
     /// `ORDER BY`: each column, and whether it descends.
     pub order: Vec<(String, bool)>,
     /// `LIMIT`
@@ -393,6 +399,8 @@ pub enum SelectExpression {
     Count(String),
     /// `column[key]`
     Element(String, Term),
+    /// `value.field`, with the names of all nested fields.
+    Field(Box<SelectExpression>, Vec<String>),
     /// `CAST(value AS type)`
     Cast(Box<SelectExpression>, CqlType),
     /// Any other function.
@@ -408,7 +416,8 @@ pub struct Relation {
     pub of_token: bool,
     /// The operator.
     pub operator: Operator,
-    /// The right side. There are several terms for `IN (…)`.
+    /// The right side. There are several terms for `IN (…)`. For `m[key] = value`, the only term
+    /// is a call of `element` with the key and the right side.
     pub terms: Vec<Term>,
 }
 
@@ -449,12 +458,14 @@ pub struct Modify {
     /// `IF …`: the change is made only if the stored row satisfies all these relations. Empty if
     /// the change has no condition.
     pub condition: Vec<Relation>,
+    /// `IF EXISTS` or `IF NOT EXISTS`. Such a write can be prepared, but not executed.
+    pub checks_existence: bool,
 }
 
 /// A change to the rows of a table.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Modification {
-    /// `INSERT INTO t (columns) VALUES (terms)`
+    /// `INSERT INTO t (columns) VALUES (terms)`. Empty for `INSERT INTO t JSON …`.
     Insert(Vec<(String, Term)>),
     /// `UPDATE t SET … WHERE …`
     Update {

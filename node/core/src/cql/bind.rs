@@ -2,15 +2,21 @@
 //! marker.
 
 use super::{
-    ast::{Modification, Operator, Relation, Statement, Term},
+    ast::{Modification, Modify, Operator, Relation, Statement, Term},
     frame::Bound,
     lexer::{self, Kind, Token},
     parse::Prepared,
+    signature,
+    wire::UserTypes,
 };
 use crate::{
     io::{CqlError, ResultSet},
     value::CqlType,
 };
+
+/// The marker in `(a, b, …) = ?` has the type blob if there are more columns than this. Each marker
+/// has a copy of its type, so the limit bounds the memory of a statement with many markers.
+const TUPLE_COLUMNS_MAX: usize = 32;
 
 /// Returns the statement with `values` in place of its bind markers. Values without names replace
 /// the markers in their order. A value with a name replaces the marker `:name`, or the marker `?`
@@ -25,7 +31,7 @@ pub fn bind(
         return Err(wrong());
     }
     let mut terms = Vec::with_capacity(values.len());
-    for (position, (marker, _)) in markers(prepared, &[]).iter().enumerate() {
+    for (position, (marker, _)) in markers(prepared, &[], &UserTypes::new()).iter().enumerate() {
         let named = values.iter().find(|(name, _)| name.as_ref() == Some(marker));
         let (_, value) = if are_named { named } else { values.get(position) }.ok_or_else(wrong)?;
         terms.push(match value {
@@ -66,9 +72,12 @@ fn substitute(term: &mut Term, markers: &[Option<String>], values: &[Term]) {
 
 /// Calls `each` for every term in which values can be bound. Schema statements have none.
 fn for_each_term(statement: &mut Statement, each: &mut impl FnMut(&mut Term)) {
+    if let Statement::Modify(modify) = statement {
+        modify.condition.iter_mut().flat_map(|relation| &mut relation.terms).for_each(&mut *each);
+    }
     let (set, filter): (&mut [(String, Term)], &mut [Relation]) = match statement {
         Statement::Select(select) => {
-            select.limit.iter_mut().for_each(&mut *each);
+            select.limit.iter_mut().chain(&mut select.partition_limit).for_each(&mut *each);
             (&mut [], &mut select.filter)
         }
         Statement::Modify(modify) => match &mut modify.change {
@@ -86,26 +95,28 @@ fn for_each_term(statement: &mut Statement, each: &mut impl FnMut(&mut Term)) {
 }
 
 /// Returns the name and type of each bind marker of a statement. A client receives them when it
-/// prepares the statement. `text` is the text of the statement. `table` has all columns of the
-/// statement's table. Returns an error if the table lacks a column that the statement sets, deletes
-/// or restricts in its `WHERE` clause.
+/// prepares the statement. `text` is the text of the statement. `tables` has all columns of the
+/// statement's table, or of the table of each write in a batch. Returns an error if a table lacks a
+/// column that the statement sets, deletes or compares.
 pub fn describe(
     prepared: &Prepared,
     text: &str,
-    table: &ResultSet,
+    tables: &[&ResultSet],
+    types: &UserTypes,
 ) -> Result<Vec<(String, CqlType)>, CqlError> {
-    let (set, filter, deleted) = parts(&prepared.statement);
-    let filtered = filter.iter().flat_map(|relation| &relation.columns);
-    let mut named = set.iter().map(|(column, _)| column).chain(filtered).chain(deleted);
-    let is_unknown = |column: &&String| !table.columns.iter().any(|(name, _)| name == *column);
-    if let Some(unknown) = named.find(is_unknown) {
-        return Err(CqlError::Invalid(format!(
-            "Undefined column name {unknown} in table {}.{}",
-            table.keyspace, table.table
-        )));
+    for (clauses, table) in Clauses::all(&prepared.statement).iter().zip(tables) {
+        let compared = clauses.relations().flat_map(|relation| &relation.columns);
+        let set = clauses.set.iter().map(|(column, _)| column);
+        let is_unknown = |column: &&String| !table.columns.iter().any(|(name, _)| name == *column);
+        if let Some(unknown) = set.chain(compared).chain(clauses.deleted).find(is_unknown) {
+            return Err(CqlError::Invalid(format!(
+                "Undefined column name {unknown} in table {}.{}",
+                table.keyspace, table.table
+            )));
+        }
     }
-    let mut found = markers(prepared, &table.columns);
-    for (position, marker) in unparsed(prepared, text, &table.columns) {
+    let mut found = markers(prepared, tables, types);
+    for (position, marker) in unparsed(prepared, text, tables) {
         if let Some(known) = found.get_mut(position) {
             let name = prepared.markers.get(position).cloned().flatten();
             *known = (name.unwrap_or(marker.0), marker.1);
@@ -120,10 +131,13 @@ pub fn describe(
 fn unparsed(
     prepared: &Prepared,
     text: &str,
-    columns: &[(String, CqlType)],
+    tables: &[&ResultSet],
 ) -> Vec<(usize, (String, CqlType))> {
     let tokens = lexer::tokens(text).map(|tokens| tokens.list).unwrap_or_default();
+    let mut writes = 0_usize;
     let described = |(i, token): (usize, &Token<'_>)| {
+        let verbs = ["insert", "update", "delete"];
+        writes += usize::from(verbs.iter().any(|verb| token.text.eq_ignore_ascii_case(verb)));
         let before = |distance: usize| tokens.get(i.checked_sub(distance)?);
         let position = match token.kind {
             Kind::Bind(position) => position,
@@ -136,8 +150,10 @@ fn unparsed(
         let marker = match before(1)?.text.to_ascii_lowercase().as_str() {
             "ttl" => ("[ttl]".to_owned(), CqlType::Int),
             "timestamp" => ("[timestamp]".to_owned(), CqlType::Bigint),
+            "json" => ("[json]".to_owned(), CqlType::Text),
             "timeout" => ("[timeout]".to_owned(), CqlType::Duration),
             "[" => {
+                let columns = &tables.get(writes.saturating_sub(1))?.columns;
                 let column = before(2)?.text.trim_matches('"');
                 let (name, kind) =
                     columns.iter().find(|(name, _)| name.eq_ignore_ascii_case(column))?;
@@ -170,126 +186,179 @@ fn inner(kind: &CqlType) -> CqlType {
     }
 }
 
-/// The assignments and relations of a statement, and the columns that it deletes.
-fn parts(statement: &Statement) -> (&[(String, Term)], &[Relation], &[String]) {
-    match statement {
-        Statement::Select(select) => (&[], &select.filter, &[]),
-        Statement::Modify(modify) => match &modify.change {
-            Modification::Insert(values) => (values, &[], &[]),
-            Modification::Update { set, filter } => (set, filter, &[]),
-            Modification::Delete { columns, filter } => (&[], filter, columns),
-            Modification::Truncate => (&[], &[], &[]),
-        },
-        _ => (&[], &[], &[]),
+/// The parts of one read or write that name columns.
+#[derive(Default)]
+struct Clauses<'s> {
+    set: &'s [(String, Term)],
+    filter: &'s [Relation],
+    condition: &'s [Relation],
+    deleted: &'s [String],
+}
+
+impl<'s> Clauses<'s> {
+    fn all(statement: &'s Statement) -> Vec<Self> {
+        match statement {
+            Statement::Select(select) => vec![Self { filter: &select.filter, ..Self::default() }],
+            Statement::Modify(modify) => vec![Self::of(modify)],
+            Statement::Batch(writes) => writes.iter().map(Self::of).collect(),
+            _ => Vec::new(),
+        }
+    }
+
+    fn of(modify: &'s Modify) -> Self {
+        let rest = Self { condition: &modify.condition, ..Self::default() };
+        match &modify.change {
+            Modification::Insert(set) => Self { set, ..rest },
+            Modification::Update { set, filter } => Self { set, filter, ..rest },
+            Modification::Delete { columns, filter } => Self { filter, deleted: columns, ..rest },
+            Modification::Truncate => rest,
+        }
+    }
+
+    fn relations(&self) -> impl Iterator<Item = &'s Relation> {
+        self.filter.iter().chain(self.condition)
     }
 }
 
 /// Returns the name and type of each bind marker, derived from the columns of the table. The marker
 /// of an unknown column has the type blob. A marker in a clause that is missing from the parsed
 /// statement has the type bigint.
-fn markers(prepared: &Prepared, columns: &[(String, CqlType)]) -> Vec<(String, CqlType)> {
+fn markers(
+    prepared: &Prepared,
+    tables: &[&ResultSet],
+    types: &UserTypes,
+) -> Vec<(String, CqlType)> {
     let attribute = |name: &Option<String>| {
         (name.clone().unwrap_or_else(|| "[attribute]".to_owned()), CqlType::Bigint)
     };
-    let mut found = Markers(prepared.markers.iter().map(attribute).collect());
-    let type_of = |column: &str| {
-        columns
-            .iter()
-            .find(|(name, _)| name == column)
-            .map_or(CqlType::Blob, |(_, kind)| kind.clone())
-    };
+    let mut markers = Markers { found: prepared.markers.iter().map(attribute).collect(), types };
     if let Statement::Select(select) = &prepared.statement {
-        select.limit.iter().for_each(|limit| found.place(limit, "[limit]", &CqlType::Int));
+        markers.place_all(&select.limit, "[limit]", &CqlType::Int);
+        markers.place_all(&select.partition_limit, "[per_partition_limit]", &CqlType::Int);
     }
-    let (set, filter, _) = parts(&prepared.statement);
-    for (name, term) in set {
-        found.place(term, name, &type_of(name));
+    for (i, clauses) in Clauses::all(&prepared.statement).iter().enumerate() {
+        let columns = tables.get(i).map_or(&[][..], |table| &table.columns);
+        for (name, term) in clauses.set {
+            markers.place(term, name, &type_of(columns, name));
+        }
+        for relation in clauses.relations() {
+            markers.relation(relation, columns);
+        }
     }
-    for relation in filter {
-        relation_markers(relation, &type_of, &mut found);
-    }
-    found.0
+    markers.found
 }
 
-/// The name and type of each marker, as far as they are known.
-struct Markers(Vec<(String, CqlType)>);
+fn type_of(columns: &[(String, CqlType)], column: &str) -> CqlType {
+    columns.iter().find(|(name, _)| name == column).map_or(CqlType::Blob, |(_, kind)| kind.clone())
+}
 
-impl Markers {
+struct Markers<'t> {
+    /// The name and type of each marker, as far as they are known.
+    found: Vec<(String, CqlType)>,
+    types: &'t UserTypes,
+}
+
+impl Markers<'_> {
     /// Records that `term` is a value of this column. The markers may be inside the term.
     fn place(&mut self, term: &Term, column: &str, kind: &CqlType) {
-        let value = format!("value({column})");
         match term {
             Term::Bind(position) => {
-                if let Some(marker) = self.0.get_mut(*position) {
+                if let Some(marker) = self.found.get_mut(*position) {
                     *marker = (column.to_owned(), kind.clone());
                 }
             }
             Term::NamedBind(marker) => {
-                let named = self.0.iter_mut().filter(|(name, _)| name == marker);
+                let named = self.found.iter_mut().filter(|(name, _)| name == marker);
                 named.for_each(|(_, marker)| *marker = kind.clone());
             }
+            Term::Spread(list) => {
+                self.place(list, &format!("in({column})"), &CqlType::List(Box::new(kind.clone())));
+            }
             Term::List(terms) | Term::Set(terms) => {
-                for term in terms {
-                    self.place(term, &value, &inner(kind));
-                }
+                self.place_all(terms, &format!("value({column})"), &inner(kind));
             }
             Term::Map(pairs) => {
-                let (of_key, of_value) = (key(column, kind), inner(kind));
-                for (key, term) in pairs {
-                    self.place(key, &of_key.0, &of_key.1);
-                    self.place(term, &value, &of_value);
+                for (at, value) in pairs {
+                    self.element(at, std::slice::from_ref(value), column, kind);
                 }
             }
             Term::Tuple(terms) => {
-                let CqlType::Tuple(kinds) = kind.without_frozen() else { return };
+                let CqlType::Tuple(kinds) = kind.without_frozen() else {
+                    return self.place_all(terms, column, kind);
+                };
                 for (i, (term, kind)) in terms.iter().zip(kinds).enumerate() {
                     self.place(term, &format!("{column}[{i}]"), kind);
                 }
             }
-            // The parser reads `c = c + ?` as a call of `sum`, and `m[k] = ?` as one of `element`.
-            Term::Call(function, terms) => match (function.as_str(), terms.as_slice()) {
-                ("sum", [term]) => self.place(term, column, kind),
-                ("element", [at, term]) => {
-                    let of_key = key(column, kind);
-                    self.place(at, &of_key.0, &of_key.1);
-                    self.place(term, &value, &inner(kind));
-                }
-                _ => {}
-            },
+            Term::Call(function, terms) => self.call(function, terms, column, kind),
             _ => {}
         }
     }
-}
 
-fn relation_markers(relation: &Relation, type_of: &impl Fn(&str) -> CqlType, found: &mut Markers) {
-    if relation.of_token {
-        let place = |term| found.place(term, "partition key token", &CqlType::Bigint);
-        return relation.terms.iter().for_each(place);
-    }
-    let Some(column) = relation.columns.first() else { return };
-    if relation.columns.len() > 1 {
-        let tuples = relation
-            .terms
-            .iter()
-            .filter_map(|term| if let Term::Tuple(terms) = term { Some(terms) } else { None });
-        for (name, term) in tuples.flat_map(|terms| relation.columns.iter().zip(terms)) {
-            found.place(term, name, &type_of(name));
+    fn place_all<'a>(
+        &mut self,
+        terms: impl IntoIterator<Item = &'a Term>,
+        column: &str,
+        kind: &CqlType,
+    ) {
+        for term in terms {
+            self.place(term, column, kind);
         }
-        return;
     }
-    let kind = type_of(column);
-    let (name, kind) = match relation.operator {
-        Operator::Contains => (format!("value({column})"), inner(&kind)),
-        Operator::ContainsKey => key(column, &kind),
-        _ => (column.clone(), kind),
-    };
-    for term in &relation.terms {
-        match term {
-            Term::Spread(inner) => {
-                let list = CqlType::List(Box::new(kind.clone()));
-                found.place(inner, &format!("in({column})"), &list);
+
+    /// The parser reads `c = c + ?` as a call of `sum`, `c = c - ?` as one of `difference`, and
+    /// `m[k] = ?` as one of `element`.
+    fn call(&mut self, function: &str, terms: &[Term], column: &str, kind: &CqlType) {
+        match (function, terms, kind) {
+            ("difference", _, CqlType::Map(key, _)) => {
+                self.place_all(terms, column, &CqlType::Set(key.clone()));
             }
-            term => found.place(term, &name, &kind),
+            ("sum" | "difference", ..) => self.place_all(terms, column, kind),
+            ("element", [at, values @ ..], _) => self.element(at, values, column, kind),
+            _ => {
+                if let Some(argument) = signature::argument(function) {
+                    self.place_all(terms, &format!("arg0(system.{function})"), &argument);
+                }
+            }
+        }
+    }
+
+    /// Records that `values` belong to the key, the position or the field `at` of this column.
+    fn element(&mut self, at: &Term, values: &[Term], column: &str, kind: &CqlType) {
+        if let (CqlType::UserType(name), Term::Text(field)) = (kind.without_frozen(), at) {
+            let fields = self.types.get(name).map_or(&[][..], Vec::as_slice);
+            return self.place_all(values, &format!("{column}.{field}"), &type_of(fields, field));
+        }
+        let (name, of_key) = key(column, kind);
+        self.place(at, &name, &of_key);
+        self.place_all(values, &format!("value({column})"), &inner(kind));
+    }
+
+    fn relation(&mut self, relation: &Relation, columns: &[(String, CqlType)]) {
+        let names = &relation.columns;
+        let kinds: Vec<_> = names.iter().map(|name| type_of(columns, name)).collect();
+        let (name, kind) = match (names.as_slice(), kinds.as_slice(), relation.operator) {
+            _ if relation.of_token => ("partition key token".to_owned(), CqlType::Bigint),
+            ([name], [kind], Operator::Contains) => (format!("value({name})"), inner(kind)),
+            ([name], [kind], Operator::ContainsKey) => key(name, kind),
+            ([name], [kind], _) => (name.clone(), kind.clone()),
+            _ if names.len() > TUPLE_COLUMNS_MAX => ("[tuple]".to_owned(), CqlType::Blob),
+            _ => (format!("({})", names.join(",")), CqlType::Tuple(kinds.clone())),
+        };
+        for term in &relation.terms {
+            match term {
+                Term::Call(function, parts) if relation.of_token && function == "token" => {
+                    for (i, (part, kind)) in parts.iter().zip(&kinds).enumerate() {
+                        self.place(part, &format!("arg{i}(system.token)"), kind);
+                    }
+                }
+                Term::Tuple(parts) if names.len() > 1 => {
+                    for ((part, name), kind) in parts.iter().zip(names).zip(&kinds) {
+                        self.place(part, name, kind);
+                    }
+                }
+                term => self.place(term, &name, &kind),
+            }
         }
     }
 }
@@ -333,6 +402,7 @@ mod tests {
             ("c", "int"),
             ("v", "uuid"),
             ("n", "counter"),
+            ("p", "place"),
             ("l", "list<int>"),
             ("m", "map<text, frozen<set<int>>>"),
         ];
@@ -346,7 +416,8 @@ mod tests {
     }
 
     fn described(text: &str) -> Result<String, CqlError> {
-        let found = describe(&prepare(text).unwrap(), text, &table())?;
+        let types = UserTypes::from([("place".into(), vec![("zip".into(), CqlType::Int)])]);
+        let found = describe(&prepare(text).unwrap(), text, &[&table(), &table()], &types)?;
         let texts: Vec<_> = found.iter().map(|(name, kind)| format!("{name} {kind}")).collect();
         Ok(texts.join(", "))
     }
@@ -368,6 +439,22 @@ mod tests {
                 "UPDATE t SET m[?] = ?, l[?] = 1 WHERE k = ?",
                 "key(m) text, value(m) frozen<set<int>>, idx(l) int, k text",
             ),
+            ("INSERT INTO t (k) VALUES (?) IF NOT EXISTS USING TTL ?", "k text, [ttl] int"),
+            ("INSERT INTO t JSON ? DEFAULT UNSET", "[json] text"),
+            (
+                "DELETE FROM t WHERE k = ? IF c = ? AND l[?] > ?",
+                "k text, c int, idx(l) int, value(l) int",
+            ),
+            ("UPDATE t SET m = m - ? WHERE k = 'a' IF EXISTS", "m set<text>"),
+            ("UPDATE t SET p = {zip: ?}, p.zip = ? WHERE k = 'a'", "p.zip int, p.zip int"),
+            ("SELECT * FROM t WHERE v > minTimeuuid(?)", "arg0(system.mintimeuuid) timestamp"),
+            ("SELECT * FROM t WHERE token(k) > token(?)", "arg0(system.token) text"),
+            ("SELECT * FROM t WHERE (c, v) > ? AND (c) < (?)", "(c,v) tuple<int, uuid>, c int"),
+            ("SELECT * FROM t PER PARTITION LIMIT ?", "[per_partition_limit] int"),
+            (
+                "BEGIN BATCH DELETE l[?] FROM t WHERE k = ?; INSERT INTO t JSON ? APPLY BATCH",
+                "idx(l) int, k text, [json] text",
+            ),
             ("DELETE m[?] FROM t WHERE k = ?", "key(m) text, k text"),
             ("SELECT * FROM t WHERE m CONTAINS KEY ?", "key(m) text"),
             ("SELECT * FROM t USING TIMEOUT ?", "[timeout] duration"),
@@ -382,6 +469,8 @@ mod tests {
             "INSERT INTO t (k, nope) VALUES (?, ?)",
             "UPDATE t SET nope = 1 WHERE k = ?",
             "SELECT k FROM t WHERE nope = ?",
+            "DELETE FROM t WHERE k = ? IF nope = ?",
+            "BEGIN BATCH DELETE FROM t WHERE k = ? DELETE FROM t WHERE nope = 1 APPLY BATCH",
             "DELETE nope FROM t WHERE k = 'a'",
         ] {
             let error = CqlError::Invalid("Undefined column name nope in table ks.t".to_owned());

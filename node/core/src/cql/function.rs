@@ -4,7 +4,7 @@ use super::{
     ast::{SelectExpression, Term},
     constant,
     select::{ColumnRole, TableData},
-    token, wire,
+    signature, token, wire,
 };
 use crate::{
     ids::{Micros, TimeUuid},
@@ -49,6 +49,8 @@ enum Source {
     /// A value of a map, by its key.
     Element(usize, Value),
     Now,
+    /// No cell has a write time or expires. Also a value of a table that has no rows.
+    Null,
     Uuid,
     /// The token of the partition key, whose columns have these positions.
     Token(Vec<usize>),
@@ -66,12 +68,18 @@ impl Computed {
                 Ok(Self { name: column.clone(), kind, source: Source::Column(position) })
             }
             SelectExpression::Element(column, key) => Self::element(table, column, key),
+            SelectExpression::Field(value, fields) => fields
+                .iter()
+                .try_fold(Self::new(table, value)?, |value, name| value.field(table, name)),
             SelectExpression::Cast(value, kind) => {
                 let value = Self::new(table, value)?;
                 let name = format!("cast({} as {kind})", value.name);
                 if !can_cast(&value.kind, kind) {
                     let from = &value.kind;
                     return Err(CqlError::Invalid(format!("{from} cannot be cast to {kind}")));
+                }
+                if matches!(kind, CqlType::Decimal | CqlType::Varint) {
+                    table.check_empty(&name)?;
                 }
                 Ok(value.converted(name, kind.clone()))
             }
@@ -122,21 +130,65 @@ impl Computed {
             }
             "currentdate" if kinds.is_empty() => return Ok(now().converted(name, CqlType::Date)),
             "currenttime" if kinds.is_empty() => return Ok(now().converted(name, CqlType::Time)),
+            "writetime" => return Self::of_cell(table, function, &arguments, CqlType::Bigint),
+            "ttl" => return Self::of_cell(table, function, &arguments, CqlType::Int),
             "token" => return Self::token(table, name, &arguments),
             "totimestamp" | "dateof" if is_time => CqlType::Timestamp,
             "todate" if is_time => CqlType::Date,
             "tounixtimestamp" | "unixtimestampof" if is_time => CqlType::Bigint,
             _ => {
+                if let Some(kind) = signature::result(function, &kinds) {
+                    table.check_empty(function)?;
+                    return Ok(Self { name, kind, source: Source::Null });
+                }
                 let kinds: Vec<_> = kinds.into_iter().map(ToString::to_string).collect();
                 return Err(CqlError::Invalid(format!(
-                    "Unknown function '{function}({})': a metadata node offers count, token, now, \
-                     uuid, CAST, and conversions of times",
+                    "Unknown function '{function}({})': check its name and its arguments",
                     kinds.join(", ")
                 )));
             }
         };
         let argument = arguments.into_iter().next().unwrap_or_else(now);
         Ok(argument.converted(name, result))
+    }
+
+    /// A field of a user type. Only the empty tables of users have such types.
+    fn field(self, table: &TableData, field: &str) -> Result<Self, CqlError> {
+        let fields = match self.kind.without_frozen() {
+            CqlType::UserType(name) => table.user_types.get(name),
+            _ => None,
+        };
+        let Some((_, kind)) = fields.into_iter().flatten().find(|(name, _)| name == field) else {
+            let Self { name, kind, .. } = self;
+            return Err(CqlError::Invalid(format!("{name} of type {kind} has no field {field}")));
+        };
+        Ok(Self { name: self.name + "." + field, kind: kind.clone(), source: Source::Null })
+    }
+
+    /// `WRITETIME` or `TTL`, which need a column that is stored as one cell.
+    fn of_cell(
+        table: &TableData,
+        function: &str,
+        arguments: &[Self],
+        kind: CqlType,
+    ) -> Result<Self, CqlError> {
+        let [Self { name, kind: stored, source: Source::Column(position) }] = arguments else {
+            return Err(CqlError::Syntax(format!("{function} takes the name of one column")));
+        };
+        let obstacle = match (table.role(*position), stored) {
+            (ColumnRole::PartitionKey | ColumnRole::Clustering { .. }, _) => "PRIMARY KEY part",
+            (_, CqlType::List(_) | CqlType::Set(_) | CqlType::Map(..) | CqlType::UserType(_)) => {
+                "non-frozen column"
+            }
+            _ => {
+                return Ok(Self {
+                    name: format!("{function}({name})"),
+                    kind,
+                    source: Source::Null,
+                });
+            }
+        };
+        Err(CqlError::Invalid(format!("Cannot use {function} on {obstacle} {name}")))
     }
 
     fn token(table: &TableData, name: String, arguments: &[Self]) -> Result<Self, CqlError> {
@@ -170,6 +222,7 @@ impl Computed {
                 }
                 _ => None,
             },
+            Source::Null => None,
             Source::Now => Some(Value::Uuid(moment.random.time_uuid(moment.wall).0)),
             Source::Uuid => Some(Value::Uuid(moment.random.uuid())),
             Source::Token(key) => token_of(table, key, row).map(Value::Bigint),
@@ -198,7 +251,7 @@ pub fn token_of(table: &TableData, key: &[usize], row: &[Option<Value>]) -> Opti
     Some(token::token(&parts.collect::<Option<Vec<_>>>()?))
 }
 
-const fn is_number(kind: &CqlType) -> bool {
+pub(super) const fn is_number(kind: &CqlType) -> bool {
     matches!(
         kind,
         CqlType::Tinyint
@@ -208,6 +261,8 @@ const fn is_number(kind: &CqlType) -> bool {
             | CqlType::Counter
             | CqlType::Float
             | CqlType::Double
+            | CqlType::Decimal
+            | CqlType::Varint
     )
 }
 
@@ -354,6 +409,7 @@ mod tests {
                 column("n", "int", ColumnRole::Regular),
                 column("m", "map<text, text>", ColumnRole::Regular),
             ],
+            user_types: wire::UserTypes::new(),
             rows: vec![vec![
                 Some(Value::text("123")),
                 Some(Value::Int(300)),
@@ -428,7 +484,11 @@ mod tests {
     #[test]
     fn what_makes_no_sense_is_refused() {
         for item in [
-            "max(n)",
+            "sum(key)",
+            "toJson(n)",
+            "writetime(key)",
+            "ttl(m)",
+            "n.field",
             "now(n)",
             "toTimestamp(n)",
             "dateOf(currentTimestamp())",

@@ -186,9 +186,9 @@ fn skip_blanks(text: &str, mut at: usize) -> Result<usize, Failure> {
         let blanks = rest.len() - rest.trim_start().len();
         let rest = rest.trim_start();
         let comment = if rest.starts_with("--") || rest.starts_with("//") {
-            rest.find('\n').unwrap_or(rest.len())
-        } else if rest.starts_with("/*") {
-            rest.find("*/").ok_or(Failure::at(at + blanks))? + 2
+            rest.find(['\n', '\r']).unwrap_or(rest.len())
+        } else if let Some(inside) = rest.strip_prefix("/*") {
+            inside.find("*/").ok_or(Failure::at(at + blanks))? + 4
         } else {
             return Ok(at + blanks);
         };
@@ -274,7 +274,7 @@ fn number(bytes: &[u8], sign: usize) -> usize {
         let after = bytes.get(len + 1).is_some_and(u8::is_ascii_digit);
         let exponent = len > 0 && matches!(bytes.get(len - 1), Some(b'e' | b'E'));
         match bytes.get(len) {
-            Some(b'.') if after => len += 1,
+            Some(b'.') => len += 1,
             Some(b'+' | b'-') if after && exponent => len += 1,
             _ => return len,
         }

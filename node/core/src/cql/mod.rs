@@ -16,6 +16,7 @@ mod lexer;
 pub mod paging;
 pub mod parse;
 pub mod select;
+mod signature;
 mod token;
 pub mod wire;
 

@@ -8,6 +8,7 @@ use super::{
     constant,
     function::{self, Computed, Moment},
     paging::{Page, Position},
+    wire::UserTypes,
 };
 use crate::{
     ids::TimeUuid,
@@ -15,7 +16,7 @@ use crate::{
     schema::ddl::COLUMNS_MAX,
     value::{CqlType, Value},
 };
-use std::cmp::Ordering;
+use std::{cmp::Ordering, collections::BTreeMap};
 
 /// The maximum memory of the rows of one result in bytes. A larger result is refused. ScyllaDB
 /// limits results without pages to 100 MB.
@@ -50,6 +51,8 @@ pub struct TableData {
     pub table: String,
     /// Its columns, in the order that `SELECT *` shows them.
     pub columns: Vec<(String, CqlType, ColumnRole)>,
+    /// The user types of its keyspace. Only the selection of a field needs them.
+    pub user_types: UserTypes,
     /// Its rows in the order of their primary key, each as long as `columns`.
     pub rows: Vec<Vec<Option<Value>>>,
 }
@@ -74,7 +77,15 @@ impl TableData {
         self.columns.get(position).map_or(&CqlType::Blob, |(_, kind, _)| kind)
     }
 
-    fn role(&self, position: usize) -> ColumnRole {
+    /// Refuses a feature for which the node knows the types of the result, but computes no values.
+    pub(super) fn check_empty(&self, feature: &str) -> Result<(), CqlError> {
+        if self.rows.is_empty() {
+            return Ok(());
+        }
+        Err(CqlError::Invalid(format!("{feature} is not supported for system tables")))
+    }
+
+    pub(super) fn role(&self, position: usize) -> ColumnRole {
         self.columns.get(position).map_or(ColumnRole::Regular, |(_, _, role)| *role)
     }
 }
@@ -86,17 +97,18 @@ pub fn select(
     select: &Select,
     mut moment: Moment,
 ) -> Result<ResultSet, CqlError> {
-    if select.json {
-        return Err(CqlError::Invalid("SELECT JSON is not supported".to_owned()));
-    }
     let outputs = outputs(table, &select.items)?;
     let conditions = select
         .filter
         .iter()
         .map(|relation| Condition::new(table, relation))
         .collect::<Result<Vec<_>, _>>()?;
+    let partition_limit = limit(select.partition_limit.as_ref())?;
     let limit = limit(select.limit.as_ref())?;
     let order = Order::new(table, select, &outputs)?;
+    if select.json || !select.groups.is_empty() {
+        return without_rows(table, select, outputs);
+    }
     let mut rows: Vec<&Row> = table
         .rows
         .iter()
@@ -105,6 +117,9 @@ pub fn select(
     rows.sort_by(|a, b| order.compare(a, b));
     if select.distinct {
         rows.dedup_by(|a, b| order.compare(a, b).is_eq());
+    }
+    if partition_limit < rows.len() {
+        limit_partitions(table, &mut rows, partition_limit);
     }
     if is_by_row(&outputs) {
         order.skip(&mut rows, &select.page, limit);
@@ -120,6 +135,41 @@ pub fn select(
     let columns = outputs.into_iter().map(|output| (output.name, output.kind)).collect();
     let (keyspace, name) = (table.keyspace.clone(), table.table.clone());
     Ok(ResultSet { keyspace, table: name, columns, rows, next })
+}
+
+/// Answers `SELECT JSON` and `GROUP BY` for a table without rows.
+fn without_rows(
+    table: &TableData,
+    select: &Select,
+    outputs: Vec<Output>,
+) -> Result<ResultSet, CqlError> {
+    table.check_empty(if select.json { "SELECT JSON" } else { "GROUP BY" })?;
+    for column in &select.groups {
+        if matches!(table.role(table.position(column)?), ColumnRole::Regular | ColumnRole::Static) {
+            return Err(CqlError::Invalid(format!("GROUP BY needs key columns, not {column}")));
+        }
+    }
+    if select.groups.is_empty() && !is_by_row(&outputs) {
+        return Err(CqlError::Invalid("SELECT JSON of aggregates is not supported".to_owned()));
+    }
+    let columns = if select.json {
+        vec![("[json]".to_owned(), CqlType::Text)]
+    } else {
+        outputs.into_iter().map(|output| (output.name, output.kind)).collect()
+    };
+    let (keyspace, table) = (table.keyspace.clone(), table.table.clone());
+    Ok(ResultSet { keyspace, table, columns, ..ResultSet::default() })
+}
+
+/// Keeps the first `limit` rows of each partition.
+fn limit_partitions(table: &TableData, rows: &mut Vec<&Row>, limit: usize) {
+    let key = function::partition_key(table);
+    let mut counts = BTreeMap::<Vec<_>, usize>::new();
+    rows.retain(|&row| {
+        let count = counts.entry(key.iter().map(|i| row.get(*i)).collect()).or_default();
+        *count += 1;
+        *count <= limit
+    });
 }
 
 /// Returns an error if the `WHERE` clause restricts a column that the table does not have.
@@ -140,6 +190,10 @@ enum Source {
     Row(Computed),
     CountAll,
     Count(usize),
+    /// The value that has this order to all others: `min` or `max`.
+    Extreme(Computed, Ordering),
+    /// `sum` or `avg` of no rows.
+    Zero,
 }
 
 fn outputs(table: &TableData, items: &[SelectItem]) -> Result<Vec<Output>, CqlError> {
@@ -166,6 +220,11 @@ fn output(table: &TableData, expression: &SelectExpression) -> Result<Output, Cq
         SelectExpression::Count(column) => {
             (format!("system.count({column})"), Source::Count(table.position(column)?))
         }
+        SelectExpression::Call(function, arguments)
+            if matches!(function.as_str(), "min" | "max" | "sum" | "avg") =>
+        {
+            return aggregate(table, function, arguments);
+        }
         expression => {
             let computed = Computed::new(table, expression)?;
             return Ok(Output {
@@ -178,8 +237,27 @@ fn output(table: &TableData, expression: &SelectExpression) -> Result<Output, Cq
     Ok(Output { name, kind: CqlType::Bigint, source })
 }
 
-/// Whether the `SELECT` contains no `count`. Its result then has one row for each selected row of
-/// the table. With a `count`, the result has a single row, in which the other items have the values
+fn aggregate(
+    table: &TableData,
+    function: &str,
+    arguments: &[SelectExpression],
+) -> Result<Output, CqlError> {
+    let [argument] = arguments else {
+        return Err(CqlError::Invalid(format!("{function} takes one argument")));
+    };
+    let value = Computed::new(table, argument)?;
+    let (name, kind) = (format!("system.{function}({})", value.name), value.kind.clone());
+    let source = match function {
+        "min" => Source::Extreme(value, Ordering::Less),
+        "max" => Source::Extreme(value, Ordering::Greater),
+        _ if function::is_number(&kind) => table.check_empty(function).map(|()| Source::Zero)?,
+        _ => return Err(CqlError::Invalid(format!("{function} takes a number, not {kind}"))),
+    };
+    Ok(Output { name, kind, source })
+}
+
+/// Whether the `SELECT` has no aggregate. Its result then has one row for each selected row of
+/// the table. With one, the result has a single row, in which the other items have the values
 /// of the first selected row.
 fn is_by_row(outputs: &[Output]) -> bool {
     outputs.iter().all(|output| matches!(output.source, Source::Row(_)))
@@ -198,6 +276,13 @@ fn project(
     let has = |row: &&&Row, position: usize| row.get(position).is_some_and(Option::is_some);
     let mut cell = |output: &Output, row: Option<&Row>| match &output.source {
         Source::Row(computed) => computed.value(table, row?, moment),
+        Source::Extreme(computed, wanted) => {
+            let values = rows.iter().filter_map(|row| computed.value(table, row, moment));
+            values.reduce(|a, b| if compare(&output.kind, &b, &a) == *wanted { b } else { a })
+        }
+        // A decimal has a scale of four bytes, and then its digits.
+        Source::Zero if output.kind == CqlType::Decimal => Some(Value::Blob(vec![0; 5])),
+        Source::Zero => constant::value("", &Term::Number("0".into()), &output.kind).ok()?,
         Source::CountAll => count(rows.len()),
         Source::Count(i) => count(rows.iter().filter(|row| has(row, *i)).count()),
     };
@@ -501,236 +586,4 @@ fn operand(operator: Operator, kind: &CqlType) -> Option<&CqlType> {
 }
 
 #[cfg(test)]
-mod tests {
-    #![allow(clippy::unwrap_used)]
-    use super::*;
-    use crate::{
-        cql::{ast::Statement, parse::parse},
-        ids::Micros,
-    };
-    use expect_test::{Expect, expect};
-    use std::fmt::Write;
-
-    fn table() -> TableData {
-        let column = |name: &str, kind, role| (name.to_owned(), kind, role);
-        let row = |a: &str, b: i32, c: Option<&str>| {
-            vec![Some(Value::text(a)), Some(Value::Int(b)), c.map(|c| Value::text_set([c, "all"]))]
-        };
-        TableData {
-            keyspace: "ks".to_owned(),
-            table: "t".to_owned(),
-            columns: vec![
-                column("a", CqlType::Text, ColumnRole::PartitionKey),
-                column("b", CqlType::Int, ColumnRole::Clustering { descending: false }),
-                column("Tags", CqlType::Set(Box::new(CqlType::Text)), ColumnRole::Regular),
-            ],
-            rows: vec![row("x", 1, Some("red")), row("x", 2, None), row("y", 1, Some("blue"))],
-        }
-    }
-
-    fn check(texts: &[&str], expected: &Expect) {
-        let mut transcript = String::new();
-        for text in texts {
-            let Statement::Select(statement) = parse(text).unwrap() else { unreachable!() };
-            writeln!(transcript, "{text}").unwrap();
-            match select(&table(), &statement, Moment::new(Micros(0), 0)) {
-                Err(error) => writeln!(transcript, "    {error:?}").unwrap(),
-                Ok(set) => {
-                    let columns: Vec<_> =
-                        set.columns.iter().map(|(name, kind)| format!("{name} {kind}")).collect();
-                    writeln!(transcript, "    {}", columns.join(", ")).unwrap();
-                    for row in set.rows {
-                        let cells: Vec<_> = row
-                            .into_iter()
-                            .map(|cell| cell.map_or("null".to_owned(), |v| format!("{v:?}")))
-                            .collect();
-                        writeln!(transcript, "    {}", cells.join(", ")).unwrap();
-                    }
-                }
-            }
-        }
-        expected.assert_eq(&transcript);
-    }
-
-    #[test]
-    fn selects() {
-        check(
-            &[
-                "SELECT * FROM ks.t WHERE a = 'x' AND b >= 2",
-                "SELECT b AS n, a FROM t WHERE a IN ('y', 'x') ORDER BY b DESC LIMIT 2",
-                "SELECT count(*) FROM t WHERE a = 'x'",
-                "SELECT count(\"Tags\") AS c, a FROM t",
-                "SELECT DISTINCT a FROM t",
-                "SELECT a FROM t WHERE (a, b) IN (('x', 2), ('y', 1))",
-                "SELECT a FROM t WHERE \"Tags\" CONTAINS 'blue'",
-            ],
-            &expect![[r#"
-                SELECT * FROM ks.t WHERE a = 'x' AND b >= 2
-                    a text, b int, Tags set<text>
-                    Text("x"), Int(2), null
-                SELECT b AS n, a FROM t WHERE a IN ('y', 'x') ORDER BY b DESC LIMIT 2
-                    n int, a text
-                    Int(2), Text("x")
-                    Int(1), Text("x")
-                SELECT count(*) FROM t WHERE a = 'x'
-                    count bigint
-                    Bigint(2)
-                SELECT count("Tags") AS c, a FROM t
-                    c bigint, a text
-                    Bigint(2), Text("x")
-                SELECT DISTINCT a FROM t
-                    a text
-                    Text("x")
-                    Text("y")
-                SELECT a FROM t WHERE (a, b) IN (('x', 2), ('y', 1))
-                    a text
-                    Text("x")
-                    Text("y")
-                SELECT a FROM t WHERE "Tags" CONTAINS 'blue'
-                    a text
-                    Text("y")
-            "#]],
-        );
-    }
-
-    /// Returns the rows of all pages, with two rows to a page. Between two pages, `change` changes
-    /// the table.
-    fn pages(text: &str, change: impl Fn(&mut TableData)) -> Vec<Row> {
-        let Statement::Select(mut statement) = parse(text).unwrap() else { unreachable!() };
-        let (mut table, mut rows) = (table(), Vec::new());
-        statement.page.size = Some(2);
-        loop {
-            let page = select(&table, &statement, Moment::new(Micros(0), 0)).unwrap();
-            assert!(page.rows.len() <= 2);
-            rows.extend(page.rows);
-            let Some(next) = page.next else { return rows };
-            statement.page.start = Position::decode(&next.encode()).unwrap();
-            change(&mut table);
-        }
-    }
-
-    #[test]
-    fn pages_go_on_after_the_last_row_whatever_has_changed_before_it() {
-        let all = |text| pages(text, |_| ());
-        let row = |a: &str, b| vec![Some(Value::text(a)), Some(Value::Int(b))];
-        let expected = [row("x", 1), row("x", 2), row("y", 1)];
-        let ascending = "SELECT a, b FROM t";
-        assert_eq!(all(ascending), expected);
-        assert_eq!(pages(ascending, |table| drop(table.rows.remove(0))), expected);
-        assert_eq!(pages(ascending, |table| drop(table.rows.remove(1))), expected);
-        let with_more = |table: &mut TableData| {
-            let new = vec![Some(Value::text("a")), Some(Value::Int(1)), None];
-            table.rows.insert(0, new);
-        };
-        assert_eq!(pages(ascending, with_more), expected);
-        let descending = "SELECT a, b FROM t ORDER BY b DESC";
-        assert_eq!(pages(descending, with_more), [row("x", 2), row("x", 1), row("y", 1)]);
-        assert_eq!(all("SELECT a, b FROM t LIMIT 3"), expected);
-        assert_eq!(pages("SELECT a, b FROM t LIMIT 2", with_more), expected[..2]);
-        assert_eq!(
-            all("SELECT DISTINCT a FROM t"),
-            [row("x", 1)[..1].to_vec(), row("y", 1)[..1].to_vec()]
-        );
-    }
-
-    /// A table of this many rows, each with a text of 1 MiB.
-    fn long(rows: i32) -> TableData {
-        let text = Some(Value::Text("x".repeat(1 << 20)));
-        let row = |number| vec![Some(Value::text("a")), Some(Value::Int(number)), text.clone()];
-        let mut table = table();
-        table.columns[2].1 = CqlType::Text;
-        TableData { rows: (0..rows).map(row).collect(), ..table }
-    }
-
-    fn answer(table: &TableData, text: &str, page: Option<usize>) -> Result<ResultSet, CqlError> {
-        let Statement::Select(mut statement) = parse(text).unwrap() else { unreachable!() };
-        statement.page.size = page;
-        select(table, &statement, Moment::new(Micros(0), 0))
-    }
-
-    #[test]
-    fn a_result_has_a_limit_in_columns_and_in_bytes() {
-        let table = long(10);
-        let columns = |count, of: &str| format!("SELECT {} FROM t", vec![of; count].join(", "));
-        for (text, expected) in [
-            (columns(COLUMNS_MAX + 1, "b"), "at most 1500 are allowed"),
-            (columns(10, "\"Tags\""), "more than 96 MiB"),
-            (columns(100, "\"Tags\"") + " LIMIT 1", "more than 96 MiB"),
-            (columns(100, "\"Tags\"").replace("SELECT", "SELECT count(*),"), "more than 96 MiB"),
-        ] {
-            let why = answer(&table, &text, None).unwrap_err().to_string();
-            assert!(why.contains(expected), "{why}");
-        }
-        assert_eq!(answer(&table, &columns(COLUMNS_MAX, "b"), None).unwrap().rows.len(), 10);
-        assert_eq!(answer(&table, &columns(9, "\"Tags\""), None).unwrap().rows.len(), 10);
-    }
-
-    #[test]
-    fn a_page_of_long_rows_ends_early_and_the_next_one_continues() {
-        let table = long(10);
-        let Statement::Select(mut statement) = parse("SELECT * FROM t").unwrap() else {
-            unreachable!()
-        };
-        statement.page.size = Some(100);
-        let (mut sizes, mut numbers) = (Vec::new(), Vec::new());
-        loop {
-            let page = select(&table, &statement, Moment::new(Micros(0), 0)).unwrap();
-            sizes.push(page.rows.len());
-            numbers.extend(page.rows.into_iter().map(|row| row[1].clone()));
-            let Some(next) = page.next else { break };
-            statement.page.start = next;
-        }
-        assert_eq!(sizes, [3, 3, 3, 1]);
-        assert_eq!(numbers, (0..10).map(|number| Some(Value::Int(number))).collect::<Vec<_>>());
-    }
-
-    #[test]
-    fn a_paging_state_of_release_0_1_0_is_a_number_of_rows() {
-        let position = Position::decode(&2_u64.to_be_bytes()).unwrap();
-        assert_eq!(position, Position { rows: 2, after: None });
-        assert_eq!(Position::decode(b"nonsense of somebody"), None);
-    }
-
-    #[test]
-    fn refusals() {
-        check(
-            &[
-                "SELECT c FROM t",
-                "SELECT a FROM t WHERE nope = 1",
-                "SELECT a FROM t WHERE b = 'x'",
-                "SELECT a FROM t WHERE b = null",
-                "SELECT a FROM t ORDER BY a",
-                "SELECT max(b) FROM t",
-                "SELECT DISTINCT b FROM t",
-                "SELECT a FROM t LIMIT -1",
-                "SELECT a FROM t LIMIT 0",
-                "SELECT JSON a FROM t",
-                "SELECT a FROM t WHERE token(b) > 1",
-            ],
-            &expect![[r#"
-                SELECT c FROM t
-                    Invalid("Undefined column name c in table ks.t")
-                SELECT a FROM t WHERE nope = 1
-                    Invalid("Undefined column name nope in table ks.t")
-                SELECT a FROM t WHERE b = 'x'
-                    Invalid("Invalid STRING constant (x) for \"b\" of type int")
-                SELECT a FROM t WHERE b = null
-                    Invalid("Invalid null value in condition for column b")
-                SELECT a FROM t ORDER BY a
-                    Invalid("Order by is currently only supported on the clustered columns of the PRIMARY KEY, got a")
-                SELECT max(b) FROM t
-                    Invalid("Unknown function 'max(int)': a metadata node offers count, token, now, uuid, CAST, and conversions of times")
-                SELECT DISTINCT b FROM t
-                    Invalid("SELECT DISTINCT queries must only request partition key columns and/or static columns (not b)")
-                SELECT a FROM t LIMIT -1
-                    Invalid("LIMIT must be strictly positive")
-                SELECT a FROM t LIMIT 0
-                    Invalid("LIMIT must be strictly positive")
-                SELECT JSON a FROM t
-                    Invalid("SELECT JSON is not supported")
-                SELECT a FROM t WHERE token(b) > 1
-                    Invalid("The token() function must contain all partition key components")
-            "#]],
-        );
-    }
-}
+mod tests;

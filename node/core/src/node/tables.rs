@@ -3,7 +3,7 @@
 use super::{Node, recovery};
 use crate::{
     cql::{
-        ast::{Modify, Select, Statement},
+        ast::{Modification, Modify, Operator, Select, Statement, Term},
         function::Moment,
         select,
     },
@@ -51,6 +51,10 @@ impl Node {
                 let query = SchemaQuery::Describe { statement: statement.clone(), cluster };
                 return self.schema_read(id, keyspace, query);
             }
+            Statement::Batch(writes) if writes.is_empty() => Ok(ClientReply::Void),
+            Statement::Batch(_) => Err(CqlError::Invalid(
+                "BATCH is not supported: a metadata node stores no data".into(),
+            )),
             Statement::Unsupported(what) => {
                 Err(CqlError::Invalid(format!("{what} is not offered by a metadata node")))
             }
@@ -94,6 +98,14 @@ impl Node {
     ) -> Result<ClientReply, CqlError> {
         let table = system::read::resolve(&self.schema, &modify.table, session)?;
         if recovery::accepts_manual_writes(&table.name, &table.keyspace) {
+            if modify.checks_existence {
+                let message = "System tables do not support IF [NOT] EXISTS. Nothing was changed";
+                return Err(CqlError::Invalid(message.into()));
+            }
+            if deletes_all_rows(&table.name, &modify.change) {
+                let truncation = Modify { change: Modification::Truncate, ..modify.clone() };
+                return self.write_manually(&table.name, &truncation);
+            }
             return self.write_manually(&table.name, modify);
         }
         let name = format!("{}.{}", table.keyspace, table.name);
@@ -265,6 +277,23 @@ impl Node {
         };
         self.settings.config.iter().map(named).collect()
     }
+}
+
+/// Whether `change` deletes the only partition of this system table.
+fn deletes_all_rows(table: &str, change: &Modification) -> bool {
+    let key = match table {
+        "discovery" => "peers",
+        "group0_history" => "history",
+        "topology" => "topology",
+        _ => return false,
+    };
+    let Modification::Delete { columns, filter } = change else { return false };
+    let [relation] = filter.as_slice() else { return false };
+    columns.is_empty()
+        && relation.columns == ["key"]
+        && !relation.of_token
+        && relation.operator == Operator::Equal
+        && relation.terms == [Term::Text(key.into())]
 }
 
 /// The columns that `system.local` and `system.peers` share.

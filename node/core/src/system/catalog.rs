@@ -65,7 +65,7 @@ fn table_id(keyspace: &str, name: &str) -> Uuid {
     uuid::Builder::from_md5_bytes(bits.to_be_bytes()).into_uuid()
 }
 
-const TABLES: [&str; 16] = [
+const TABLES: [&str; 17] = [
     "CREATE TABLE system.local (
         key text PRIMARY KEY, bootstrapped text, broadcast_address inet, cluster_name text, \
      cql_version text,
@@ -114,6 +114,12 @@ const TABLES: [&str; 16] = [
         peer inet PRIMARY KEY, dc text, host_id uuid, load text, owns float, status text, tokens \
      int, up boolean)
      WITH comment = 'every member of the cluster as this node sees it'",
+    "CREATE TABLE system.clients (
+        address inet, port int, client_type text, connection_stage text, driver_name text,
+        driver_version text, hostname text, protocol_version int, shard_id int,
+        ssl_cipher_suite text, ssl_enabled boolean, ssl_protocol text, username text,
+        PRIMARY KEY (address, port, client_type))
+     WITH comment = 'the open CQL connections of this node'",
     "CREATE TABLE system.config (name text PRIMARY KEY, value text) WITH comment = 'the effective \
      configuration'",
     "CREATE TABLE system.versions (key text PRIMARY KEY, build_id text, build_mode text, version \

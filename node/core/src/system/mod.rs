@@ -34,5 +34,5 @@ pub fn table_data(table: Table, rows: Vec<Vec<Option<Value>>>) -> TableData {
         .into_iter()
         .map(|column| (column.name, column.kind, role(column.role)))
         .collect();
-    TableData { keyspace: table.keyspace, table: table.name, columns, rows }
+    TableData { keyspace: table.keyspace, table: table.name, columns, rows, ..TableData::default() }
 }

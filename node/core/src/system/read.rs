@@ -9,7 +9,8 @@ use crate::{
         select,
     },
     io::{ClientReply, CqlError, ResultSet},
-    schema::{ClusterDescription, Schema, Table, describe},
+    schema::{ClusterDescription, Schema, SchemaTable, Table, describe},
+    value::CqlType,
 };
 
 /// A statement that reads only the schema, with the schema at the time of the request. The copy of
@@ -89,9 +90,15 @@ fn answer(
     } else {
         Vec::new()
     };
-    let data = table_data(table, rows);
+    let mut data = table_data(table, rows);
     if KEYSPACES.contains(&data.keyspace.as_str()) {
         return select::select(&data, select, moment);
+    }
+    if data.columns.iter().any(|(_, kind, _)| matches!(kind.without_frozen(), CqlType::UserType(_)))
+    {
+        let names = schema.names(SchemaTable::Types, &data.keyspace).into_iter();
+        let fields = |name: String| schema.user_type(&data.keyspace, &name).map(|all| (name, all));
+        data.user_types = names.filter_map(fields).collect();
     }
     // The tables of users are empty, so the values of the filter do not matter.
     select::check_filter_names(&data, select)?;

@@ -35,11 +35,12 @@ pub fn rename_in_filter(text: &str, from: &str, to: &str) -> String {
         let tokens = lexer::tokens(text)?;
         let mut columns = Vec::new();
         let mut relation = |input: &mut Input<'_>| -> Parsed<()> {
-            let before = input.len();
-            select::subject(input)?;
-            let start = tokens.list.len() - before;
-            columns.extend(start..start + before - input.len());
-            select::condition(input).map(drop)
+            let mut ahead = *input;
+            select::open_parentheses(&mut ahead);
+            let start = tokens.list.len() - ahead.len();
+            select::subject(&mut ahead)?;
+            columns.extend(start..tokens.list.len() - ahead.len());
+            select::relation(input).map(drop)
         };
         whole(|input: &mut Input<'_>| words::joined(input, &mut relation))
             .parse_next(&mut TokenSlice::new(&tokens.list))?;
@@ -73,6 +74,7 @@ mod tests {
             ("\"A\" = 1 AND \"a\" = 2", "\"A\" = 1 AND \"New\" = 2"),
             ("(b, a) > (1, 2)", "(b, \"New\") > (1, 2)"),
             ("token(a) > 3 AND b = {a: 1}", "token(\"New\") > 3 AND b = {a: 1}"),
+            ("((a > 1)) AND a[1] = 2", "((\"New\" > 1)) AND \"New\"[1] = 2"),
             ("a is not", "a is not"),
         ] {
             assert_eq!(rename_in_filter(text, "a", "New"), renamed);

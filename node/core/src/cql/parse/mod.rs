@@ -144,13 +144,15 @@ fn statement(input: &mut Input<'_>) -> Parsed<Statement> {
         "alter" => schema::alter(input),
         "drop" => schema::drop(input),
         "select" => select::select(input),
-        "insert" => modify::insert(input),
-        "update" => modify::update(input),
-        "delete" => modify::delete(input),
-        "truncate" => modify::truncate(input),
+        "insert" => modify::insert(input).map(Statement::Modify),
+        "update" => modify::update(input).map(Statement::Modify),
+        "delete" => modify::delete(input).map(Statement::Modify),
+        "truncate" => modify::truncate(input).map(Statement::Modify),
+        "begin" => modify::batch(input).map(Statement::Batch),
         "describe" | "desc" => describe::describe(input),
-        first @ ("grant" | "revoke" | "list" | "begin" | "batch" | "apply" | "attach"
-        | "detach" | "prune") => Ok(unsupported(input, first)),
+        first @ ("grant" | "revoke" | "list" | "attach" | "detach" | "prune") => {
+            Ok(unsupported(input, first))
+        }
         _ => {
             input.reset(&start);
             words::fail(input)

@@ -1,22 +1,21 @@
-//! Parses `INSERT`, `UPDATE`, `DELETE` and `TRUNCATE`.
-//!
-//! A condition that compares columns with constants, such as `IF value = 'a'`, becomes part of the
-//! parsed statement. `IF EXISTS`, `IF NOT EXISTS` and conditions with bound values are reported as
-//! unsupported, because it would be wrong to execute a statement without its condition.
+//! Parses `INSERT`, `UPDATE`, `DELETE`, `TRUNCATE` and batches.
 
-use super::{Input, Parsed, select, terms, unsupported, words};
+use super::{Input, Parsed, select, terms, words};
 use crate::cql::{
-    ast::{Modification, Modify, Statement, Term},
+    ast::{Modification, Modify, Term},
     lexer::Kind,
 };
 use winnow::Parser;
 
 /// Parses the rest of a statement after `INSERT`.
-pub(super) fn insert(input: &mut Input<'_>) -> Parsed<Statement> {
+pub(super) fn insert(input: &mut Input<'_>) -> Parsed<Modify> {
     words::expect(input, &["into"])?;
     let table = words::name(input)?;
-    if words::ahead(input, &["json"]) {
-        return Ok(unsupported(input, "INSERT JSON"));
+    if words::maybe(input, &["json"]) {
+        terms::term(input)?;
+        let _ =
+            words::maybe(input, &["default", "null"]) || words::maybe(input, &["default", "unset"]);
+        return finish(input, table, Modification::Insert(Vec::new()));
     }
     let columns = words::names(input)?;
     words::expect(input, &["values"])?;
@@ -30,7 +29,7 @@ pub(super) fn insert(input: &mut Input<'_>) -> Parsed<Statement> {
 }
 
 /// Parses the rest of a statement after `UPDATE`.
-pub(super) fn update(input: &mut Input<'_>) -> Parsed<Statement> {
+pub(super) fn update(input: &mut Input<'_>) -> Parsed<Modify> {
     let table = words::name(input)?;
     terms::skip_using(input)?;
     words::expect(input, &["set"])?;
@@ -41,7 +40,7 @@ pub(super) fn update(input: &mut Input<'_>) -> Parsed<Statement> {
 }
 
 /// Parses the rest of a statement after `DELETE`.
-pub(super) fn delete(input: &mut Input<'_>) -> Parsed<Statement> {
+pub(super) fn delete(input: &mut Input<'_>) -> Parsed<Modify> {
     let columns =
         if words::ahead(input, &["from"]) { Vec::new() } else { words::list(input, deleted)? };
     words::expect(input, &["from"])?;
@@ -53,32 +52,42 @@ pub(super) fn delete(input: &mut Input<'_>) -> Parsed<Statement> {
 }
 
 /// Parses the rest of a statement after `TRUNCATE`.
-pub(super) fn truncate(input: &mut Input<'_>) -> Parsed<Statement> {
+pub(super) fn truncate(input: &mut Input<'_>) -> Parsed<Modify> {
     let _ = words::maybe(input, &["table"]) || words::maybe(input, &["columnfamily"]);
     let table = words::name(input)?;
     finish(input, table, Modification::Truncate)
+}
+
+/// Parses the rest of a statement after `BEGIN`.
+pub(super) fn batch(input: &mut Input<'_>) -> Parsed<Vec<Modify>> {
+    let _ = words::maybe(input, &["unlogged"]) || words::maybe(input, &["counter"]);
+    words::expect(input, &["batch"])?;
+    terms::skip_using(input)?;
+    let mut writes = Vec::new();
+    while !words::maybe(input, &["apply", "batch"]) {
+        let before = *input;
+        writes.push(match words::any_word(input)?.as_str() {
+            "insert" => insert(input)?,
+            "update" => update(input)?,
+            "delete" => delete(input)?,
+            _ => return words::fail(&before),
+        });
+        words::maybe_symbol(input, ";");
+    }
+    Ok(writes)
 }
 
 fn finish(
     input: &mut Input<'_>,
     table: crate::cql::ast::Name,
     change: Modification,
-) -> Parsed<Statement> {
-    let before = *input;
-    let mut condition = Vec::new();
-    if words::maybe(input, &["if"]) {
-        let is_about_rows = words::ahead(input, &["exists"]) || words::ahead(input, &["not"]);
-        if !is_about_rows {
-            condition = words::joined(input, select::relation)?;
-        }
-        let is_bound = |term: &Term| matches!(term, Term::Bind(_) | Term::NamedBind(_));
-        if is_about_rows || condition.iter().any(|relation| relation.terms.iter().any(is_bound)) {
-            *input = before;
-            return Ok(unsupported(input, "conditional writes (IF)"));
-        }
-    }
+) -> Parsed<Modify> {
+    let checks_existence = words::if_exists(input) || words::if_not_exists(input);
+    let has_condition = !checks_existence && words::maybe(input, &["if"]);
+    let condition =
+        if has_condition { words::joined(input, select::relation)? } else { Vec::new() };
     terms::skip_using(input)?;
-    Ok(Statement::Modify(Modify { table, change, condition }))
+    Ok(Modify { table, change, condition, checks_existence })
 }
 
 /// A deleted column, or one element of it. Returns the column's name.
@@ -89,7 +98,7 @@ fn deleted(input: &mut Input<'_>) -> Parsed<String> {
 }
 
 /// `[key]` or `.field` after a column, if present.
-fn maybe_part(input: &mut Input<'_>) -> Parsed<Option<Term>> {
+pub(super) fn maybe_part(input: &mut Input<'_>) -> Parsed<Option<Term>> {
     if words::maybe_symbol(input, "[") {
         let key = terms::term(input)?;
         words::symbol(input, "]")?;
@@ -109,16 +118,22 @@ fn assignment(input: &mut Input<'_>) -> Parsed<(String, Term)> {
         words::symbol(input, "=")?;
         return Ok((column, Term::Call("element".to_owned(), vec![key, terms::term(input)?])));
     }
-    if words::maybe_symbol(input, "+=") || words::maybe_symbol(input, "-=") {
-        return Ok((column, Term::Call("sum".to_owned(), vec![terms::term(input)?])));
+    let subtracts = words::maybe_symbol(input, "-=");
+    if subtracts || words::maybe_symbol(input, "+=") {
+        return summed(input, column, subtracts);
     }
     words::symbol(input, "=")?;
     if is_own_column(input) {
         words::name_part(input)?;
-        let signed = words::maybe_symbol(input, "+") || words::maybe_symbol(input, "-");
+        let subtracts = words::maybe_symbol(input, "-");
+        let signed = subtracts || words::maybe_symbol(input, "+");
         let negative = words::peek(input)
             .is_some_and(|token| token.kind == Kind::Number && token.text.starts_with('-'));
-        return if signed || negative { summed(input, column) } else { words::fail(input) };
+        return if signed || negative {
+            summed(input, column, subtracts)
+        } else {
+            words::fail(input)
+        };
     }
     let term = terms::term(input)?;
     if words::maybe_symbol(input, "+") {
@@ -128,8 +143,9 @@ fn assignment(input: &mut Input<'_>) -> Parsed<(String, Term)> {
     Ok((column, term))
 }
 
-fn summed(input: &mut Input<'_>, column: String) -> Parsed<(String, Term)> {
-    Ok((column, Term::Call("sum".to_owned(), vec![terms::term(input)?])))
+fn summed(input: &mut Input<'_>, column: String, subtracts: bool) -> Parsed<(String, Term)> {
+    let operation = if subtracts { "difference" } else { "sum" };
+    Ok((column, Term::Call(operation.to_owned(), vec![terms::term(input)?])))
 }
 
 /// Whether the next token is the name of a column, not a constant or a call.
@@ -138,7 +154,7 @@ fn is_own_column(input: &Input<'_>) -> bool {
     words::peek(input).is_some_and(|token| match token.kind {
         Kind::Quoted => true,
         Kind::Word => {
-            !words::symbol_ahead(input, 1, "(")
+            !words::is_call(input)
                 && !CONSTANTS.iter().any(|constant| token.text.eq_ignore_ascii_case(constant))
         }
         _ => false,

@@ -67,7 +67,8 @@ pub(super) fn drop(input: &mut Input<'_>) -> Parsed<Statement> {
 
 /// Recognizes statements about roles, functions and the like, which this node does not support.
 fn other(input: &mut Input<'_>, verb: &str) -> Parsed<Statement> {
-    const KNOWN: [&str; 7] = ["role", "user", "function", "aggregate", "trigger", "or", "service"];
+    const KNOWN: [&str; 8] =
+        ["role", "user", "function", "aggregate", "trigger", "or", "service", "service_level"];
     match words::peek(input) {
         Some(token) if KNOWN.iter().any(|word| token.text.eq_ignore_ascii_case(word)) => {
             let words = format!("{verb} {}", token.text);

@@ -1,6 +1,6 @@
 //! `SELECT`, and the `WHERE` clause of every statement that has one.
 
-use super::{Input, Parsed, terms, types, unsupported, words};
+use super::{Input, Parsed, modify, terms, types, words};
 use crate::cql::{
     ast::{Operator, Relation, Select, SelectExpression, SelectItem, Statement, Term},
     lexer::Kind,
@@ -17,16 +17,15 @@ pub(super) fn select(input: &mut Input<'_>) -> Parsed<Statement> {
     words::expect(input, &["from"])?;
     let from = words::name(input)?;
     let filter = maybe_filter(input)?;
-    for words in [["group", "by"], ["per", "partition"]] {
-        if words::ahead(input, &words) {
-            return Ok(unsupported(input, &format!("SELECT … {}", words.join(" "))));
-        }
-    }
+    let is_grouped = words::maybe(input, &["group", "by"]);
+    let groups = if is_grouped { words::list(input, words::name_part)? } else { Vec::new() };
     let order = if words::maybe(input, &["order", "by"]) {
         words::list(input, ordering)?
     } else {
         Vec::new()
     };
+    let is_limited = words::maybe(input, &["per", "partition", "limit"]);
+    let partition_limit = if is_limited { Some(terms::term(input)?) } else { None };
     let limit = if words::maybe(input, &["limit"]) { Some(terms::term(input)?) } else { None };
     let allow_filtering = words::maybe(input, &["allow", "filtering"]);
     words::maybe(input, &["bypass", "cache"]);
@@ -37,6 +36,8 @@ pub(super) fn select(input: &mut Input<'_>) -> Parsed<Statement> {
         items,
         from,
         filter,
+        groups,
+        partition_limit,
         order,
         limit,
         allow_filtering,
@@ -62,7 +63,16 @@ pub(super) fn item(input: &mut Input<'_>) -> Parsed<SelectItem> {
 }
 
 fn expression(input: &mut Input<'_>) -> Parsed<SelectExpression> {
-    if !words::symbol_ahead(input, 1, "(") {
+    let value = whole_value(input)?;
+    let mut fields = Vec::new();
+    while words::maybe_symbol(input, ".") {
+        fields.push(words::name_part(input)?);
+    }
+    Ok(if fields.is_empty() { value } else { SelectExpression::Field(Box::new(value), fields) })
+}
+
+fn whole_value(input: &mut Input<'_>) -> Parsed<SelectExpression> {
+    if !words::is_call(input) {
         let column = words::name_part(input)?;
         if !words::maybe_symbol(input, "[") {
             return Ok(SelectExpression::Column(column));
@@ -71,7 +81,7 @@ fn expression(input: &mut Input<'_>) -> Parsed<SelectExpression> {
         words::symbol(input, "]")?;
         return Ok(SelectExpression::Element(column, key));
     }
-    let function = words::any_word(input)?;
+    let function = words::function(input)?;
     words::symbol(input, "(")?;
     let called = match function.as_str() {
         "count" if is_all(input) => SelectExpression::CountAll,
@@ -110,9 +120,28 @@ pub(super) fn maybe_filter(input: &mut Input<'_>) -> Parsed<Vec<Relation>> {
 
 /// `column operator term`
 pub(super) fn relation(input: &mut Input<'_>) -> Parsed<Relation> {
+    let depth = open_parentheses(input);
     let (of_token, columns) = subject(input)?;
-    let (operator, terms) = condition(input)?;
+    let key = if of_token || columns.len() > 1 { None } else { modify::maybe_part(input)? };
+    let (operator, mut terms) = condition(input)?;
+    if let Some(key) = key {
+        terms.insert(0, key);
+        terms = vec![Term::Call("element".to_owned(), terms)];
+    }
+    (0..depth).try_for_each(|_| words::symbol(input, ")"))?;
     Ok(Relation { columns, of_token, operator, terms })
+}
+
+/// Takes the parentheses that enclose a whole relation, and returns their number. Leaves the
+/// parenthesis of `(a, b) = …`.
+pub(super) fn open_parentheses(input: &mut Input<'_>) -> usize {
+    let mut depth = 0;
+    while ![",", ")"].iter().any(|symbol| words::symbol_ahead(input, 2, symbol))
+        && words::maybe_symbol(input, "(")
+    {
+        depth += 1;
+    }
+    depth
 }
 
 /// The left side of a relation: the columns, and whether the relation is about their token.
@@ -127,7 +156,7 @@ pub(super) fn subject(input: &mut Input<'_>) -> Parsed<(bool, Vec<String>)> {
 }
 
 /// The operator and the right side of a relation.
-pub(super) fn condition(input: &mut Input<'_>) -> Parsed<(Operator, Vec<Term>)> {
+fn condition(input: &mut Input<'_>) -> Parsed<(Operator, Vec<Term>)> {
     let operator = operator(input)?;
     let terms = match operator {
         Operator::IsNotNull => Vec::new(),

@@ -1,13 +1,10 @@
 //! Parses terms (constants, collections, function calls and bind markers) and the options after
 //! `WITH`, whose values are terms.
 
-use super::{Failure, Input, Parsed, words};
-use crate::{
-    cql::{
-        ast::{Options, Term},
-        lexer::{Kind, bind_name, unquote},
-    },
-    value::CqlType,
+use super::{Failure, Input, Parsed, types, words};
+use crate::cql::{
+    ast::{Options, Term},
+    lexer::{Kind, bind_name, unquote},
 };
 use std::collections::BTreeSet;
 use winnow::{Parser, error::ParserError, stream::Stream};
@@ -20,6 +17,7 @@ pub(super) fn term(input: &mut Input<'_>) -> Parsed<Term> {
         (Kind::Symbol, "[") => words::between(input, ("[", "]"), term).map(Term::List),
         (Kind::Symbol, "{") => braces(input),
         (Kind::Symbol, "(") => parenthesis(input),
+        (Kind::Symbol, "-") => negative_word(input),
         (Kind::Word, _) => word(input),
         (Kind::Symbol | Kind::Quoted | Kind::End, _) => words::fail(input),
         _ => {
@@ -56,17 +54,27 @@ fn hex(digits: &str) -> Option<Vec<u8>> {
 /// A constant that is written as a word (`true`, `null`, `NaN`), or a call.
 fn word(input: &mut Input<'_>) -> Parsed<Term> {
     let before = *input;
-    let word = words::any_word(input)?;
-    if words::symbol_ahead(input, 0, "(") {
+    if words::is_call(input) {
+        let word = words::function(input)?;
         return words::between(input, ("(", ")"), argument)
             .map(|arguments| Term::Call(word, arguments));
     }
-    match word.as_str() {
+    match words::any_word(input)?.as_str() {
         "true" => Ok(Term::Boolean(true)),
         "false" => Ok(Term::Boolean(false)),
         "null" => Ok(Term::Null),
         "nan" => Ok(Term::Number("NaN".to_owned())),
         "infinity" => Ok(Term::Number("Infinity".to_owned())),
+        _ => words::fail(&before),
+    }
+}
+
+/// `-NaN` or `-Infinity`
+fn negative_word(input: &mut Input<'_>) -> Parsed<Term> {
+    let before = *input;
+    input.next_token();
+    match word(input) {
+        Ok(Term::Number(number)) => Ok(Term::Number(format!("-{number}"))),
         _ => words::fail(&before),
     }
 }
@@ -112,8 +120,7 @@ fn pair(input: &mut Input<'_>) -> Parsed<(Term, Term)> {
 }
 
 fn key(input: &mut Input<'_>) -> Parsed<Term> {
-    let is_field = words::symbol_ahead(input, 1, ":")
-        && matches!(words::peek(input), Some(t) if matches!(t.kind, Kind::Word | Kind::Quoted));
+    let is_field = words::symbol_ahead(input, 1, ":") && words::name_part(&mut { *input }).is_ok();
     if is_field { words::name_part.map(Term::Text).parse_next(input) } else { term(input) }
 }
 
@@ -126,17 +133,17 @@ fn parenthesis(input: &mut Input<'_>) -> Parsed<Term> {
 /// could exhaust the stack. The limit on nesting would not prevent that: it counts open brackets,
 /// and each cast closes its bracket before the next cast begins.
 fn skip_casts(input: &mut Input<'_>) {
-    while is_cast(input) {
-        input.next_slice(3);
+    loop {
+        let mut after = *input;
+        let is_cast = words::maybe_symbol(&mut after, "(")
+            && words::peek(&after).is_some_and(|token| token.kind != Kind::Text)
+            && types::cql_type(&mut after).is_ok()
+            && words::maybe_symbol(&mut after, ")");
+        if !is_cast {
+            return;
+        }
+        *input = after;
     }
-}
-
-fn is_cast(input: &Input<'_>) -> bool {
-    words::symbol_ahead(input, 0, "(")
-        && input.get(1).is_some_and(|t| {
-            t.kind == Kind::Word && CqlType::native(&t.text.to_ascii_lowercase()).is_some()
-        })
-        && words::symbol_ahead(input, 2, ")")
 }
 
 /// `WITH name = value AND …`
@@ -145,10 +152,14 @@ pub(super) fn options(input: &mut Input<'_>) -> Parsed<Options> {
     words::joined(input, option)
 }
 
-/// `name = value`. The value is a constant or a map of constants.
+/// `name = value`. The value is a constant, a keyword or a map of constants.
 pub(super) fn option(input: &mut Input<'_>) -> Parsed<(String, Term)> {
     let name = words::name_part(input)?;
     words::symbol(input, "=")?;
+    if let Some(word) = words::peek(input).filter(|token| super::names::is_keyword(token.text)) {
+        input.next_token();
+        return Ok((name, Term::Text(word.text.to_owned())));
+    }
     let is_map = words::symbol_ahead(input, 0, "{");
     Ok((name, if is_map { constant_map(input)? } else { constant_only(input)? }))
 }
@@ -172,8 +183,9 @@ fn constant_map(input: &mut Input<'_>) -> Parsed<Term> {
 fn constant_only(input: &mut Input<'_>) -> Parsed<Term> {
     use Kind::{Blob, Dollars, Number, Text, Uuid, Word};
     let before = *input;
-    let is_constant = words::peek(input)
-        .is_some_and(|token| matches!(token.kind, Text | Dollars | Number | Uuid | Blob | Word));
+    let is_constant = words::peek(input).is_some_and(|token| {
+        matches!(token.kind, Text | Dollars | Number | Uuid | Blob | Word) || token.text == "-"
+    });
     match if is_constant { term(input)? } else { return words::fail(input) } {
         Term::Call(..) => words::fail(&before),
         constant => Ok(constant),

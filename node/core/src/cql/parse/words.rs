@@ -126,6 +126,18 @@ pub(super) fn type_name(input: &mut Input<'_>) -> Parsed<Name> {
     Ok(found)
 }
 
+/// Whether `function(` or `system.function(` is next.
+pub(super) fn is_call(input: &Input<'_>) -> bool {
+    let is_qualified = ahead(input, &["system"]) && symbol_ahead(input, 1, ".");
+    symbol_ahead(input, if is_qualified { 3 } else { 1 }, "(")
+}
+
+/// The name of a function, without its keyspace. [`is_call`] must hold.
+pub(super) fn function(input: &mut Input<'_>) -> Parsed<String> {
+    let first = any_word(input)?;
+    if maybe_symbol(input, ".") { any_word(input) } else { Ok(first) }
+}
+
 /// `IF NOT EXISTS`
 pub(super) fn if_not_exists(input: &mut Input<'_>) -> bool {
     maybe(input, &["if", "not", "exists"])
