@@ -73,7 +73,7 @@ impl Schema {
             indexes
                 .iter()
                 .filter(|index| index.table == name)
-                .map(|index| index_creation(keyspace, index)),
+                .map(|index| index_creation(self, keyspace, index)),
         );
         all.extend(self.views_of(keyspace, name).iter().map(|view| self.view_creation(view, ids)));
         all
@@ -195,7 +195,11 @@ impl Schema {
         let key = view.key();
         let all = self.rows().value(&key, "include_all_columns") == Some(Value::Boolean(true));
         let columns: Vec<_> = view.columns.iter().map(|column| quote_name(&column.name)).collect();
-        let columns = if all { "*".to_owned() } else { columns.join(", ") };
+        // `SELECT *` is refused once the base table has got a static column.
+        let base = view.base.as_ref().and_then(|base| self.table(&view.keyspace, base));
+        let has_static =
+            base.iter().flat_map(|base| &base.columns).any(|it| it.role == ColumnRole::Static);
+        let columns = if all && !has_static { "*".to_owned() } else { columns.join(", ") };
         let base = full_name(&view.keyspace, view.base.as_deref().unwrap_or_default());
         let filter = match self.text(&key, "where_clause") {
             filter if filter.is_empty() => String::new(),
@@ -234,12 +238,21 @@ impl Schema {
 }
 
 /// The statement for an index.
-pub fn index_creation(keyspace: &str, index: &Index) -> Creation {
+pub fn index_creation(schema: &Schema, keyspace: &str, index: &Index) -> Creation {
     let mut options = index.options.clone();
     let target = options.remove("target").unwrap_or_default();
     let target = index.local().map_or(target, |(keys, column)| {
         let keys: Vec<_> = keys.iter().map(|key| quote_name(key)).collect();
-        format!("({}), {}", keys.join(", "), quote_name(&column))
+        let table = schema.table(keyspace, &index.table);
+        let kind =
+            table.as_ref().and_then(|table| Some(table.column(&column)?.kind.without_frozen()));
+        let (keys, column) = (keys.join(", "), quote_name(&column));
+        match kind {
+            Some(CqlType::List(_) | CqlType::Set(_) | CqlType::Map(..)) => {
+                format!("({keys}), full({column})")
+            }
+            _ => format!("({keys}), {column}"),
+        }
     });
     let (name, table) = (quote_name(&index.name), full_name(keyspace, &index.table));
     let statement = match options.remove("class_name") {
@@ -429,6 +442,21 @@ mod tests {
     }
 
     #[test]
+    fn late_static_columns_and_local_indexes_are_loaded_again() {
+        let first = World::with(&[
+            "CREATE TABLE t (k int, c int, l frozen<list<int>>, PRIMARY KEY (k, c))",
+            "CREATE INDEX ON t ((k), full(l))",
+            "CREATE MATERIALIZED VIEW v AS SELECT * FROM t WHERE c > 0 PRIMARY KEY (c, k)",
+            "ALTER TABLE t ADD s int static",
+        ]);
+        let mut second = World::default();
+        for creation in first.schema.creations(Ids::Shown) {
+            let _ = second.ok(&creation.statement);
+        }
+        assert_eq!(first.schema.creations(Ids::Shown), second.schema.creations(Ids::Shown));
+    }
+
+    #[test]
     fn a_table_is_written_as_people_expect() {
         let table = world().schema.table_creations("ks", "odd_name", Ids::Hidden);
         expect_test::expect![[r#"
@@ -448,13 +476,11 @@ mod tests {
                 AND compaction = {'class': 'LeveledCompactionStrategy'}
                 AND compression = {'sstable_compression': 'org.apache.cassandra.io.compress.LZ4Compressor'}
                 AND crc_check_chance = 1.0
-                AND dclocal_read_repair_chance = 0.0
                 AND default_time_to_live = 0
                 AND gc_grace_seconds = 864000
                 AND max_index_interval = 2048
                 AND memtable_flush_period_in_ms = 0
                 AND min_index_interval = 128
-                AND read_repair_chance = 0.0
                 AND speculative_retry = '99.0PERCENTILE'
                 AND cdc = {'enabled': true, 'ttl': 10}
                 AND extensions = {'mine': 0xcafe};"#]]

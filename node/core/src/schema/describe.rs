@@ -218,7 +218,7 @@ impl<'a> Scope<'a> {
     fn index(&self, name: &Name) -> Found {
         let (keyspace, name) = (self.keyspace_of(name)?, &name.name);
         match self.schema.indexes(&keyspace).iter().find(|index| index.name == *name) {
-            Some(index) => Ok(vec![index_creation(&keyspace, index)]),
+            Some(index) => Ok(vec![index_creation(self.schema, &keyspace, index)]),
             None => {
                 not_found(format!("Table for existing index '{name}' not found in '{keyspace}'"))
             }

@@ -2,8 +2,8 @@
 //! columns that differ are written.
 
 use super::{
-    Draft, Outcome, compatible::Comparison, invalid, misconfigured, option_values, options, table,
-    types,
+    Draft, Outcome, compatible::Comparison, features, invalid, misconfigured, option_values,
+    options, table, types,
 };
 use crate::{
     cql::{
@@ -20,7 +20,10 @@ use std::collections::BTreeSet;
 pub(super) fn alter(mut draft: Draft, alter: &AlterTable) -> Outcome {
     let keyspace = draft.keyspace_of(&alter.name)?;
     let name = alter.name.name.as_str();
-    if alter.if_exists && draft.schema.table(&keyspace, name).is_none() {
+    // A dump of ScyllaDB sets the options of each CDC log, which a node does not have.
+    let is_about_log = matches!(alter.change, TableChange::Options(_))
+        && features::is_cdc_log(&draft, &keyspace, name);
+    if (alter.if_exists || is_about_log) && draft.schema.table(&keyspace, name).is_none() {
         return Ok(None);
     }
     let table = draft.existing(&keyspace, name)?;
@@ -87,6 +90,7 @@ pub(super) fn set_options(
         return misconfigured("Cannot alter table id.");
     }
     options::write(draft, &table.key(), given)?;
+    features::check(draft, table, given)?;
     options::check_time_to_live(draft, table)?;
     options::check_grace(draft, table)
 }

@@ -94,8 +94,9 @@ pub(super) fn check(given: &BTreeMap<String, String>) -> Result<(), CqlError> {
     let bound = |option: &str, default| {
         given.get(option).and_then(|value| value.parse::<f64>().ok()).unwrap_or(default)
     };
-    if bound("bucket_high", 1.5) <= bound("bucket_low", 0.5) {
-        return misconfigured("bucket_high must be larger than bucket_low");
+    let low = bound("bucket_low", 0.5);
+    if low <= 0.0 || low >= 1.0 || bound("bucket_high", 1.5) <= 1.0 {
+        return misconfigured("bucket_low must be above 0 and below 1, and bucket_high above 1");
     }
     Ok(())
 }

@@ -155,12 +155,12 @@ fn check_local(table: &Table, name: &str, part: Option<&str>) -> Result<(), CqlE
     if column.role == ColumnRole::Static {
         return invalid("Local indexes containing static columns are not supported.");
     }
-    if part.is_some() || types::is_collection(&column.kind) {
+    if types::is_collection(&column.kind) {
         return invalid(format!(
             "Local secondary index on collection column {name} is not implemented yet."
         ));
     }
-    Ok(())
+    target_text(table, name, part).map(|_| ())
 }
 
 /// The target of an index on one column.

@@ -1,8 +1,10 @@
 //! CREATE, ALTER and DROP KEYSPACE.
 
-use super::{Draft, Outcome, check_modifiable, check_name, invalid, misconfigured, options};
+use super::{
+    Draft, Outcome, check_modifiable, check_name, invalid, misconfigured, option_values, options,
+};
 use crate::{
-    cql::ast::{AlterKeyspace, CreateKeyspace, Drop, Options, Term},
+    cql::ast::{AlterKeyspace, CreateKeyspace, Drop, Options},
     io::{CqlError, SchemaChange, SchemaTarget},
     schema::{RowKey, SchemaTable},
     value::Value,
@@ -79,7 +81,7 @@ fn write_options(
         draft.put(SchemaTable::Keyspaces, [name], "replication", Value::text_map(replication));
     }
     if let Some((option, term)) = options.iter().find(|(option, _)| option == "durable_writes") {
-        let durable = Value::Boolean(boolean(option, term)?);
+        let durable = Value::Boolean(option_values::is_true(&options::scalar(option, term)?));
         draft.put(SchemaTable::Keyspaces, [name], "durable_writes", durable);
     }
     if let Some(given) = map("tablets")? {
@@ -144,15 +146,6 @@ impl Keyspace {
             return invalid("Cannot modify replication factor of any DC by more than 1 at a time.");
         }
         Ok(())
-    }
-}
-
-fn boolean(option: &str, term: &Term) -> Result<bool, CqlError> {
-    let text = options::scalar(option, term)?;
-    match text.to_ascii_lowercase().as_str() {
-        "true" | "1" | "yes" => Ok(true),
-        "false" | "0" | "no" => Ok(false),
-        _ => Err(CqlError::Syntax(format!("Invalid boolean value {text} for '{option}'"))),
     }
 }
 

@@ -8,6 +8,7 @@ mod alter;
 mod compact;
 mod compaction;
 mod compatible;
+mod features;
 mod index;
 mod keyspace;
 mod option_values;

@@ -85,14 +85,23 @@ fn check_compression(given: &Given) -> Result<(), CqlError> {
             if !short.is_empty() && !COMPRESSORS.contains(&short) {
                 return misconfigured(format!("Unable to find compression class '{class}'"));
             }
+            let is_foreign = |option: &&String| {
+                (*option == "compression_level" && short != "ZstdCompressor")
+                    || (option.starts_with("lz4_") && short != "LZ4Compressor")
+            };
+            if let Some(other) = given.keys().find(is_foreign) {
+                return misconfigured(format!("Unknown compression option '{other}'."));
+            }
         }
     }
+    // Only Cassandra knows the option `class`, and it allows larger chunks.
+    let most = if given.contains_key("class") { 1 << 20 } else { 128 };
     for name in ["chunk_length_in_kb", "chunk_length_kb"] {
         match given.get(name).map(|length| (length, length.parse::<i32>())) {
             Some((length, Err(_))) => return wrong_integer(name, length),
-            Some((_, Ok(length))) if !(1..=128).contains(&length) || length.count_ones() != 1 => {
+            Some((_, Ok(length))) if !(1..=most).contains(&length) || length.count_ones() != 1 => {
                 return misconfigured(format!(
-                    "{name} must be a power of 2 from 1 to 128 (got {length})"
+                    "{name} must be a power of 2 from 1 to {most} (got {length})"
                 ));
             }
             _ => {}
@@ -150,6 +159,10 @@ pub(super) fn check_extension(name: &str, term: &Term) -> Result<(), CqlError> {
         ("tombstone_gc", _) => check_tombstone_gc(&options::text_map(name, term)?),
         ("per_partition_rate_limit", _) => check_rate_limit(&options::text_map(name, term)?),
         ("paxos_grace_seconds", _) => options::integer(name, 0, term).map(drop),
+        ("read_repair", _) => match options::scalar(name, term)?.to_ascii_uppercase().as_str() {
+            "NONE" | "BLOCKING" => Ok(()),
+            other => misconfigured(format!("{name} must be NONE or BLOCKING (got {other})")),
+        },
         ("additional_write_policy", _) if !is_retry_policy(&options::scalar(name, term)?) => {
             misconfigured(format!("Invalid value for '{name}'"))
         }

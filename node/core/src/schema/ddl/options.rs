@@ -27,20 +27,18 @@ enum Shape {
 const FALSE_POSITIVES_MIN: f64 = 6.71e-5;
 
 /// The options that have a column of their own.
-const COLUMNS: [(&str, Shape); 14] = [
+const COLUMNS: [(&str, Shape); 12] = [
     ("bloom_filter_fp_chance", Shape::FalsePositives),
     ("caching", Shape::Map),
     ("comment", Shape::Text),
     ("compaction", Shape::Map),
     ("compression", Shape::Map),
     ("crc_check_chance", Shape::Chance),
-    ("dclocal_read_repair_chance", Shape::Chance),
     ("default_time_to_live", Shape::Int(0)),
     ("gc_grace_seconds", Shape::Int(0)),
     ("max_index_interval", Shape::Int(1)),
     ("memtable_flush_period_in_ms", Shape::Int(0)),
     ("min_index_interval", Shape::Int(1)),
-    ("read_repair_chance", Shape::Chance),
     ("speculative_retry", Shape::Text),
 ];
 
@@ -61,8 +59,15 @@ pub(in crate::schema) const EXTENSIONS: [&str; 12] = [
     "tombstone_gc",
 ];
 
-/// Options of old releases, which have no effect.
-const OBSOLETE: [&str; 3] = ["index_interval", "populate_io_cache_on_flush", "replicate_on_write"];
+/// Options of old releases, which have no effect. `DESCRIBE` omits them, because Cassandra 4
+/// refuses them.
+const OBSOLETE: [&str; 5] = [
+    "dclocal_read_repair_chance",
+    "read_repair_chance",
+    "index_interval",
+    "populate_io_cache_on_flush",
+    "replicate_on_write",
+];
 
 /// The names of the options that have a column of their own.
 pub(in crate::schema) fn option_columns() -> impl Iterator<Item = &'static str> {
@@ -128,7 +133,7 @@ pub(super) fn write(
     check_intervals(draft, key)
 }
 
-fn stored_extensions(draft: &Draft, key: &RowKey) -> BTreeMap<String, Vec<u8>> {
+pub(super) fn stored_extensions(draft: &Draft, key: &RowKey) -> BTreeMap<String, Vec<u8>> {
     let Some(Value::Map(pairs)) = draft.schema.rows().value(key, "extensions") else {
         return BTreeMap::new();
     };
@@ -169,9 +174,12 @@ pub(super) fn check_names(options: &[(String, Term)], known: &[&str]) -> Result<
     Ok(())
 }
 
-/// Separates one option from the others.
+/// Separates one option from the others. A repetition stays among the others, which refuse it.
 pub(super) fn take<'a>(options: &'a Options, name: &str) -> (Option<&'a Term>, Options) {
-    let rest = options.iter().filter(|(option, _)| option != name).cloned().collect();
+    let mut rest = options.clone();
+    if let Some(position) = options.iter().position(|(option, _)| option == name) {
+        rest.remove(position);
+    }
     (options.iter().find(|(option, _)| option == name).map(|(_, term)| term), rest)
 }
 
@@ -258,7 +266,8 @@ fn has_views(draft: &Draft, table: &Table) -> bool {
 /// Refuses options that only a view, or only a table, can have.
 pub(super) fn check_kind(options: &[(String, Term)], is_view: bool) -> Result<(), CqlError> {
     let given = |name: &str| options.iter().find(|(option, _)| option == name);
-    if is_view && given("cdc").is_some() {
+    // Cassandra describes every view with `cdc = false`.
+    if is_view && given("cdc").is_some_and(|(_, term)| *term != Term::Boolean(false)) {
         return invalid("Cannot enable CDC for a materialized view");
     }
     match given("synchronous_updates") {
@@ -293,7 +302,7 @@ pub(super) fn scalar(name: &str, term: &Term) -> Result<String, CqlError> {
     match term {
         Term::Text(text) | Term::Number(text) => Ok(text.clone()),
         Term::Boolean(flag) => Ok(flag.to_string()),
-        Term::Uuid(uuid) => Ok(uuid.to_string()),
+        Term::Uuid(_) | Term::Blob(_) | Term::Null => Ok(literal(term)),
         _ => Err(CqlError::Syntax(format!(
             "Invalid value for property '{name}'. It should be a string."
         ))),

@@ -1,10 +1,12 @@
 //! CREATE and DROP TABLE, and the parts that views share with them.
 
-use super::{Draft, Outcome, check_name, compact, invalid, misconfigured, options, types};
+use super::{
+    Draft, Outcome, check_name, compact, features, invalid, misconfigured, options, types,
+};
 use crate::{
     cql::ast::{CreateTable, Drop, Term},
     io::{CqlError, SchemaChange, SchemaTarget},
-    schema::{Column, ColumnRole, Layout, SchemaTable, Table},
+    schema::{Column, ColumnRole, Layout, RowKey, SchemaTable, Table},
     value::{CqlType, Value},
 };
 use std::collections::{BTreeMap, BTreeSet};
@@ -35,7 +37,12 @@ pub(super) fn create(mut draft: Draft, create: &CreateTable) -> Outcome {
     let name = create.name.name.as_str();
     check_name("table", name)?;
     draft.check_keyspace(&keyspace)?;
-    define(&mut draft, &keyspace, create)?;
+    if let Err(error) = define(&mut draft, &keyspace, create) {
+        // ScyllaDB and Cassandra report a wrong option before a wrong column.
+        let key = RowKey::new(SchemaTable::Tables, [&keyspace, name]);
+        write_options(&mut draft, &key, &options::take(&create.options, "id").1)?;
+        return Err(error);
+    }
     if draft.schema.table(&keyspace, name).is_some() {
         return if create.if_not_exists { Ok(None) } else { Err(already_exists(&keyspace, name)) };
     }
@@ -92,16 +99,25 @@ pub(super) fn write(
     options: &[(String, Term)],
 ) -> Result<(), CqlError> {
     let key = table.key();
-    for (column, value) in options::defaults() {
-        draft.put_at(&key, column, value);
-    }
-    options::write(draft, &key, options)?;
+    write_options(draft, &key, options)?;
+    features::check(draft, table, options)?;
     draft.put_at(&key, "id", Value::Uuid(id));
     for column in &compact::stored(table) {
         write_column(draft, table, column);
     }
     draft.touch(&table.keyspace, &table.name);
     Ok(())
+}
+
+fn write_options(
+    draft: &mut Draft,
+    key: &RowKey,
+    given: &[(String, Term)],
+) -> Result<(), CqlError> {
+    for (column, value) in options::defaults() {
+        draft.put_at(key, column, value);
+    }
+    options::write(draft, key, given)
 }
 
 /// Writes the columns that are new or different in `after`, and deletes those that are only in

@@ -120,6 +120,11 @@ fn has_marker(term: &Term) -> bool {
 
 fn check_values(column: &Column, relation: &Relation) -> Result<(), CqlError> {
     let name = &column.name;
+    let is_element =
+        matches!(relation.terms.as_slice(), [Term::Call(call, _)] if call == "element");
+    if is_element && !matches!(column.kind.without_frozen(), CqlType::Map(..) | CqlType::List(_)) {
+        return invalid(format!("Column {name} is no map or list, so it cannot be subscripted"));
+    }
     let kind = match (relation.operator, column.kind.without_frozen()) {
         (
             Operator::Contains,

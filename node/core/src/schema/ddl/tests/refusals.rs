@@ -344,3 +344,52 @@ fn indexes() {
         ],
     );
 }
+
+#[test]
+fn options_that_depend_on_the_table_or_its_keyspace() {
+    answers(
+        &[
+            "CREATE KEYSPACE one WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 1} \
+             AND tablets = {'initial': 8}",
+            "CREATE TABLE one.t (k int PRIMARY KEY)",
+            "CREATE TABLE n (k int PRIMARY KEY, n counter)",
+            "CREATE TABLE t (k int PRIMARY KEY) WITH cdc = {'enabled': true}",
+            "CREATE TABLE u_scylla_cdc_log (k int PRIMARY KEY)",
+        ],
+        &[
+            ("ALTER TABLE one.t WITH tombstone_gc = {'mode': 'repair'}", Config),
+            ("ALTER TABLE one.t WITH cdc = {'enabled': true}", Invalid),
+            ("ALTER TABLE n WITH cdc = {'enabled': true}", Invalid),
+            ("ALTER TABLE n WITH cdc = {'enabled': false}", Taken),
+            ("CREATE TABLE u (k int PRIMARY KEY) WITH cdc = {'enabled': true}", Invalid),
+            ("ALTER TABLE t_scylla_cdc_log WITH comment = 'from a dump'", Taken),
+            ("ALTER TABLE n_scylla_cdc_log WITH comment = 'from a dump'", Invalid),
+        ],
+    );
+}
+
+#[test]
+fn rare_forms_of_the_grammar_and_of_cassandra() {
+    let with = |option: &str| format!("ALTER TABLE t WITH {option}");
+    let view = |filter: &str| {
+        format!(
+            "CREATE MATERIALIZED VIEW v AS SELECT * FROM t WHERE {filter} PRIMARY KEY (v, k) \
+             WITH cdc = false"
+        )
+    };
+    answers(
+        &["CREATE TABLE t (k int PRIMARY KEY, v double)"],
+        &[
+            (&with("comment = keys /*/ */ AND crc_check_chance = 1."), Taken),
+            (&with("comment = nokeyword"), Syntax),
+            (&with("read_repair = 'x'"), Config),
+            (&with("compression = {'class': 'LZ4Compressor', 'chunk_length_in_kb': 256}"), Taken),
+            (&with("compression = {'class': 'LZ4Compressor', 'compression_level': 3}"), Config),
+            (&with("compaction = {'class': 'LeveledCompactionStrategy', 'bucket_low': 0}"), Config),
+            (&view("((v > -Infinity)) AND k = system.blobAsInt(0x00000001)"), Taken),
+            (&view("(v > 1"), Syntax),
+            (&view("v[1] = 1"), Invalid),
+            ("CREATE TABLE u (k counter PRIMARY KEY) WITH min_index_interval = 0", Config),
+        ],
+    );
+}
