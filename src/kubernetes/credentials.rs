@@ -41,7 +41,8 @@ pub fn login(data: &Data) -> Result<Login, String> {
     Ok(Login { user: part("username")?, password: part("password")? })
 }
 
-/// The authority in `ca.crt`, and the certificate in `tls.crt` and `tls.key` if there is one.
+/// The authority in `ca.crt`, and the certificate in `tls.crt` and `tls.key` if there is one. The
+/// optional key `serverName` has the name that the certificates of all nodes must have.
 pub fn tls(data: &Data) -> Result<Tls, String> {
     let ca = data
         .get("ca.crt")
@@ -51,5 +52,6 @@ pub fn tls(data: &Data) -> Result<Tls, String> {
         ca,
         identity: identity.map(|(certificate, key)| (certificate.as_slice(), key.as_slice())),
     };
-    Tls::new(&pem, None)
+    let name = data.get("serverName").map(|name| String::from_utf8_lossy(name));
+    Tls::new(&pem, name.as_deref().map(str::trim))
 }

@@ -66,7 +66,7 @@ impl Access {
             route.connect(self.cql_port, self.limit).await.map_err(Unanswered::Other)?;
         if let Some(tls) = &self.tls {
             stream = tls
-                .encrypt(stream, &route.to_string(), self.limit)
+                .encrypt(stream, &route.names(self.limit).await, self.limit)
                 .await
                 .map_err(Unanswered::Other)?;
         }

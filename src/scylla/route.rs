@@ -3,7 +3,7 @@
 
 use crate::kubernetes::api_error_text;
 use k8s_openapi::api::core::v1::Pod;
-use kube::Api;
+use kube::{Api, ResourceExt as _, api::ListParams};
 use std::{
     fmt, io,
     net::{IpAddr, SocketAddr},
@@ -67,9 +67,19 @@ impl Route {
             .unwrap_or_else(|_| no_answer())
             .map_err(|why| format!("port {port}: {why}"))
     }
-}
 
-impl Route {
+    /// Returns the names that the certificate of the node may have. If the pod cannot be read
+    /// within `limit`, only its name and its known address count.
+    pub async fn names(&self, limit: Duration) -> Vec<String> {
+        let Self::Pod { pods, name, address } = self else { return vec![self.to_string()] };
+        // The operator has the permission to list pods, but not to get one.
+        let only = ListParams::default().fields(&format!("metadata.name={name}"));
+        match timeout(limit, pods.list(&only)).await {
+            Ok(Ok(found)) if !found.items.is_empty() => found.iter().flat_map(names_of).collect(),
+            _ => std::iter::once(name.clone()).chain(address.map(|ip| ip.to_string())).collect(),
+        }
+    }
+
     /// Returns the route to the node's loopback address. A pod's loopback address is reachable only
     /// through the port-forward. A direct route is returned unchanged.
     pub fn to_loopback(&self) -> Self {
@@ -89,6 +99,20 @@ impl fmt::Display for Route {
             Self::Pod { name, .. } => f.write_str(name),
         }
     }
+}
+
+/// Returns the name, the DNS names and the address of a pod. The DNS names are those below the
+/// headless Service of its StatefulSet, and those of a Service with the name of the pod.
+pub(super) fn names_of(pod: &Pod) -> Vec<String> {
+    let (name, namespace) = (pod.name_any(), pod.namespace().unwrap_or_default());
+    let service = pod.spec.as_ref().and_then(|spec| spec.subdomain.as_ref());
+    let below = service.map(|service| format!("{name}.{service}"));
+    let forms = |host: String| {
+        let long = ["", ".svc", ".svc.cluster.local"].map(|end| format!("{host}.{namespace}{end}"));
+        std::iter::once(host).chain(long)
+    };
+    let address = pod.status.as_ref().and_then(|status| status.pod_ip.clone());
+    std::iter::once(name).chain(below).flat_map(forms).chain(address).collect()
 }
 
 async fn direct(host: &str, port: u16) -> io::Result<Stream> {
