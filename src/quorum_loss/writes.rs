@@ -5,6 +5,11 @@ use crate::readiness::facts::{Facts, Progress};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
+/// The tables with data of group 0, each with the key of its only partition. A `DELETE` changes one
+/// node. ScyllaDB 6.0 sends a `TRUNCATE` to all nodes, also to those that have already recovered.
+const PARTITIONS: [(&str, &str); 3] =
+    [("topology", "topology"), ("discovery", "peers"), ("group0_history", "history")];
+
 /// Writes to the system tables of one survivor that belong together.
 #[derive(Serialize, Deserialize, Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Write {
@@ -31,9 +36,9 @@ impl Write {
                 vec![format!("UPDATE system.scylla_local SET value = 'recovery' {STATE}{seen}")]
             }
             Self::ForgetGroup => {
-                let tables = ["topology", "group0_history"];
-                let tables = tables.map(|table| format!("TRUNCATE system.{table}"));
-                tables.into_iter().chain(forget_membership(facts.group)).collect()
+                let delete =
+                    |(table, key)| format!("DELETE FROM system.{table} WHERE key = '{key}'");
+                PARTITIONS.into_iter().map(delete).chain(facts.group.map(forget_id)).collect()
             }
             Self::LeaveRecovery => {
                 vec![format!("DELETE value FROM system.scylla_local {STATE} IF value = 'recovery'")]
@@ -75,13 +80,14 @@ pub fn removal_path(host: &Uuid, ignore: &[Uuid]) -> String {
     format!("/storage_service/remove_node?host_id={host}&ignore_nodes={}", others.join(","))
 }
 
-/// Returns the statements that delete the membership in this group 0.
+/// Returns the statements that delete the membership in this group 0, for the procedure with
+/// `recovery_leader`.
 pub(super) fn forget_membership(group: Option<Uuid>) -> Vec<String> {
-    let id = group.map(|group| {
-        format!(
-            "DELETE value FROM system.scylla_local WHERE key = 'raft_group0_id' IF value = \
-             '{group}'"
-        )
-    });
-    std::iter::once("TRUNCATE system.discovery".to_owned()).chain(id).collect()
+    std::iter::once("TRUNCATE system.discovery".to_owned()).chain(group.map(forget_id)).collect()
+}
+
+fn forget_id(group: Uuid) -> String {
+    format!(
+        "DELETE value FROM system.scylla_local WHERE key = 'raft_group0_id' IF value = '{group}'"
+    )
 }

@@ -278,10 +278,10 @@ impl Cluster {
         let is_new = matches!(node.mode, Mode::Member(group) if group != FORMER);
         let quoted: Vec<_> = statement.split('\'').skip(1).step_by(2).map(str::to_owned).collect();
         match (statement.split(' ').next(), quoted.as_slice()) {
-            (Some("TRUNCATE"), _) => {
+            (Some("DELETE"), [partition]) if statement.starts_with("DELETE FROM") => {
                 if is_new {
                     self.harm.push(format!("{statement} on node {of}, which has recovered"));
-                } else if statement.ends_with("topology") {
+                } else if partition == "topology" {
                     node.has_topology = false;
                 }
             }
