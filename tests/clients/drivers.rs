@@ -21,7 +21,7 @@ const HERE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/clients");
 /// Installs all drivers at the same time. The result has an error for each driver that cannot be
 /// installed on this machine.
 pub fn install() -> Vec<Result<Program, String>> {
-    let each: [Build; 5] = [python, go, java, node, rust];
+    let each: [Build; 6] = [python, go, go_scylla, java, node, rust];
     let installing = each.map(thread::spawn);
     let mut programs = Vec::new();
     for one in installing {
@@ -54,6 +54,12 @@ fn go() -> Result<Vec<Program>, String> {
         (name, command)
     };
     Ok(vec![start("gocql1"), start("gocql2")])
+}
+
+fn go_scylla() -> Result<Vec<Program>, String> {
+    let mut command = Command::new(Go::build_with_fork()?.application());
+    command.arg("gocql_scylla");
+    Ok(vec![("gocql_scylla", command)])
 }
 
 fn java() -> Result<Vec<Program>, String> {

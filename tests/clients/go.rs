@@ -14,6 +14,7 @@ const RUN_MAX: Duration = Duration::from_mins(2);
 
 const SOURCES: &str = concat!(
     include_str!("gocql/go.sum"),
+    include_str!("gocql/scylla.sum"),
     include_str!("gocql/main.go"),
     include_str!("gocql/application/main.go"),
     include_str!("gocql/application/driver1.go"),
@@ -27,13 +28,23 @@ impl Go {
     /// Builds the programs, unless they exist. If Go or a driver is missing on this machine, the
     /// error says so.
     pub fn build() -> Result<Self, String> {
-        install::once("go", SOURCES, |folder| {
+        Self::build_in("go", "go.mod")
+    }
+
+    fn build_in(name: &str, module: &str) -> Result<Self, String> {
+        install::once(name, SOURCES, |folder| {
             let mut build = Command::new("go");
-            build.args(["build", "-o"]).arg(folder.join("")).arg("./...");
+            build.args(["build", "-modfile", module, "-o"]).arg(folder.join("")).arg("./...");
             build.current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/clients/gocql"));
             install::run(&mut build, "Go with its drivers")
         })
         .map(Self)
+    }
+
+    /// Builds the same programs with ScyllaDB's fork of gocql. The fork has the import path of the
+    /// original, so it needs a module file of its own.
+    pub fn build_with_fork() -> Result<Self, String> {
+        Self::build_in("go-scylla", "scylla.mod")
     }
 
     /// The application, which `application.rs` describes.

@@ -28,7 +28,9 @@ type driver interface {
 }
 
 func main() {
-	connect := map[string]func([]string) (driver, error){"gocql1": connect1, "gocql2": connect2}[os.Args[1]]
+	connect := map[string]func([]string) (driver, error){
+		"gocql1": connect1, "gocql2": connect2, "gocql_scylla": connect1,
+	}[os.Args[1]]
 	if err := run(connect, os.Args[1], os.Args[2:]); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
