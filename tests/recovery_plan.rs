@@ -91,6 +91,7 @@ async fn a_cluster_that_lost_its_majority_is_recovered_by_the_printed_plan() {
         assert!(Instant::now() < until, "the recovery does not end: {steps:?}");
         let (code, report) = recovery_plan(&survivor, &lost).await;
         if code == NOT_NEEDED {
+            assert!(report["afterwards"].to_string().contains("nodetool repair"), "{report}");
             break;
         }
         if code == REFUSED {

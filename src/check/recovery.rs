@@ -12,10 +12,11 @@ use crate::{
     args::{CheckArguments, Lost, Output, RecoveryPlanArguments},
     error::Error,
     quorum_loss::{
-        Plan, Procedure, Situation,
+        Plan, Procedure, Situation, is_over,
         losses::{Level, Loss},
-        plan,
+        plan, pods,
         refusal::{Code, Refusal},
+        remaining_work,
         steps::{Order, Request, Step},
         survivors::{Details, QUESTIONS},
     },
@@ -25,7 +26,7 @@ use crate::{
 };
 use std::{fmt::Write as _, net::IpAddr};
 
-/// The number of keyspaces that a row of the table names. The rest is counted.
+/// The number of keyspaces in one row of the table.
 const NAMED_MAX: usize = 3;
 
 /// Prints the plan. Returns the exit code: 0 if there is a plan, 1 if nothing is to be recovered, 2
@@ -73,11 +74,21 @@ pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
             .nodes
             .iter()
             .find_map(|node| Some(node.answer.as_ref().ok()?.cluster.clone()));
-        let writer = Writer { arguments: cluster, shell: &shell, nodes: &situation.nodes };
-        texts.push(writer.text(title.as_deref(), &outcome));
+        let writer =
+            Writer { arguments: cluster, shell: &shell, nodes: &situation.nodes, access: &access };
+        let mut text = writer.text(title.as_deref(), &outcome);
+        let mut left = Vec::new();
+        if code_of(&outcome, 1) == 1 && !situation.lost.is_empty() && is_over(&situation) {
+            left = remaining_work(&situation, cluster.namespace.as_deref());
+            text += "\nGroup 0 has none of the lost hosts. After a recovery, this is left to do:\n";
+            text.extend(left.iter().map(|line| wrapped(line, "- ", "  ", WIDTH)));
+        }
+        texts.push(text);
         reports.push(match outcome {
             Ok(plan) => serde_json::json!({ "cluster": title, "plan": plan }),
-            Err(refusals) => serde_json::json!({ "cluster": title, "refusals": refusals }),
+            Err(refusals) => {
+                serde_json::json!({ "cluster": title, "refusals": refusals, "afterwards": left })
+            }
         });
     }
     print(match cluster.output {
@@ -133,6 +144,7 @@ struct Writer<'a> {
     arguments: &'a CheckArguments,
     shell: &'a Shell,
     nodes: &'a [Node],
+    access: &'a Access,
 }
 
 impl Writer<'_> {
@@ -226,25 +238,30 @@ impl Writer<'_> {
         }
     }
 
+    /// Returns the call of `cqlsh` with the port, the role and the encryption that this program has
+    /// used. `cqlsh` asks for the password.
+    fn cqlsh(&self, host: &str, statements: &[String]) -> String {
+        let Access { login, tls, cql_port, .. } = self.access;
+        let user = login.as_ref().map(|login| format!(" -u {}", login.user)).unwrap_or_default();
+        let tls = if tls.is_some() { " --ssl" } else { "" };
+        format!("cqlsh {host} {cql_port}{user}{tls} -e \"{};\"", statements.join("; "))
+    }
+
     /// Returns the command that carries out a request.
     fn command(&self, order: &Order) -> String {
         let node = &order.node;
         let inside = |command: &str| match self.shell {
             Shell::Machine => command.to_owned(),
             Shell::Pod { namespace, container } => {
-                format!("kubectl exec -n {namespace} {node} -c {container} -- {command}")
+                let asks = self.access.login.is_some() && matches!(order.request, Request::Cql(_));
+                let terminal = if asks { " -it" } else { "" };
+                format!("kubectl exec{terminal} -n {namespace} {node} -c {container} -- {command}")
             }
         };
         match (&order.request, self.shell) {
-            (Request::Cql(statements), Shell::Machine) => {
-                let port = self.arguments.cql_port;
-                let user = self.arguments.user.as_ref();
-                let user = user.map(|user| format!(" -u {user}")).unwrap_or_default();
-                let tls = if self.arguments.ca.is_some() { " --ssl" } else { "" };
-                format!("cqlsh {node} {port}{user}{tls} -e \"{};\"", statements.join("; "))
-            }
+            (Request::Cql(statements), Shell::Machine) => self.cqlsh(node, statements),
             (Request::Cql(statements), Shell::Pod { .. }) => {
-                inside(&format!("cqlsh -e \"{};\"", statements.join("; ")))
+                inside(&self.cqlsh("127.0.0.1", statements))
             }
             (Request::Post(path), shell) => {
                 let port = self.arguments.api_port;
@@ -265,8 +282,9 @@ impl Writer<'_> {
                 "kubectl delete pod -n {namespace} {node}\n\
                  kubectl wait -n {namespace} --for=condition=Ready pod/{node} --timeout=24h"
             ),
-            (Request::Isolate, Shell::Pod { namespace, .. }) if node.parse::<IpAddr>().is_err() => {
-                isolation(namespace, node)
+            (Request::Isolate, Shell::Pod { namespace, .. }) if pods::is_pod(node) => {
+                pods::isolation(namespace, node)
+                    + "\n# then make sure that the policy takes effect, or that its machine is off"
             }
             (Request::Isolate, _) => {
                 "make sure that its machine is off and stays off, or block it in the firewall of \
@@ -279,37 +297,16 @@ impl Writer<'_> {
     }
 }
 
-/// Returns the command that cuts a pod off in both directions, by a NetworkPolicy. The policy has
-/// no effect without a network plugin that enforces such policies.
-fn isolation(namespace: &str, pod: &str) -> String {
-    format!(
-        "kubectl apply -n {namespace} -f - <<END\n\
-         apiVersion: networking.k8s.io/v1\n\
-         kind: NetworkPolicy\n\
-         metadata: {{name: lost-{pod}}}\n\
-         spec:\n\
-         \u{20} podSelector: {{matchLabels: {{statefulset.kubernetes.io/pod-name: {pod}}}}}\n\
-         \u{20} policyTypes: [Ingress, Egress]\n\
-         END\n\
-         # then make sure that the policy takes effect, or that the Kubernetes node is off"
-    )
-}
-
 fn table(losses: &[Loss]) -> String {
     let headings = ["KEYSPACES", "DATA CENTRE", "REPLICAS", "LOST", "NOW", "WHILE ONE RESTARTS"];
-    let row = |loss: &Loss| {
-        let mut names =
-            loss.keyspaces.iter().take(NAMED_MAX).cloned().collect::<Vec<_>>().join(", ");
-        if loss.keyspaces.len() > NAMED_MAX {
-            let _ = write!(names, " and {} more", loss.keyspaces.len() - NAMED_MAX);
-        }
+    let row = |(loss, names): (&Loss, &[String])| {
         let is_local = loss.data_center.is_some();
         let now = match loss.now {
             Level::None => "some rows are lost: restore from a backup".to_owned(),
             other => other.name(is_local).to_owned(),
         };
         vec![
-            names,
+            names.join(", "),
             loss.data_center.clone().unwrap_or_else(|| "all".into()),
             loss.replicas.to_string(),
             loss.lost.to_string(),
@@ -317,25 +314,10 @@ fn table(losses: &[Loss]) -> String {
             loss.during_restart.name(is_local).to_owned(),
         ]
     };
-    let rows: Vec<_> = std::iter::once(headings.map(str::to_owned).to_vec())
-        .chain(losses.iter().map(row))
-        .collect();
+    let parts = losses
+        .iter()
+        .flat_map(|loss| loss.keyspaces.chunks(NAMED_MAX).map(move |names| (loss, names)));
+    let rows: Vec<_> =
+        std::iter::once(headings.map(str::to_owned).to_vec()).chain(parts.map(row)).collect();
     aligned(&rows).iter().fold(String::new(), |text, line| text + "  " + line + "\n")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_lost_pod_is_cut_off_in_both_directions() {
-        let command = isolation("scylla", "db-1");
-        assert!(command.starts_with("kubectl apply -n scylla -f - <<END\n"), "{command}");
-        let text = command.lines().skip(1).take_while(|line| *line != "END");
-        let text = text.collect::<Vec<_>>().join("\n");
-        let policy: serde_json::Value = serde_saphyr::from_str(&text).unwrap();
-        assert_eq!(policy["spec"]["policyTypes"], serde_json::json!(["Ingress", "Egress"]));
-        let labels = &policy["spec"]["podSelector"]["matchLabels"];
-        assert_eq!(labels["statefulset.kubernetes.io/pod-name"], "db-1", "{command}");
-    }
 }

@@ -46,6 +46,8 @@ const READ_OWNER_EVERY: Duration = Duration::from_secs(10);
 
 /// The time between two rehearsals of a recovery on each node.
 const REHEARSE_EVERY: Duration = Duration::from_hours(1);
+/// The same after a failed rehearsal, so that the status soon shows a granted permission.
+const REHEARSE_AGAIN_AFTER: Duration = Duration::from_mins(1);
 
 /// The data of the Secret with the login, and of the Secret with the certificates.
 type Secrets = [Option<Data>; 2];
@@ -260,7 +262,11 @@ impl Poll {
         }
         let (now, after) = (self.since.elapsed(), session.heartbeats().await?);
         let under_way = session.under_way().await?;
-        if self.rehearsed.as_ref().is_none_or(|(_, at)| at.elapsed() >= REHEARSE_EVERY) {
+        let is_due = |(last, at): &(Rehearsal, Instant)| {
+            let has_failed = last.has_tablets.is_err();
+            at.elapsed() >= if has_failed { REHEARSE_AGAIN_AFTER } else { REHEARSE_EVERY }
+        };
+        if self.rehearsed.as_ref().is_none_or(is_due) {
             self.rehearsed = Some((rehearse(&self.access, &self.route).await, Instant::now()));
         }
         let rehearsal = self.rehearsed.as_ref().map(|(rehearsal, _)| rehearsal.clone());

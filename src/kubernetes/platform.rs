@@ -293,6 +293,7 @@ impl Platform for KubernetesPlatform {
         let observation = Observation {
             object: Object {
                 uid: self.uid(),
+                namespace: self.reader.namespace.clone(),
                 generation: object.metadata.generation.unwrap_or_default(),
                 approvals: object.approvals(),
             },

@@ -177,6 +177,7 @@ impl Platform for LocalPlatform {
         Observation {
             object: Object {
                 uid: self.uid(),
+                namespace: String::new(),
                 generation: object.metadata.generation.unwrap_or_default(),
                 approvals: object.approvals(),
             },

@@ -121,6 +121,8 @@ pub struct Observation {
 pub struct Object {
     /// The UID. A recreated object has another one.
     pub uid: String,
+    /// The namespace of the object and of its pods. Empty outside of Kubernetes.
+    pub namespace: String,
     /// The generation, which counts the changes of its spec.
     pub generation: i64,
     /// The field manager that set each approval, by the id of the run or the hash of the plan.

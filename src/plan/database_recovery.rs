@@ -84,8 +84,14 @@ pub(super) fn decide(input: &PlanInput<'_>) -> Course {
             ..recovery.clone()
         };
         let database_recovery = journal.database_recovery.as_ref().map(ended);
+        let report = database_recovery.as_ref().map(|recovery| DatabaseRecoveryReport {
+            step: "Done".into(),
+            lines: quorum_loss::remaining_work(&situation, Some(&input.observed.object.namespace)),
+            hash: String::new(),
+            since: Some(recovery.began_at),
+        });
         let journal = Journal { database_recovery, ..journal.clone() };
-        return go_on(&input.with(&journal), Vec::new(), None);
+        return go_on(&input.with(&journal), Vec::new(), report);
     }
     match quorum_loss::plan(&situation) {
         Ok(plan) => follow(input, &situation, &plan),
@@ -205,7 +211,7 @@ fn follow(input: &PlanInput<'_>, situation: &Situation, plan: &quorum_loss::Plan
     let step = plan.steps.iter().find(|step| !step.is_done());
     let report = DatabaseRecoveryReport {
         step: step.map_or_else(String::new, |step| step.title.clone()),
-        lines: summary::lines(plan),
+        lines: summary::lines(plan, &input.observed.object.namespace),
         hash: hash.clone(),
         since: active.map(|recovery| recovery.began_at),
     };

@@ -12,6 +12,7 @@
 
 pub mod losses;
 pub mod next;
+pub mod pods;
 pub mod refusal;
 pub mod rehearsal;
 pub mod steps;
@@ -22,7 +23,7 @@ pub mod writes;
 #[cfg(test)]
 mod tests;
 
-use crate::readiness::verdict::Node;
+use crate::readiness::{facts::Progress, verdict::Node};
 use losses::Loss;
 use refusal::{Code, Refusal};
 use serde::Serialize;
@@ -127,6 +128,32 @@ fn reasons(situation: &Situation) -> String {
 pub fn is_over(situation: &Situation) -> bool {
     let survivors = survivors::of(situation);
     !survivors.is_empty() && survivors.iter().all(|node| node.reached == Reached::Joined)
+}
+
+/// Returns the work that is left for people once [`is_over`] holds. For pods of `namespace`, the
+/// last lines are the commands that replace one lost node. They appear only while every member
+/// answers, because a pod that does not answer could otherwise be a survivor or a joining node.
+pub fn remaining_work(situation: &Situation, namespace: Option<&str>) -> Vec<String> {
+    let survivors = survivors::of(situation);
+    let is_on_raft = survivors.iter().all(|node| node.facts.stored_topology == Progress::Raft);
+    let procedure = if is_on_raft { Procedure::RecoveryLeader } else { Procedure::RecoveryState };
+    let mut lines = steps::afterwards(procedure, &survivors, situation.lost.len());
+    let answers = |host: &Uuid| survivors.iter().any(|node| node.facts.host_id == *host);
+    let is_complete = survivors::members(&survivors).keys().all(answers)
+        && survivors.iter().flat_map(|node| &node.facts.voters).all(answers);
+    let lost = situation.nodes.iter().find(|node| {
+        let is_lost = node.host_id.is_none_or(|host| situation.lost.contains(&host));
+        is_lost && node.answer.is_err() && pods::is_pod(&node.name)
+    });
+    if let (true, Some(namespace), Some(Node { name, .. })) = (is_complete, namespace, lost) {
+        lines.push(format!(
+            "Replace {name} next, unless its new node is starting already. If another operator \
+             owns the StatefulSet, follow its procedure. Otherwise these commands delete the data \
+             of the lost node, if the claim template has the name data:"
+        ));
+        lines.extend(pods::replacement(namespace, name));
+    }
+    lines
 }
 
 /// Whether any survivor has forgotten its former group 0. Then the recovery must be finished.

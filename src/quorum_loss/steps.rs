@@ -1,7 +1,7 @@
 //! The steps of each procedure, with the requests for every node.
 //!
 //! Most writes have a condition, so that they do nothing if they are sent too late or twice. Two
-//! writes are not protected in this way. A TRUNCATE cannot have a condition. And a condition does
+//! writes are not protected in this way. Emptying a table has no condition. And a condition does
 //! not protect the write that stores the state `recovery`, because a recovered node satisfies it
 //! again. So a plan names the group 0 for which it is valid.
 
@@ -135,7 +135,7 @@ fn isolate(lost: &[String], has_begun: bool) -> Step {
         "Keep the lost nodes out",
         "If a lost node returned later, clients that reach it would read and write its old data. \
          Leave its disk or PersistentVolumeClaim as it is, so that no new node starts in its place \
-         yet.",
+         yet. A NetworkPolicy does not block traffic that another policy allows.",
         lost.iter().map(order).collect(),
     )
 }
@@ -250,6 +250,10 @@ pub(super) fn recovery_leader(
          again after the restarts of step 2: it may then name another leader.",
         leader.name
     );
+    let removal = format!(
+        "{REMOVAL} With tablets, ScyllaDB refuses a removal that leaves fewer nodes than replicas. \
+         Then replace the node instead (replace_node_first_boot, ignore_dead_nodes_for_replace)."
+    );
     vec![
         isolate(names, false),
         Step::new(
@@ -278,7 +282,7 @@ pub(super) fn recovery_leader(
             leader_first().map(|node| order(node, Request::Restart)).collect(),
         )
         .irreversible(),
-        Step::new("Remove the lost nodes from the cluster", REMOVAL, remove(survivors, lost))
+        Step::new("Remove the lost nodes from the cluster", &removal, remove(survivors, lost))
             .irreversible(),
         Step::new(
             "Remove the setting from scylla.yaml on every survivor",

@@ -3,28 +3,29 @@
 use super::{
     Plan,
     losses::{Level, Loss},
+    pods,
     steps::{Order, Request, Step},
 };
-use std::fmt::Write as _;
 
-/// The number of keyspaces that a line names. The rest is counted.
-const NAMED_MAX: usize = 5;
+/// The number of keyspaces in one line. A line of the status has room for so many names of the
+/// maximum length.
+const NAMED_MAX: usize = 6;
 
 /// Returns the lost hosts, the lost replicas, every request of every step, and what is left to do
-/// afterwards.
-pub fn lines(plan: &Plan) -> Vec<String> {
+/// afterwards. The pods are in `namespace`.
+pub fn lines(plan: &Plan, namespace: &str) -> Vec<String> {
     let lost =
         plan.lost.iter().map(|(host, address)| format!("permanently lost: {host} ({address})"));
-    let steps = (1..).zip(&plan.steps).flat_map(|(number, step)| self::step(number, step));
+    let steps =
+        (1..).zip(&plan.steps).flat_map(|(number, step)| self::step(number, step, namespace));
     let afterwards = plan.afterwards.iter().map(|left| format!("afterwards: {left}"));
-    lost.chain(plan.losses.iter().map(loss)).chain(steps).chain(afterwards).collect()
+    let losses = plan.losses.iter().flat_map(|loss| {
+        loss.keyspaces.chunks(NAMED_MAX).map(|names| self::loss(loss, &names.join(", ")))
+    });
+    lost.chain(losses).chain(steps).chain(afterwards).collect()
 }
 
-fn loss(loss: &Loss) -> String {
-    let mut names = loss.keyspaces.iter().take(NAMED_MAX).cloned().collect::<Vec<_>>().join(", ");
-    if loss.keyspaces.len() > NAMED_MAX {
-        let _ = write!(names, " and {} more", loss.keyspaces.len() - NAMED_MAX);
-    }
+fn loss(loss: &Loss, names: &str) -> String {
     let place = loss.data_center.as_ref().map_or_else(String::new, |name| format!(" in {name}"));
     let is_local = loss.data_center.is_some();
     let works = |level: Level| match level {
@@ -41,7 +42,7 @@ fn loss(loss: &Loss) -> String {
     )
 }
 
-fn step(number: usize, step: &Step) -> Vec<String> {
+fn step(number: usize, step: &Step, namespace: &str) -> Vec<String> {
     let state = match (step.is_done(), step.reversible) {
         (true, _) => "done",
         (false, true) => "can be undone",
@@ -49,13 +50,23 @@ fn step(number: usize, step: &Step) -> Vec<String> {
     };
     let title = format!("step {number}: {} ({state})", step.title);
     let open = step.orders.iter().filter(|order| !order.done);
-    std::iter::once(title).chain(open.map(request)).collect()
+    let mut lines = vec![title];
+    if !step.is_done() && !step.note.is_empty() {
+        lines.push(format!("  {}", step.note));
+    }
+    for order in open {
+        lines.push(request(order));
+        if order.request == Request::Isolate && pods::is_pod(&order.node) {
+            lines.push(format!("    {}", pods::isolation(namespace, &order.node)));
+        }
+    }
+    lines
 }
 
 fn request(order: &Order) -> String {
     let what = match &order.request {
         Request::Isolate => {
-            "cut this node off with a NetworkPolicy, or make sure that its machine is off".into()
+            "cut this node off and test the isolation, or make sure that its machine is off".into()
         }
         Request::Cql(statements) => statements.join("; "),
         Request::Post(path) => format!("POST {path}"),

@@ -225,3 +225,31 @@ fn the_leader_of_a_recovery_is_chosen_once() {
     assert!(plan(&on_raft()).is_ok());
     assert_eq!(codes(&with(on_raft(), |facts| facts.group = None)), [Code::AlreadyBegun]);
 }
+
+#[test]
+fn the_approver_sees_every_keyspace_and_the_isolation_of_every_pod() {
+    let mut lost = situation("r0-majority-lost");
+    for (ordinal, node) in lost.nodes.iter_mut().enumerate() {
+        node.name = format!("db-{ordinal}");
+    }
+    for details in lost.details.values_mut() {
+        let replication = details.keyspaces["app"].clone();
+        details.keyspaces.extend((10..30).map(|n| (format!("app{n}"), replication.clone())));
+    }
+    let text = summary::lines(&plan(&lost).unwrap(), "prod").join("\n");
+    assert!((10..30).all(|n| text.contains(&format!("app{n}"))), "{text}");
+    assert_eq!(text.matches("kubectl apply -n prod").count(), 2, "{text}");
+    assert!(!text.contains("kubectl delete") && !text.contains("TRUNCATE"), "{text}");
+}
+
+#[test]
+fn one_lost_pod_is_replaced_while_every_member_answers() {
+    let mut over = Situation { lost: LOST.into(), ..situation("five-4-recovered") };
+    let down = recorded("r0-majority-lost").into_iter().filter(|node| node.answer.is_err());
+    over.nodes.extend(down.zip(3..).map(|(node, n)| Node { name: format!("db-{n}"), ..node }));
+    let text = remaining_work(&over, Some("prod")).join("\n");
+    assert!(text.contains("-n prod pvc/data-db-3 pod/db-3") && !text.contains("db-4"), "{text}");
+    over.nodes[0].answer = over.nodes.last().unwrap().answer.clone();
+    let text = remaining_work(&over, Some("prod")).join("\n");
+    assert!(text.contains("Repair") && !text.contains("kubectl delete"), "{text}");
+}

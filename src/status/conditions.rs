@@ -4,7 +4,7 @@
 use super::{message, with_runbook};
 use crate::{
     crd::{Group0UpgradeStatus, Phase},
-    observe::{Observation, ObservedNode, PodState, UpgradeState},
+    observe::{Observation, ObservedNode, Part, PodState, UpgradeState},
     plan::{
         Approval, Blocker, Plan,
         cluster::{self, Quorum},
@@ -52,7 +52,7 @@ pub(super) fn all(
         }
     };
     let mut conditions: Vec<_> = values(plan, observed).into_iter().map(condition).collect();
-    if let Some((value, reason, text)) = recovery_possible(observed) {
+    if let Some((value, reason, text)) = recovery_possible(plan, observed) {
         let condition = condition(("RecoveryPossible", value));
         conditions.push(Condition { reason: reason.into(), message: text, ..condition });
     }
@@ -62,8 +62,11 @@ pub(super) fn all(
 /// Returns the status, the reason and the message of the condition `RecoveryPossible`. It is true
 /// if a ScyllaDB cluster could be recovered after it lost its majority. If it is false, the message
 /// says what is missing. Returns `None` for a cluster of `group0-node`, whose recovery needs no
-/// preparation, and while no ScyllaDB node answers.
-fn recovery_possible(observed: &Observation) -> Option<(ConditionStatus, &'static str, String)> {
+/// preparation.
+fn recovery_possible(
+    plan: &Plan,
+    observed: &Observation,
+) -> Option<(ConditionStatus, &'static str, String)> {
     let databases: Vec<_> = observed
         .nodes
         .iter()
@@ -74,15 +77,24 @@ fn recovery_possible(observed: &Observation) -> Option<(ConditionStatus, &'stati
     });
     let are_all_checked = databases.len() == observed.nodes.len()
         && databases.iter().all(|(_, database)| database.rehearsal.is_some());
+    // If no node answers, only the plan shows that the nodes run ScyllaDB.
+    let is_database = !databases.is_empty()
+        || plan.journal.database_recovery.is_some()
+        || plan.report.blockers.iter().any(|why| matches!(why, Blocker::ClusterNotReady { .. }));
     match missing {
-        _ if databases.is_empty() => None,
+        _ if !is_database => None,
         Some(text) => Some((ConditionStatus::False, "NotPrepared", text)),
-        None if are_all_checked => {
+        None if are_all_checked && !databases.is_empty() => {
             let text = "logins, permissions and releases allow a recovery of every node";
             Some((ConditionStatus::True, "Prepared", text.into()))
         }
         None => {
-            Some((ConditionStatus::Unknown, "NotChecked", "some nodes were not checked yet".into()))
+            let failure = observed.nodes.iter().find_map(|(name, view)| match &view.node {
+                Part::Unknown(why) => Some(format!("{name} cannot be checked: {why}")),
+                Part::Known { .. } => None,
+            });
+            let text = failure.unwrap_or_else(|| "some nodes were not checked yet".into());
+            Some((ConditionStatus::Unknown, "NotChecked", text))
         }
     }
 }
@@ -160,20 +172,30 @@ fn values(plan: &Plan, observed: &Observation) -> [(&'static str, ConditionStatu
         ("AwaitingApproval", waits(|why| matches!(why, Blocker::AwaitingApproval { .. })).into()),
         ("Paused", paused.into()),
         ("QuorumHealthy", quorum(observed)),
-        (
-            "RecoveryRequired",
-            (waits(|why| matches!(why, Blocker::RecoveryRequired { .. })) || is_recovering(plan))
-                .into(),
-        ),
-        ("RecoveryBlocked", waits(Blocker::refuses_recovery).into()),
+        ("RecoveryRequired", (waits(requires_recovery) || is_recovering(plan)).into()),
+        ("RecoveryBlocked", waits(blocks_recovery).into()),
         ("Recovering", (phase == Phase::Recovering).into()),
         ("Degraded", degraded(observed).into()),
     ]
 }
 
+const fn requires_recovery(blocker: &Blocker) -> bool {
+    matches!(
+        blocker,
+        Blocker::RecoveryRequired { .. }
+            | Blocker::RecoveryByHand { .. }
+            | Blocker::AwaitingApproval { of: Approval::DatabaseRecovery { .. } }
+    )
+}
+
+fn blocks_recovery(blocker: &Blocker) -> bool {
+    blocker.refuses_recovery() || matches!(blocker, Blocker::RecoveryRefused { .. })
+}
+
 /// Whether a recovery is under way that has not restored the group yet.
 fn is_recovering(plan: &Plan) -> bool {
     plan.journal.active_recovery().is_some_and(|recovery| recovery.verified_at.is_none())
+        || plan.journal.active_database_recovery().is_some()
 }
 
 /// Whether this holds for every node. Unknown if there is no node, or if one has no known status.

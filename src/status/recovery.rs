@@ -46,9 +46,14 @@ pub(super) fn shown(plan: &Plan, observed: &Observation) -> Option<RecoveryStatu
 }
 
 fn of_database(report: &DatabaseRecoveryReport) -> RecoveryStatus {
+    let mut plan: Vec<_> = report.lines.iter().map(|line| cut(line, MAX_LINE_CHARS)).collect();
+    if plan.len() > MAX_LINES {
+        plan.truncate(MAX_LINES - 1);
+        plan.push("the plan is longer: group0-operator recovery-plan prints all of it".into());
+    }
     RecoveryStatus {
         step: cut(&report.step, MAX_STEP_CHARS),
-        plan: report.lines.iter().take(MAX_LINES).map(|line| cut(line, MAX_LINE_CHARS)).collect(),
+        plan,
         plan_hash: report.hash.clone(),
         started_at: report.since.map(Time),
         ..RecoveryStatus::default()

@@ -217,3 +217,13 @@ fn a_run_is_added_to_the_history_once_with_its_own_end() {
     };
     assert_eq!(history(&plan, &observed, &before, at(30)), before.history, "it was pushed out");
 }
+
+#[test]
+fn a_database_that_refuses_every_connection_keeps_its_condition() {
+    let (mut spec, observed, journal) = (spec(), silent(3), Journal::begin("run".into(), at(0)));
+    spec.cluster_ref.dialect = crate::crd::Dialect::ScyllaDb;
+    let plan = plan(&spec, &observed, &journal, at(1));
+    let status = render(&plan, &observed, &Group0UpgradeStatus::default(), at(1));
+    let possible = status.conditions.iter().find(|it| it.type_ == "RecoveryPossible").unwrap();
+    assert_eq!(possible.message, "db-0 cannot be checked: connection refused");
+}

@@ -82,7 +82,7 @@ pub fn seen(state: &str, change: impl Fn(&mut Database)) -> Observation {
         );
         nodes.insert(PodName::new(0, "db", ordinal), NodeView { pod: known(pod()), node });
     }
-    let object = Object { uid: "own-uid".into(), generation: 1, approvals: BTreeMap::new() };
+    let object = Object { uid: "own-uid".into(), generation: 1, ..Object::default() };
     Observation { object, sets: vec![known(new_set("db", 3))], budgets: known(vec![]), nodes }
 }
 

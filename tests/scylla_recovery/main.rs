@@ -152,7 +152,32 @@ fn run(seed: u64, missing: Option<Missing>) -> Run {
             .harm
             .push(format!("not recovered after {} s: {status:?} {modes:?}", world.now / SECOND));
     }
+    if missing.is_none() && world.cluster.harm.is_empty() && is_recovered(&world) {
+        assert_end_is_reported(&mut world, &mut operator, seed);
+    }
     Run { armed: world.armed, harm: world.cluster.harm, requests: world.requests }
+}
+
+/// Reconciles a recovered cluster until its status lists the work that is left for people.
+fn assert_end_is_reported(world: &mut World, operator: &mut Operator, seed: u64) {
+    let is_required = |world: &World| {
+        let mut conditions = world.object.status.iter().flat_map(|status| &status.conditions);
+        conditions.any(|it| it.type_ == "RecoveryRequired" && it.status == "True")
+    };
+    world.plan.clear();
+    world.dies_at = None;
+    for _ in 0..20 {
+        let shown = world.object.status.as_ref().and_then(|status| status.recovery.as_ref());
+        if let Some(done) = shown.filter(|shown| shown.step == "Done") {
+            assert!(done.plan.concat().contains("repair") && !is_required(world), "seed {seed}");
+            return;
+        }
+        assert!(is_required(world), "seed {seed}");
+        let _ =
+            pin!(operator.reconcile(world, "end")).poll(&mut Context::from_waker(Waker::noop()));
+        world.pass(10 * SECOND);
+    }
+    unreachable!("seed {seed}: {:?}", world.object.status);
 }
 
 fn seeds() -> u64 {

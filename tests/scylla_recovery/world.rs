@@ -471,7 +471,7 @@ impl Platform for World {
             ..new_set("db", replicas)
         };
         Observation {
-            object: Object { uid: "own-uid".into(), generation: 1, approvals: BTreeMap::new() },
+            object: Object { uid: "own-uid".into(), generation: 1, ..Object::default() },
             nodes: nodes.collect(),
             sets: vec![known(set)],
             budgets: Part::Known { value: vec![], age: SignedDuration::ZERO },

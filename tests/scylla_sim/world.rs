@@ -478,7 +478,7 @@ impl group0_operator::act::Platform for World {
         });
         let set = Set { owner: self.owner.clone(), ..new_set("db", 3) };
         Observation {
-            object: Object { uid: "own-uid".into(), generation: 1, approvals: BTreeMap::new() },
+            object: Object { uid: "own-uid".into(), generation: 1, ..Object::default() },
             sets: vec![known(set)],
             budgets: Part::Known { value: vec![], age: SignedDuration::ZERO },
             nodes: nodes.collect(),

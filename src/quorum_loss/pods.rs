@@ -1,0 +1,48 @@
+//! The commands by which people isolate and replace the pod of a lost node. The operator never runs
+//! them.
+
+use std::net::IpAddr;
+use uuid::Uuid;
+
+/// Whether the name of a node is the name of a pod. A node without a known pod is named by its
+/// address or its host id.
+pub fn is_pod(name: &str) -> bool {
+    name.parse::<IpAddr>().is_err() && name.parse::<Uuid>().is_err()
+}
+
+/// Returns the command that cuts a pod off in both directions, by a NetworkPolicy. The policy has
+/// no effect without a network plugin that enforces such policies. The JSON comes last and has
+/// blanks, so that the command stays valid if a screen wraps it.
+pub fn isolation(namespace: &str, pod: &str) -> String {
+    let kind = r#""apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy""#;
+    let pods = format!(r#"{{"matchLabels": {{"statefulset.kubernetes.io/pod-name": "{pod}"}}}}"#);
+    let spec = format!(r#"{{"podSelector": {pods}, "policyTypes": ["Ingress", "Egress"]}}"#);
+    let policy = format!(r#"{{{kind}, "metadata": {{"name": "lost-{pod}"}}, "spec": {spec}}}"#);
+    format!("kubectl apply -n {namespace} -f - <<<'{policy}'")
+}
+
+/// Returns the commands that start a new node in this pod. The NetworkPolicy is deleted last,
+/// because the lost node can return as long as its claim exists.
+pub(super) fn replacement(namespace: &str, pod: &str) -> Vec<String> {
+    vec![
+        format!("kubectl delete -n {namespace} pvc/data-{pod} pod/{pod}"),
+        format!("kubectl delete -n {namespace} networkpolicy/lost-{pod} --ignore-not-found"),
+    ]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::terminal::wrapped;
+
+    #[test]
+    fn a_lost_pod_is_cut_off_in_both_directions() {
+        let command = wrapped(&isolation("scylla", "db-1"), "", "  ", 60);
+        let text = command.strip_prefix("kubectl apply -n scylla -f - <<<'").unwrap();
+        let policy: serde_json::Value =
+            serde_json::from_str(text.strip_suffix("'\n").unwrap()).unwrap();
+        assert_eq!(policy["spec"]["policyTypes"], serde_json::json!(["Ingress", "Egress"]));
+        let labels = &policy["spec"]["podSelector"]["matchLabels"];
+        assert_eq!(labels["statefulset.kubernetes.io/pod-name"], "db-1", "{command}");
+    }
+}
