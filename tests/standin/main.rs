@@ -22,9 +22,8 @@ const UNUSED: &str = "no tool that is tested with this node needs it";
 
 /// The known differences from ScyllaDB. Each entry has the beginning of a request, and the reason
 /// why `group0-node` answers with another code or another kind of value.
-const DIFFERENCES: [(&str, &str); 6] = [
+const DIFFERENCES: [(&str, &str); 5] = [
     ("POST /raft/read_barrier", "this node offers it, for tests"),
-    ("SELECT key, value, WRITETIME", UNUSED),
     ("SELECT DISTINCT key, upgrade_state, version, fence_version", UNUSED),
     ("SELECT host_id, node_state, topology_request", UNUSED),
     ("SELECT * FROM system.topology_requests", UNUSED),

@@ -234,7 +234,7 @@ fn refusals() {
 }
 
 #[test]
-fn limits_of_partitions_aggregates_and_cells() {
+fn limits_of_partitions_and_aggregates() {
     check(
         &[
             "SELECT a, b FROM t PER PARTITION LIMIT 1",
