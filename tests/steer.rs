@@ -32,8 +32,8 @@ spec:
 /// The time limit of each wait. Several clusters may share two cores.
 const LIMIT: Duration = Duration::from_mins(2);
 
-/// The maximum number of operators that the test kills before the upgrade must be complete. An
-/// upgrade takes seconds, and each operator lives longer than the one before.
+/// The upgrade must be complete before the test has killed this many operators. That is enough,
+/// because an upgrade takes seconds, and each operator lives longer than the one before.
 const MOST_LIVES: u64 = 60;
 
 /// A folder with a cluster. Dropping this value kills the cluster's nodes.

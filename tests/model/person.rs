@@ -1,6 +1,6 @@
-//! Models a manual recovery. A person puts a node into recovery by a CQL write and a restart, and
-//! ends the recovery in the same way. Each write is durable before the person receives the answer.
-//! In this model, the write that ends a recovery and the restart after it are a single event.
+//! Models a manual recovery. A person puts a node into recovery with a CQL write and a restart, and
+//! ends the recovery in the same way. Each write is durable before it is acknowledged. In this
+//! model, the write that ends a recovery and the restart after it are a single event.
 
 use crate::{
     driver::Driver,

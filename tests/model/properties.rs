@@ -136,8 +136,8 @@ fn upgrade_states_agree(world: &World) -> bool {
 }
 
 /// Checks that at the end of the upgrade all nodes have the same schema, with every acknowledged
-/// change. This must be so even if some pushed schema rows have not arrived yet, because they may
-/// get lost.
+/// change. This must hold even while pushed schema rows are still in flight, because a push may get
+/// lost.
 fn final_and_equal(search: &Search, world: &World) -> bool {
     let remaining_nodes = || remaining_nodes(&search.setup, world).map(|at| world.node(at));
     let equal = remaining_nodes()
@@ -152,7 +152,7 @@ fn remaining_nodes<'a>(setup: &'a Setup, world: &'a World) -> impl Iterator<Item
     setup.indexes().filter(|at| world.is_up(*at) || setup.lost & 1 << at == 0)
 }
 
-/// Whether the goal of the search is reached. Then every node that is not permanently lost runs,
+/// Whether the search has reached its goal: every node, except permanently lost ones, is running,
 /// has completed the upgrade and has applied the whole log.
 pub fn is_goal(setup: &Setup, world: &World) -> bool {
     let is_there = |node: &Node| {

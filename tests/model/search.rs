@@ -21,9 +21,9 @@ impl Search {
         Self { setup, reach: Reach::default() }
     }
 
-    /// Prepares a second search over the same cluster. It prints the path to a state from which the
-    /// upgrade cannot complete, even if nothing fails any more. Returns `None` if the first search
-    /// found no such state.
+    /// Prepares a second search over the same cluster, which prints the path to a stuck state. In a
+    /// stuck state the upgrade cannot complete, even without further faults. Returns `None` if the
+    /// first search found no such state.
     pub fn for_the_stuck(&self) -> Option<Self> {
         Some(Self { reach: self.reach.for_the_stuck()?, ..Self::new(self.setup.clone()) })
     }

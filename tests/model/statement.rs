@@ -72,9 +72,10 @@ pub fn perform(driver: &mut Driver<'_>, transition: Transition) {
     }
 }
 
-/// Reads the state id of the schema on which the change is based. The command takes effect only if
-/// this state id is still the last one when the command is applied. If this node has applied the
-/// same change of another node, the change is complete after a read barrier.
+/// Starts an attempt at a schema change by reading the current state id of the schema. The command
+/// takes effect only if this id is still current when the command is applied. If another node has
+/// already made the same change and this node has applied it, no command is needed: the statement
+/// completes after a read barrier.
 fn guard(driver: &mut Driver<'_>, at: NodeIndex) {
     let applied = driver.world.node(at).applied;
     let based_on = driver.world.last_state(applied);

@@ -92,9 +92,9 @@ fn trace_56_a_late_configuration() {
     finds_violation(setup, Rule::BarrierWaits, "S2");
 }
 
-/// A node in recovery acknowledges a schema change alone. This test switches off the rule that a
-/// node, after its recovery, looks for schema rows that the others lack. The model checker must
-/// find that the other node never gets the change.
+/// A node in recovery acknowledges a schema change that no other node has. Normally, after its
+/// recovery, the node submits the schema rows that its peers lack to group 0. This test switches
+/// that rule off. The model checker must find that the other node never gets the change.
 #[test]
 fn trace_57_a_recovery_on_one_node() {
     let setup = Setup {
@@ -153,9 +153,10 @@ fn trace_60_a_group_founded_in_two_transactions() {
     );
 }
 
-/// No other node knows the first node, which has the smallest host id. A node that has a group id,
-/// but is not yet a member of the group, must not answer discovery with its list of peers. This
-/// test switches that rule off. The model checker must find a second group.
+/// The node with the smallest host id founds the group, but its peers do not know this node.
+/// Normally, a node does not answer discovery requests between storing a group id and becoming a
+/// member of that group. This test switches that rule off. The model checker must find a second
+/// group.
 #[test]
 fn trace_61_a_founder_that_answers_discovery_too_early() {
     let setup = Setup { skips_equivalent_orders: true, ..with_peers(&[&[1], &[2], &[1]]) };
@@ -171,9 +172,9 @@ fn trace_65_a_recovery_state_that_is_overwritten() {
     finds_violation(setup, Rule::RecoveryEndsProcedure, "a stored recovery");
 }
 
-/// A member approves that new node N joins through gossip. This test switches off the rule that the
-/// member records N first. The model checker must find that the others complete the upgrade without
-/// N.
+/// A member allows new node N to join through gossip. Normally, the member records N before it
+/// answers. This test switches that rule off. The model checker must find that the existing nodes
+/// complete the upgrade without N.
 #[test]
 fn trace_71_a_join_approval_that_is_not_recorded() {
     finds_violation(joining_node_before_the_upgrade(), Rule::ApprovalIsRecorded, "S6");
@@ -236,10 +237,10 @@ pub fn node_lost_while_joining(setup: Setup) -> Setup {
     }
 }
 
-/// New node N has the hold, which keeps a node from starting the upgrade until the operator sends
-/// `Proceed`. N starts after the cluster's upgrade, so no operator sends `Proceed`. This test
-/// switches off the rule that the hold has no effect any more at that time. The model checker must
-/// find that N never joins.
+/// New node N is configured with the hold, so it waits for the operator's `Proceed` before it
+/// upgrades. But N starts after the cluster's upgrade, when no operator sends `Proceed` any more.
+/// Normally, N then ignores the hold. This test switches that rule off. The model checker must find
+/// that N never joins.
 #[test]
 fn trace_73_a_hold_that_still_counts_after_the_upgrade() {
     gets_stuck(joining_node_with_hold(), Rule::HoldEndsWithTheFeature);
@@ -258,18 +259,18 @@ pub fn joining_node_with_hold() -> Setup {
 }
 
 /// A person ends the recovery of a node after another node has completed the upgrade. This test
-/// makes the recovered node forget how far its own upgrade was. The model checker must find that
-/// the recovered node changes the schema through gossip again.
+/// makes the recovered node forget the upgrade state that it had reached. The model checker must
+/// find that the recovered node changes the schema through gossip again.
 #[test]
 fn trace_74_a_node_that_forgets_its_upgrade_state_in_recovery() {
     let setup = Setup { starts_upgraded: true, recoveries: 1, recoverable: 0b01, ..Setup::of(2) };
     finds_violation(setup, Rule::ReachedStateIsKept, "S6");
 }
 
-/// Two of three nodes leave recovery, each with a schema change of its own. Node A compares its
-/// schema with the others. Then node B pushes its change to A. This test makes A merge the change
-/// at once. B then finds the change on A, and does not submit it to group 0. The model checker must
-/// find that the third node never gets the change.
+/// Nodes A and B leave recovery, each with a schema change of its own. A compares its schema with
+/// its peers, and then B pushes its change to A. Normally, A defers such a push. This test makes A
+/// merge it at once. B then sees that A has the change, and so does not submit it to group 0. The
+/// model checker must find that the third node never gets the change.
 #[test]
 fn trace_75_rows_merged_after_the_comparison() {
     finds_violation(two_recoveries(), Rule::PushesAreDeferred, "S7");

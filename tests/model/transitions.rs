@@ -109,9 +109,9 @@ pub fn initial(setup: &Setup) -> World {
     world
 }
 
-/// Makes all nodes except new ones members of the group. The log has one entry for each member, and
-/// each node has applied as many entries as it knows members, itself included. So a node that does
-/// not know all members learns of the others later, when it applies the rest of the log.
+/// Makes all nodes except new ones members of the group. The log gets one entry per member. A node
+/// that knows n members, itself included, starts with the first n entries applied. It learns of the
+/// remaining members later, when it applies the rest of the log.
 fn found_together(setup: &Setup, world: &mut World) {
     world.group = Some(GroupId::of(1));
     let members = || setup.indexes().filter(|at| setup.new_nodes & 1 << at == 0);
@@ -156,10 +156,9 @@ pub fn possible(setup: &Setup, world: &World) -> Vec<Transition> {
     transitions
 }
 
-/// Whether a node may crash. In some setups a node that joins through gossip may crash and never
-/// return. Such a node may crash only until it has joined. The upgrade would wait forever for a
-/// lost member, because people in this model remove only nodes that were lost before they had
-/// joined.
+/// Whether a node may crash. In some setups, a node that joins through gossip never returns from a
+/// crash. Such a node may crash only before it has joined, because the model cannot remove a node
+/// that is lost later: the upgrade would wait for it forever.
 fn may_crash(setup: &Setup, world: &World, at: NodeIndex) -> bool {
     let is_member =
         setup.starts_before_feature && setup.lost & 1 << at != 0 && !world.node(at).is_new;
@@ -314,10 +313,10 @@ fn has_unseen_state(setup: &Setup, world: &World, at: NodeIndex, peer: NodeIndex
         && node.group == world.node(at).group
 }
 
-/// Returns the upgrade state that the model records as known to other nodes. For a member on its
-/// first boot this is always `Recovery`, as a placeholder, whatever its real state is. So other
-/// nodes are told about that member only once, which keeps the number of states small. Once is
-/// enough, because their upgrade does not wait for it.
+/// Returns the upgrade state of `node` as the model shows it to other nodes. A node on its first
+/// boot always shows the placeholder `Recovery`, whatever its real state is. Its peers therefore
+/// get only one notification about it, which keeps the search small. They need no more, because
+/// their upgrade does not wait for that node.
 fn state_for_others(node: &Node) -> UpgradeState {
     if node.is_new { UpgradeState::Recovery } else { node.upgrade_state }
 }

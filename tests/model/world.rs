@@ -79,11 +79,11 @@ pub struct Setup {
     pub starts_upgraded: bool,
     /// The goal is that every node is in the group. The search does not continue beyond that.
     pub until_joined: bool,
-    /// Whether some node is in no other node's `system.peers`. The others cannot wait for a node
-    /// that they do not know. The model therefore does not check two invariants: that no node
-    /// completes the upgrade too early, and that no node changes the schema through gossip once
-    /// another one has completed the upgrade. The unknown node exchanges missing schema rows later,
-    /// when it completes its own upgrade.
+    /// Whether some node is missing from the `system.peers` of all other nodes. They cannot wait
+    /// for a node that they do not know, so the model skips two invariants: that no node completes
+    /// the upgrade too early, and that no node changes the schema through gossip after another has
+    /// completed it. The unknown node exchanges missing schema rows later, when it completes its
+    /// own upgrade.
     pub has_unlisted: bool,
     /// The rule that is switched off, to prove that the checker notices it.
     pub off: Option<Rule>,
@@ -100,8 +100,8 @@ pub enum Rule {
     VersionsAreCompared,
     /// A peer that has not reached `synchronize` is reported as such.
     UpgradeStatesAreTrue,
-    /// During discovery, a node does not tell others its list of peers if it has stored a group id,
-    /// but is not yet a member of the group.
+    /// A node withholds its list of peers from discovery between storing a group id and becoming a
+    /// member of that group.
     FounderDelaysAnswers,
     /// An upgrade state is durable once it is entered.
     UpgradeStateIsDurable,
@@ -190,7 +190,7 @@ pub struct Node {
     pub reached: UpgradeState,
     /// Whether the node is new: `bootstrapped` is not `COMPLETED`.
     pub is_new: bool,
-    /// What the node knows about the ring and the Raft feature.
+    /// The node's view of the ring and of the Raft feature.
     pub ring: Ring,
     /// `raft_group0_id`
     pub group: Option<GroupId>,

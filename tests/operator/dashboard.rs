@@ -1,5 +1,6 @@
-//! Runs each query of the Grafana dashboard, and each alert, on a real Prometheus that has scraped the
-//! operator and the nodes during an upgrade. `make charts` tests when the alerts fire.
+//! Runs each query of the Grafana dashboard, and each alert, on a real Prometheus that has scraped
+//! the operator and the nodes during an upgrade. The conditions under which the alerts fire are
+//! tested by `make charts`.
 
 use crate::{
     prometheus::{Prometheus, Target},
@@ -14,8 +15,8 @@ use tokio::time::sleep;
 const SECOND: &str = "second";
 /// The alert that the upgrade [`SECOND`] causes.
 const CAUSED: &str = "Group0UpgradeStalled";
-/// How many rounds of schema changes there are after the upgrade. They last for several scrapes, so
-/// that rates can be computed.
+/// The number of rounds of schema changes after the upgrade. Together the rounds span several
+/// scrapes, so that Prometheus can compute rates.
 const ROUNDS: u32 = 12;
 const PAUSE: Duration = Duration::from_millis(250);
 
@@ -36,8 +37,8 @@ async fn each_query_of_the_dashboard_returns_data() {
     operator.terminate().await;
 }
 
-/// ScyllaDB has none of the metrics of `group0-node`, so the panels with metrics of the operator are
-/// all that there is.
+/// ScyllaDB exports none of the metrics of `group0-node`, so this test expects data only in the
+/// panels that show the operator's metrics.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_dashboard_shows_the_upgrade_of_a_scylladb_cluster() {
     if !Prometheus::is_installed() {
@@ -76,8 +77,9 @@ async fn check_queries(prometheus: &Prometheus, namespace: &str, is_meant: impl 
     assert!(missing.is_empty(), "no data for {missing:#?}");
 }
 
-/// Checks that Prometheus has all metrics that the alerts use, and can evaluate them. An alert without
-/// a result is healthy, so only the one that this test causes must have one.
+/// Checks that Prometheus has every metric that the alerts use, and can evaluate every alert. An
+/// empty result means that the alert is not firing, so a result is required only for the alert that
+/// this test triggers.
 async fn check_alerts(prometheus: &Prometheus) {
     let alerts: Vec<Value> =
         serde_saphyr::from_str(&chart_file("alerts.yaml")).expect("the alerts are YAML");
@@ -92,7 +94,7 @@ async fn check_alerts(prometheus: &Prometheus) {
     }
 }
 
-/// Where the metrics are, with the labels that they get in Kubernetes.
+/// Returns the scrape targets, with the labels that they get in Kubernetes.
 async fn targets(scene: &Scene) -> Vec<Target> {
     let mut targets =
         vec![Target { job: "operator", pod: "operator-0".into(), address: scene.start(0).http }];
@@ -126,8 +128,8 @@ fn chart_file(name: &str) -> String {
     fs::read_to_string(chart.join(name)).expect("the chart has this file")
 }
 
-/// Returns the queries of the dashboard: the title of the panel or the name of the variable, the
-/// query, and whether it asks for the present values only.
+/// Returns a tuple for each query of the dashboard: the title of its panel (or the name of its
+/// variable), the query text, and whether it is an instant query.
 fn queries(dashboard: &Value) -> Vec<(String, String, bool)> {
     let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
     let panels = list(&dashboard["panels"]);

@@ -1,5 +1,5 @@
-//! Runs many upgrades in one namespace. One of them can never begin, and the others must complete
-//! nevertheless. Afterwards the operator must write nothing more for them.
+//! Runs many upgrades in one namespace. One upgrade can never begin, and must not keep the others
+//! from completing. Once they are complete, the operator must stop writing to their objects.
 
 use crate::{
     operator::{Operator, Start},

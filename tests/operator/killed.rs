@@ -10,8 +10,8 @@ use serde_json::json;
 use std::{env, time::Duration};
 use tokio::time::timeout;
 
-/// The writes after which the operator is killed, by their numbers. `GROUP0_KILLS` selects other
-/// writes. For example, `GROUP0_KILLS=1-` selects all.
+/// The sequence numbers of the writes after which the operator is killed. `GROUP0_KILLS` overrides
+/// this list. For example, `GROUP0_KILLS=1-` selects every write.
 const SAMPLE: [usize; 4] = [1, 6, 13, 23];
 
 /// The port of a node's Admin service.

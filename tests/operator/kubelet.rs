@@ -76,8 +76,8 @@ pub struct Kubelet {
     namespace: String,
     folder: PathBuf,
     subnet: Subnet,
-    /// The addresses of real ScyllaDB nodes. Each pod represents one of them. Empty if each pod
-    /// gets a process of its own.
+    /// The addresses of real ScyllaDB nodes, one for each pod. Empty if the pods run as local
+    /// processes instead.
     scylla: Vec<Ipv4Addr>,
     machines: usize,
     gone: Machines,
@@ -380,9 +380,8 @@ impl Kubelet {
     }
 }
 
-/// Returns the addresses of a real ScyllaDB cluster on which the ScyllaDB test must run. They come
-/// from `GROUP0_SCYLLA_NODES`, separated by commas. If there are none, the test uses nodes that
-/// imitate ScyllaDB.
+/// Returns the addresses of the real ScyllaDB nodes to test against, from the comma-separated list
+/// in `GROUP0_SCYLLA_NODES`. If the list is empty, the test uses nodes that imitate ScyllaDB.
 pub fn scylla_nodes() -> Vec<Ipv4Addr> {
     let list = std::env::var("GROUP0_SCYLLA_NODES").unwrap_or_default();
     list.split(',').filter(|one| !one.is_empty()).map(|one| one.parse().unwrap()).collect()

@@ -1,5 +1,5 @@
-//! Tests `kubectl group0` as people use it: as a program that kubectl finds by its name, with a real
-//! operator and real nodes.
+//! Tests `kubectl group0` as people use it: as a program that kubectl finds by its name, with a
+//! real operator and real nodes.
 
 use crate::{
     control_plane,
@@ -23,7 +23,7 @@ use std::{
 /// Exit code of a command that makes no sense now.
 const REFUSED: i32 = 3;
 
-/// What a command has printed.
+/// The exit code and the output of a command.
 #[derive(Debug)]
 struct Said {
     code: i32,
@@ -56,8 +56,8 @@ impl Person {
         self.run(&self.folder.join("kubectl-group0"), &words)
     }
 
-    /// Runs the plugin, which must succeed. Returns what it has printed, with single spaces, because
-    /// sentences may extend over several lines.
+    /// Runs the plugin, which must succeed. Returns its output with all whitespace collapsed to
+    /// single spaces, so that a test can match a sentence that wraps over several lines.
     fn does(&self, arguments: &str) -> String {
         let said = self.group0(arguments);
         assert_eq!(said.code, 0, "{arguments}: {said:?}");

@@ -37,7 +37,8 @@ impl Prometheus {
     pub fn is_installed() -> bool {
         let is = ["prometheus", "promtool"].iter().all(|name| program(name).is_some());
         if !is {
-            // A test captures printed text, but not text that is written to standard error directly.
+            // A test captures printed text, but not text that is written to standard error
+            // directly.
             let why = "prometheus is not installed (tests/cluster/tools prometheus)";
             writeln!(io::stderr(), "operator: skipped: the dashboard, {why}")
                 .expect("standard error takes text");
@@ -45,8 +46,8 @@ impl Prometheus {
         is
     }
 
-    /// Starts a server, and waits until it has read the metrics of each target. Metrics get the labels
-    /// that they have in Kubernetes.
+    /// Starts a Prometheus server, and waits until it has scraped each target. The metrics get the
+    /// same labels as they would in Kubernetes.
     pub async fn start(scene: &Scene, targets: &[Target]) -> Self {
         let scrape = |target: &Target| {
             let labels =
@@ -77,9 +78,9 @@ impl Prometheus {
         prometheus
     }
 
-    /// Returns the number of time series with which Prometheus answers a query. Ignores those without
-    /// any number, such as a quantile of nothing. An instant query asks for the present values, another
-    /// one for all since the start.
+    /// Returns the number of time series in the result of a query. Ignores series that contain only
+    /// NaN, such as a quantile of an empty histogram. Unless `is_instant` is set, runs a range
+    /// query over the time since Prometheus started.
     pub async fn query(&self, query: &str, is_instant: bool) -> usize {
         self.try_query(query, is_instant).await.unwrap_or_else(|why| panic!("{why}: {query}"))
     }

@@ -28,7 +28,7 @@ use tower::ServiceExt as _;
 /// The maximum size of a request. Objects of the API are smaller.
 const REQUEST_MAX: usize = 4 << 20;
 
-/// What happens to a request.
+/// The way in which the proxy handles a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fate {
     /// It is forwarded, and so is its answer.
@@ -52,8 +52,8 @@ pub struct Asked {
     /// /apis/apps/v1/namespaces/n/statefulsets/db`. For a request to a node, it is for example
     /// `post /group0.v1.Admin/Proceed`.
     pub text: String,
-    /// The number of this request among those that change something, from 1. It is 0 for a request
-    /// that only reads, or that renews the operator's lease.
+    /// The sequence number of this request among all writes, counted from 1. It is 0 for a read,
+    /// and for a renewal of the operator's lease.
     pub write: usize,
     /// Whether it is a watch.
     pub watch: bool,

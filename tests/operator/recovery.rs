@@ -79,9 +79,9 @@ async fn a_lost_minority_is_removed_and_replaced() {
     assert!(!scene.logged().contains("forbidden"), "{}", scene.logged());
 }
 
-/// A Kubernetes node is switched off for good. The volume of its pod is a network disk, so the pod
-/// moves to another Kubernetes node with the same data. The operator must wait for this pod, and
-/// must not replace it by an empty one.
+/// A Kubernetes node is switched off permanently. The volume of its pod is a network disk, so the
+/// pod moves to another Kubernetes node and keeps its data. The operator must wait for this pod,
+/// and must not replace it with an empty one.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_operator_waits_for_a_node_whose_volume_moves() {
     let Some(scene) = Scene::with_moving_volumes(3).await else { return };

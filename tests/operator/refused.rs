@@ -63,8 +63,8 @@ async fn ended_watches_are_restarted() {
 }
 
 /// The API server refuses the first watch on StatefulSets, disruption budgets and controller
-/// revisions. The upgrade must complete nevertheless. The operator must not wait for an event before
-/// it acts again, because the watched objects change only when the operator acts.
+/// revisions. The upgrade must complete nevertheless. These objects change only when the operator
+/// acts, so an operator that waited for a watch event would wait forever.
 #[tokio::test(flavor = "multi_thread")]
 async fn refused_watches_are_restarted() {
     let mut refused = BTreeSet::new();

@@ -190,9 +190,9 @@ async fn a_missing_permission_is_named() {
     );
 }
 
-/// Kills an operator just before it evicts a pod, so that the eviction may still arrive later. To
-/// prevent this eviction, the next operator must change the version of the pod, for which it needs
-/// the right to patch pods.
+/// Kills an operator just as it evicts a pod, so that the eviction request may still arrive later.
+/// The next operator invalidates this request by changing the pod's resource version. For that it
+/// needs the right to patch pods.
 async fn die_before_an_eviction(scene: &Scene) {
     let rule = |asked: &Asked| {
         if asked.write > 0 && asked.text.ends_with("/eviction") { Fate::Held } else { Fate::Passed }

@@ -42,16 +42,16 @@ use tokio::{task::JoinHandle, time::sleep};
 pub const SET: &str = "db";
 /// The name of the upgrade.
 pub const UPGRADE: &str = "upgrade";
-/// The time limit of a wait for the operator. Several test clusters share two CPU cores. In
-/// addition, Kubernetes blocks a disruption budget for two minutes if an eviction was counted but
-/// did not take place.
+/// The longest time that a test waits for the operator. It is generous because several test
+/// clusters share two CPU cores, and because a disruption budget stays blocked for two minutes
+/// after it has counted an eviction that did not take place.
 pub const LIMIT: Duration = Duration::from_mins(3);
 /// The number of pods that can have an address.
 const PODS_MAX: usize = 128;
 /// The number of Kubernetes nodes.
 const MACHINES: usize = 3;
-/// The number in the subnet of the first address for an operator process. The address before it
-/// belongs to the proxy. Pods use neither.
+/// The host number, within the subnet, of the first operator process. The proxy has the number
+/// before it. Pods use neither address.
 const OPERATORS: usize = 199;
 
 /// The namespace, and everything that runs for it. All processes end when this value is dropped.
@@ -245,10 +245,9 @@ impl Scene {
         nodes.patch(&name, &PatchParams::default(), &Patch::Strategic(tainted)).await.unwrap();
     }
 
-    /// Changes the spec of the upgrade so that the operator recreates the pods a second time. In
-    /// these tests a pod returns within milliseconds, so the disruption budget may not have noticed
-    /// that the pods were recreated before. It would then refuse every eviction for two minutes.
-    /// This function therefore replaces the budget first.
+    /// Applies a spec that makes the operator recreate the pods a second time. Replaces the
+    /// disruption budget first: in these tests a pod returns within milliseconds, so the old budget
+    /// may have missed its return, and would then refuse every eviction for two minutes.
     pub async fn turn_round(&self, spec: Value) {
         self.make_budget_anew().await;
         self.edit(spec).await;

@@ -1,5 +1,5 @@
-//! Checks that the tables in the manual that are generated from the source are up to date.
-//! `UPDATE=1 cargo test --workspace --test plan` writes these tables.
+//! Checks that the manual's generated tables match the source code.
+//! `UPDATE=1 cargo test --workspace --test plan` regenerates them.
 
 use crate::fields;
 use group0_operator::plan::{

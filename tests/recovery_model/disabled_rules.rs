@@ -84,10 +84,10 @@ fn a_new_group_must_have_a_new_incarnation() {
     finds_violation(Rule::NewIncarnation, two_of_three(), "each incarnation has only one group");
 }
 
-/// During a recovery, the founder of the new group is lost before any other node knows this group.
-/// A second recovery must count the lost group when it chooses an incarnation, the number that
-/// grows with each group. This test switches that rule off. The model checker must find two groups
-/// with the same incarnation.
+/// Each new group must get a higher incarnation number than all earlier groups. During a recovery,
+/// the founder of the new group is lost before any other node knows this group. The second recovery
+/// must still take the lost group's incarnation into account. This test switches that rule off. The
+/// model checker must find two groups with the same incarnation.
 #[test]
 fn the_incarnation_must_exceed_that_of_a_lost_plan() {
     finds_violation(
@@ -97,10 +97,10 @@ fn the_incarnation_must_exceed_that_of_a_lost_plan() {
     );
 }
 
-/// The founder of a cluster's first group 0 is lost before any other node knows this group. The
-/// recovery must count the lost group when it chooses an incarnation, the number that grows with
-/// each group. This test switches that rule off. The model checker must find two groups with the
-/// same incarnation.
+/// Each new group must get a higher incarnation number than all earlier groups. The founder of a
+/// cluster's first group 0 is lost before any other node knows this group. The recovery must still
+/// take the lost group's incarnation into account. This test switches that rule off. The model
+/// checker must find two groups with the same incarnation.
 #[test]
 fn the_incarnation_must_exceed_that_of_a_lost_founder() {
     finds_violation(

@@ -1,4 +1,4 @@
-//! Models the group of the three nodes before the recovery, as a minimal Raft: elections,
+//! Models the group that the three nodes form before the recovery, with a minimal Raft: elections,
 //! replication and commits. Also models how the survivors form a new group.
 //!
 //! Discovery and the single steps of the upgrade are simplified here, because `tests/model`
@@ -177,8 +177,8 @@ fn propose(setup: &Setup, world: &mut World, at: NodeIndex) {
     node.log.push(Entry { term: node.term, row });
 }
 
-/// Copies the leader's log to another node. The leader always learns that the log is stored,
-/// because a late answer would make no difference.
+/// Copies the leader's log to another node. The leader gets the acknowledgement in the same step,
+/// because a late acknowledgement would make no difference.
 fn replicate(world: &mut World, at: NodeIndex, to: NodeIndex) {
     let leader = world.nodes[at].clone();
     if world.nodes[to].term > leader.term {

@@ -1,6 +1,6 @@
-//! Explores how three nodes recover after one or two of them are lost. Each search has certain
-//! other faults, too. In every state the invariants must hold, and the cluster must still be able
-//! to recover. Scenario numbers refer to `docs/contributing/scenarios.md`.
+//! Explores how three nodes recover after one or two of them are lost. Each search combines the
+//! loss with a different set of faults. In every state the invariants must hold, and the cluster
+//! must still be able to recover. Scenario numbers refer to `docs/contributing/scenarios.md`.
 
 use crate::{
     search::Search,
@@ -157,9 +157,9 @@ fn a_lost_node_returns_and_another_operator_takes_over() {
     );
 }
 
-/// One of three nodes is lost and may come back while all three are in `synchronize`, just before
-/// the end of the upgrade. A node may complete the upgrade at the same moment. All remaining nodes
-/// must end in one working group. Covers scenario 46 of `docs/contributing/scenarios.md`.
+/// All three nodes are in `synchronize`, just before the end of the upgrade, when one of them is
+/// lost. It may come back, and a node may complete the upgrade at the same moment. All remaining
+/// nodes must end in one working group. Covers scenario 46 of `docs/contributing/scenarios.md`.
 #[test]
 fn one_node_is_lost_in_synchronize() {
     let setup = the_upgraded_node();
@@ -218,8 +218,8 @@ pub fn approved(setup: Setup) -> Setup {
 }
 
 /// A survivor is permanently lost during the recovery. A second recovery with the only remaining
-/// node must complete. If the remaining node was to copy the schema of the lost survivor, the
-/// second recovery plan needs approval.
+/// node must complete. Its plan needs approval if the first plan had chosen the lost survivor as
+/// the source of the schema.
 #[test]
 fn a_survivor_is_lost_during_the_recovery() {
     let reaches = vec!["recovered", "two recovery plans", "the source of the schema is lost"];

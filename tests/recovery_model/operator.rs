@@ -56,10 +56,10 @@ impl Operator {
     }
 }
 
-/// Runs the planner once. Returns its actions, and the journal without the time of the last
-/// progress. In this model, time advances only when nodes are lost or come back, but then by many
-/// minutes. If the planner knew when the last progress was, it would report a stall each time. A
-/// permanent loss is reported even without this time, and begins a recovery.
+/// Runs the planner once. Returns its actions and the new journal, with the time of the last
+/// progress cleared. The model's clock jumps by many minutes whenever a node is lost or comes back,
+/// and otherwise stands still. With that time in the journal, the planner would report a stall
+/// after every jump. It does not need that time to report a permanent loss and begin a recovery.
 fn decide(observed: &observation::ObservedState, before: &Journal) -> Decision {
     let (spec, observation, now) = (observed.spec(), observed.observation(), observed.now());
     let planned = plan(&spec, &observation, before, now);

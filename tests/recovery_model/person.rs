@@ -58,9 +58,9 @@ pub fn approve(setup: &Setup, world: &mut World, approved: Approved) {
 }
 
 /// Returns the index of the current recovery plan if this plan still waits for approval. In some
-/// setups every plan needs approval. In the others only two kinds of plans do: a plan that was made
-/// after the loss of the survivor whose schema the others copy, and a plan that removes a host that
-/// has come back.
+/// setups every plan needs approval. Otherwise a plan needs approval in only two cases: the
+/// survivor that was to provide the schema has been lost, or a host that the plan removes has come
+/// back.
 fn pending_plan(setup: &Setup, world: &World) -> Option<u8> {
     let recovery = world
         .journal

@@ -154,7 +154,7 @@ fn no_removed_member(_: &Search, world: &World) -> bool {
 }
 
 /// Checks that a recovery plan is not withdrawn once a survivor has deleted its group under this
-/// plan. A later plan may be withdrawn, even though an earlier one has deleted groups.
+/// plan. Groups that were deleted under an earlier plan do not prevent the withdrawal.
 fn no_withdrawal_after_reset(_: &Search, world: &World) -> bool {
     let records = || world.nodes.iter().filter_map(|node| node.plan.as_deref());
     let in_journal = world
@@ -182,8 +182,8 @@ fn remaining_nodes<'a>(setup: &'a Setup, world: &'a World) -> impl Iterator<Item
     indexes(!lost).map(|at| &world.nodes[at])
 }
 
-/// Whether the goal of the search is reached. Then all remaining nodes have completed the upgrade
-/// in one group that has a majority, and no recovery plan is in progress.
+/// Whether the search has reached its goal: all remaining nodes have completed the upgrade and are
+/// in one group, this group has a majority, and no recovery plan is in progress.
 pub fn is_goal(setup: &Setup, world: &World) -> bool {
     let nodes = || remaining_nodes(setup, world);
     let is_open =

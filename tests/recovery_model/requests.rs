@@ -118,8 +118,8 @@ fn leave(node: &mut Node) {
     }
 }
 
-/// Deletes the group of a node, which is the point of no return. When the first survivor does this,
-/// no other survivor may still take part in the former group. Otherwise records a violation.
+/// Deletes the group of a node, which is the recovery's point of no return. Records a violation if
+/// the first such deletion happens while a survivor still takes part in the former group.
 fn forget_group(setup: &Setup, world: &mut World, at: NodeIndex) {
     let has_reset =
         |other: NodeIndex| world.nodes[other].plan.as_ref().is_some_and(|record| record.is_reset);

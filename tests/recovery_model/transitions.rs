@@ -138,8 +138,8 @@ pub fn after(setup: &Setup, operator: &Operator, world: &World, step: &Transitio
     next
 }
 
-/// Resets the state of a node that is lost and never comes back, to explore fewer states. The reset
-/// must wait until the node has acknowledged all changes that it may still acknowledge.
+/// Clears the state of a permanently lost node, so that the search has fewer states to explore.
+/// Skips a node that could still commit a change and acknowledge it to a client.
 fn reset_lost_nodes(setup: &Setup, world: &mut World) {
     let is_over = world.is_partitioned
         && world.remaining.returns == 0

@@ -152,8 +152,8 @@ pub struct Request {
     pub plan: Option<RecoveryPlan>,
 }
 
-/// A node. All fields except `process` are durable. A comment in code font is the name of the value
-/// in `system.scylla_local`.
+/// A node. All fields except `process` are durable. If the comment of a field is a name in
+/// backticks, that name is the field's key in `system.scylla_local`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Node {
     /// `operator_plan`

@@ -112,8 +112,8 @@ async fn todays_operator_completes_the_run_of_a_former_one() {
     }
 }
 
-/// Today's operator begins an upgrade, and the operator of a former release replaces it in the
-/// middle. The nodes keep today's program. The former operator must complete the upgrade.
+/// The current operator begins an upgrade, and is downgraded to a former release in the middle of
+/// it. The nodes stay on the current release. The older operator must complete the upgrade.
 #[tokio::test]
 async fn a_former_operator_completes_the_run_of_todays() {
     for release in Release::all() {

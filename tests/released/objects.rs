@@ -20,9 +20,9 @@ use std::fs;
 
 /// Precedes each fact.
 const FACT: &str = "# remembered: ";
-/// The facts that a new operator is allowed to change. It claims an epoch of its own. It also
-/// forgets unfinished actions of the former operator if they would do no harm by taking effect
-/// later.
+/// The prefixes of the stored facts that a new operator may change. The epoch changes because the
+/// new operator claims its own. It also forgets those unfinished actions of the former operator
+/// that are harmless if they take effect late.
 const CHANGES: [&str; 2] = ["epoch ", "begun "];
 
 /// Everything that the operator has stored in this `Group0Upgrade`, except figures that it can
@@ -181,9 +181,9 @@ async fn reconciled(object: Group0Upgrade, owner: Option<Owner>) -> (Group0Upgra
     )
 }
 
-/// Returns the object in the phase `Failed`, after another `Group0Upgrade` has taken its
-/// StatefulSet. The recorder needs this function: `group0-operator local` knows only one object,
-/// and so never reaches this phase.
+/// Brings the object into the phase `Failed`, by simulating that another `Group0Upgrade` owns its
+/// StatefulSet. The recorder cannot get this phase from `group0-operator local`, which manages only
+/// one object.
 pub async fn failed(object: Group0Upgrade) -> Group0Upgrade {
     reconciled(object, Some(Owner { uid: "another object".into(), exists: true })).await.0
 }

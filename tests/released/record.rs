@@ -172,9 +172,9 @@ impl Recorder {
         local.until(what, holds).await
     }
 
-    /// Kills the cluster and archives its folder. Then starts the same programs on the archive, and
-    /// records the stored state of each node and the rows of the schema. Later releases must find
-    /// the same in this archive.
+    /// Kills the cluster and archives its folder. Then restarts the cluster from the archive with
+    /// the same release, and records the stored state of each node and the schema rows. Later
+    /// releases must read the same data from this archive.
     async fn store(&self, state: State, mut local: Local, watch: Watch) {
         local.kill();
         watch.end();

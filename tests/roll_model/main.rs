@@ -1,5 +1,5 @@
-//! Explores every possible order of events during a rolling restart of three pods. The operator is
-//! the real one, with its planner, audit and journal, and is stopped at each of its awaits.
+//! Explores every possible order of events during a rolling restart of three pods. The model runs
+//! the real operator, with its planner, audit and journal, and suspends it at each `await`.
 //!
 //! * `world`: the state of the model
 //! * `moves`: the possible events

@@ -49,8 +49,8 @@ pub enum Move {
     Cancel(bool),
 }
 
-/// An outdated observation of a pod. The operator observes the outdated parts in the state before
-/// the pod last went away.
+/// An outdated observation of a pod. For the parts that are marked as outdated, the operator sees
+/// the state from before the pod last went down.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Old {
     /// The pod that is observed late.
@@ -233,8 +233,8 @@ impl Rules<'_> {
         self.go_on(world, number);
     }
 
-    /// Runs the operator up to its next request that can influence others. Requests before that are
-    /// answered at once, such as a write that changes nothing.
+    /// Runs the operator until it makes a request whose timing matters to other processes. All
+    /// earlier requests, such as a write that changes nothing, are answered at once.
     fn go_on(&self, world: &mut World, number: usize) {
         loop {
             let process = &mut world.operators[number];

@@ -89,8 +89,8 @@ pub enum Asks {
     Write(Box<Journal>),
     /// Carry out this action, with this epoch.
     Act(Action, u64),
-    /// No further request, because the reconcile has ended. Contains the operator's memory for the
-    /// next reconcile, and whether the operator noticed that another one has taken over.
+    /// The reconcile has ended and makes no further request. Contains the state that the operator
+    /// keeps for its next reconcile, and whether it noticed that another operator has taken over.
     Nothing(Operator, bool),
 }
 

@@ -1,5 +1,5 @@
-//! Explores rolling restarts of three pods, each search with other faults. In every state the
-//! invariants must hold, and the upgrade must still be able to end.
+//! Explores rolling restarts of three pods, with a different set of faults in each search. In every
+//! state the invariants must hold, and the upgrade must still be able to end.
 
 use crate::{search::Search, world::Setup};
 use stateright::{Checker, Expectation, HasDiscoveries, Model};
@@ -134,9 +134,9 @@ fn outdated_observations_while_one_node_is_unhealthy() {
     );
 }
 
-/// Another operator becomes the leader. The former leader does not notice that and continues at any
-/// later time. The upgrade must still complete, and neither operator may restart a pod before the
-/// pod that was restarted last is healthy again.
+/// Another operator becomes the leader. The former leader does not notice, and may resume its work
+/// at any later time. The upgrade must still complete, and neither operator may restart a pod until
+/// the previously restarted pod is healthy again.
 #[test]
 fn another_operator() {
     holds(

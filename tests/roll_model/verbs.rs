@@ -1,6 +1,6 @@
-//! Models what the operator's actions do to the cluster. An action has no effect if a precondition
-//! fails that the API server or the node would check. Also records violations that can be seen only
-//! while an action takes effect.
+//! Models the effects of the operator's actions on the cluster. An action has no effect if the real
+//! API server or node would refuse it because of a failed precondition. This module also records
+//! the violations that are visible only at the moment when an action takes effect.
 
 use crate::{
     operator::Outcome,

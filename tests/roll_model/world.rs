@@ -188,7 +188,7 @@ pub struct Set {
     pub owner: u8,
 }
 
-/// The stored `Group0Upgrade`. The model keeps only the journal of its status, because the planner
+/// The stored `Group0Upgrade`. The model reduces its status to the journal, because the planner
 /// reads nothing else from the status.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Object {

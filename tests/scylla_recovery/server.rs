@@ -23,7 +23,7 @@ const START_NOTICED: Millis = 1_000;
 /// The group 0 that the cluster has at first.
 pub const FORMER: Uuid = Uuid::from_u128(7);
 
-/// What a process does in group 0. It reads this from its tables when it starts.
+/// The role of a process in group 0. The process reads it from its system tables when it starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mode {
     /// It is a member of this group 0.
@@ -51,7 +51,7 @@ pub struct Node {
     pub up_at: Option<Millis>,
     /// When the last process ended, and whether it announced that.
     pub ended: (Millis, bool),
-    /// What the process does in group 0.
+    /// The role of the process in group 0.
     pub mode: Mode,
     /// The members of the cluster, as this node knows them.
     pub members: BTreeSet<Uuid>,

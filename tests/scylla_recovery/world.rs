@@ -30,8 +30,9 @@ const HOUR: Millis = 60 * MINUTE;
 const POLL: Millis = 2 * SECOND;
 /// How long the operator waits for the answer to a request.
 const ANSWER_MAX: Millis = 5 * SECOND;
-/// A living node that is declared lost counts as noticed after this time. An operator that still
-/// writes then has ignored a sign of life.
+/// The time that the operator has to notice that a node is alive although it was declared lost. A
+/// recovery request after this time counts as harm, unless a survivor has already deleted its
+/// group.
 const NOTICED: Millis = 10 * SECOND;
 
 /// The statement by which a node that has left the recovery enters it again.
@@ -61,8 +62,8 @@ pub enum Trap {
     Killed,
 }
 
-/// A safety check of the operator that a test switches off, to prove that the check is needed. For
-/// this, the test shows the operator false data, with which the check always passes.
+/// A safety check of the operator that a test switches off, to prove that the check is needed. The
+/// test does so by feeding the operator false data that always passes the check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Missing {
     /// The hosts that are declared lost never seem to be alive.
@@ -80,8 +81,8 @@ pub enum Missing {
 pub enum Happening {
     /// A process is killed, and Kubernetes starts it again in the same pod.
     Crash(usize),
-    /// A survivor is lost with its disk, as soon as another one looks for a new group 0. A person
-    /// declares that a minute later.
+    /// A survivor is lost with its disk as soon as another survivor starts the discovery of a new
+    /// group 0. A person declares the loss a minute later.
     Lose(usize),
     /// A lost node starts again. The flag says whether the other nodes can reach it.
     Return(usize, bool),

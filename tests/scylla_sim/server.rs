@@ -109,8 +109,8 @@ impl Host {
 }
 
 impl Cluster {
-    /// Completes the move of the topology to Raft if its conditions are met. All nodes must have
-    /// been up for [`UPGRADE_TAKES`], and there must be at least as many nodes as replicas of
+    /// Completes the move of the topology to Raft if two conditions are met: all nodes have been up
+    /// for [`UPGRADE_TAKES`], and the number of nodes is at least the replication factor of
     /// `system_auth`.
     pub fn pass(&mut self, now: Millis) {
         let Topology::Building(since) = self.topology else { return };

@@ -23,17 +23,18 @@ pub const QUIET: Millis = 240_000;
 /// When the request to move the topology arrives, the proof that all members are alive may have at
 /// most this age.
 const PROOF_MAX: Millis = 10_000;
-/// When the operator's request arrives, a danger (a dead member, a repair or a rolling restart)
-/// counts as harm only if it has lasted longer than this. The operator cannot notice a newer one:
-/// its proof that all members are alive may be [`PROOF_MAX`] old. The proof also accepts a member
-/// that was alive for only half of the time between its two readings, which adds up to 4 s.
+/// The time that the operator has to notice a danger: a dead member, a repair or a rolling restart.
+/// Its request to move the topology counts as harm only if the danger is older than this when the
+/// request arrives. The operator proves that all members are alive by two heartbeat readings, and
+/// this proof may be [`PROOF_MAX`] old. Another 4 s are added because a member that dies halfway
+/// between the two readings still passes.
 const TOO_LATE: Millis = PROOF_MAX + 4_000;
 /// When all pods are ready, the controller of the StatefulSet waits for this time before it deletes
 /// the next pod.
 const ROLL_PAUSE: Millis = 12_000;
 
-/// A safety check of the operator that a test switches off, to prove that the check is needed. For
-/// most checks, the test shows the operator false data, with which the check always passes.
+/// A safety check of the operator that a test switches off, to prove that the check is needed. In
+/// most cases the test does so by feeding the operator false data that always passes the check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Missing {
     /// Every member seems to send heartbeats.
@@ -93,7 +94,7 @@ pub enum Happening {
     LowerCopies,
 }
 
-/// What the operator knows of one node, and when it queries the node again.
+/// The operator's view of one node, and the time of its next query to that node.
 #[derive(Default)]
 struct Follower {
     ask_at: Millis,

@@ -36,8 +36,8 @@ pub struct Administrator {
     statuses: Statuses,
     /// The node that is being restarted, and since when.
     restarting: Option<(Pid, Duration)>,
-    /// When the script began to wait until all nodes are healthy, so that it can restart the next
-    /// one. After some time it restarts the next node although the others are not healthy.
+    /// The time at which the script began to wait for all nodes to be healthy before the next
+    /// restart. If the wait lasts too long, the script restarts the next node anyway.
     waiting_since: Option<Duration>,
     asked: BTreeMap<u64, Pid>,
     token: u64,

@@ -1,10 +1,10 @@
 //! Simulates clients that change the schema. Each client has its own keyspace, makes one change
 //! after another, and remembers the replies.
 //!
-//! Before the upgrade, changes on two nodes have no order. So each client keeps to one node of its
-//! own, except for one client, which waits until nodes have completed the upgrade and then uses all
-//! of these nodes. Every reply, and the schema at the end, must agree with what the client can
-//! expect ([`PossibleSchemas`]).
+//! Before the upgrade, changes made on different nodes have no order, so each client uses only its
+//! own node. One client is different: it waits for nodes to complete the upgrade, and then uses all
+//! nodes that have completed it. Every reply, and the final schema, must agree with what the client
+//! can expect ([`PossibleSchemas`]).
 
 use crate::{
     dice::Dice,

@@ -12,9 +12,9 @@ pub const CERTAIN: u64 = 1_000_000;
 pub struct Dice(Random);
 
 impl Dice {
-    /// Returns a random generator for one purpose, such as the faults of the network. Each purpose
-    /// has its own `stream`, so that an additional random number for one purpose does not change
-    /// the others.
+    /// Returns a random generator for one purpose, such as network faults. Each purpose has its own
+    /// `stream`, so that drawing an extra number for one purpose does not change the numbers drawn
+    /// for any other.
     pub const fn of(seed: u64, stream: u64) -> Self {
         let mut mixed = Random::seeded(seed ^ stream.wrapping_mul(0x9E37_79B9_7F4A_7C15));
         Self(mixed.fork())

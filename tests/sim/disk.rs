@@ -1,5 +1,6 @@
-//! The simulated disk of a node. Its content survives when the node's process dies. After a crash,
-//! a transaction is there completely or not at all. A crash may lose the last deferred transactions.
+//! The simulated disk of a node. Its content survives when the node's process dies. Transactions
+//! are atomic, even in a crash. A crash may lose the latest transactions if their sync was
+//! deferred.
 //!
 //! Most disks store the tables in a map in memory. The others use the database redb, as a real node
 //! does, on simulated storage that may lose unsynced writes in a crash. Such a disk also has a map,
@@ -68,8 +69,9 @@ impl Store {
         Ok(())
     }
 
-    /// Handles the end of the process, perhaps during a transaction. Of the deferred transactions
-    /// and this one, the first few become durable, at random. Returns their number.
+    /// Simulates a crash of the process. `during` is the transaction that was being written, if
+    /// any. The transactions that are not yet synced, including `during`, survive up to a random
+    /// point, and the later ones are lost. Returns the number that survive.
     pub fn crash(&mut self, during: Option<&Persist>, dice: &mut Dice) -> Result<usize, String> {
         let deferred = std::mem::take(&mut self.deferred);
         let open = deferred.iter().chain(during);

@@ -1,5 +1,5 @@
 //! Counts named events during a run, such as a crash or a recovery. A run in which nothing goes
-//! wrong proves nothing. Therefore, certain events must have occurred in the runs of many seeds.
+//! wrong proves nothing. So when many seeds are run, each required event must occur at least once.
 
 use group0_core::io::Point;
 use std::collections::BTreeMap;

@@ -28,8 +28,8 @@ pub enum Injection {
     /// All nodes from this one on are cut off from the other processes for this time. They still
     /// reach each other.
     Part(Pid, Duration),
-    /// For this time, no schema reaches another node, but all other messages do. This happens in
-    /// real networks that lose large packets.
+    /// For this duration, messages that carry a schema are lost, and all other messages arrive.
+    /// This happens in real networks that drop large packets.
     LoseSchemas(Duration),
 }
 
@@ -120,8 +120,8 @@ impl Injector {
         Some((delay, injection))
     }
 
-    /// Sometimes returns a fault, and the delay after which it occurs. Called like [`Self::aim`],
-    /// but after a loss of nodes, when no other faults occur any more.
+    /// Sometimes returns a fault, and the delay after which it occurs. Replaces [`Self::aim`] after
+    /// nodes have been lost, when the regular faults have stopped.
     pub fn aftershock(&mut self, at: Pid) -> Option<(Duration, Injection)> {
         if self.aftershocks == 0 || !self.dice.chance(AFTERSHOCK) {
             return None;

@@ -1,7 +1,7 @@
 //! Repeats a few scenarios without random faults, and kills one process in each run. Most runs kill
-//! the operator, each at another one of its actions. In scenarios that lose nodes, only the actions
-//! from the recovery plan on are tried. These scenarios have further runs, each of which kills a
-//! survivor at another step of the recovery that the survivor stores.
+//! the operator, at a different action each time. In scenarios that lose nodes, these kills begin
+//! once the recovery plan exists. Those scenarios also have runs that kill a survivor, at a
+//! different stored step of the recovery each time.
 //!
 //! Up to the kill, each run is identical to one without a kill. Afterwards the upgrade must still
 //! complete. No pod may be evicted twice, and no node may be restarted in place more often than

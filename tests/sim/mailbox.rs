@@ -175,8 +175,8 @@ impl SimPlatform {
     }
 }
 
-/// The failure of a request. Only a request that was never sent, or that was refused, has certainly
-/// had no effect.
+/// Converts the error of a call into a `Failure`. A request is known to have had no effect only if
+/// it was never sent or was refused.
 fn failure(error: &CallError) -> Failure {
     let was_not_sent = match error {
         CallError::Closed(why) => why == "connection refused",

@@ -81,8 +81,8 @@ pub enum TaskAction {
     Done(&'static str),
 }
 
-/// Draws the tasks of a run. At most one node is decommissioned or replaced. This is always the
-/// last node, and only if the cluster has more than three.
+/// Chooses the tasks of a run at random. Only the last node may be decommissioned or replaced, and
+/// only in a cluster of more than three nodes.
 pub fn draw(setup: &Setup, dice: &mut Dice) -> Vec<Task> {
     let mut tasks = Vec::new();
     let mut add = |node, kind| {
@@ -120,9 +120,9 @@ impl Task {
         let (received_at, status) = statuses.get(&self.node)?;
         let node = self.node;
         match &mut self.kind {
-            // If the node has sent no status for this long, it may have crashed after it had stored
-            // that it left the cluster, and before it informed the other nodes. It then never
-            // starts again, so another node must remove it.
+            // The node has sent no status for a long time. It may have stored that it left the
+            // cluster, and then crashed before informing its peers. Such a node never starts again,
+            // so another node must remove it.
             TaskKind::Decommission if *received_at + DEAD_AFTER < now => Some(TaskAction::Order(
                 0,
                 AdminRequest::RemoveNode { order: None, host: status.host, ignore: vec![] },

@@ -35,8 +35,8 @@ pub struct Network {
     dice: Dice,
     rates: Rates,
     links: BTreeMap<(Pid, Pid), Link>,
-    /// The address of each process, and the number of its present start. A process that does not
-    /// listen has no address.
+    /// The address of each process, and a number that changes each time the process starts. A
+    /// process that does not listen has no address.
     hosts: Vec<Host>,
     exchanges: BTreeMap<ExchangeId, Exchange>,
     /// Requests that their callers gave up before they were sent.

@@ -89,8 +89,8 @@ pub struct NodeProcess {
     former: Option<HostId>,
     /// The last host here.
     last: Option<HostId>,
-    /// The steps at which the node has crashed, and whether the step was durable at that time. A
-    /// node crashes only once at each of these, because a second crash would show little.
+    /// The steps at which the node has crashed, each with whether the step was already durable. The
+    /// node crashes only once for each such pair, because a second crash there would add little.
     crashed_at: BTreeSet<(Point, bool)>,
     /// Until this time, the node reports the release [`NEWER`].
     pub newer_until: Duration,
@@ -198,7 +198,7 @@ impl NodeProcess {
         self.is_gone || self.core().is_some_and(Node::has_left)
     }
 
-    /// Checks that this node knows the same hosts as members of group 0 and as members of the ring.
+    /// Checks that the members of group 0 equal the members of the ring, as this node sees both.
     /// Nodes that have not completed the upgrade are not checked. The error names the differences.
     pub fn membership(&self) -> Result<(), String> {
         let Some(node) = self
@@ -693,10 +693,9 @@ fn parcel(send: Send) -> Parcel {
     }
 }
 
-/// Whether a client's request changes the schema outside of group 0 in this transaction. If the
-/// transaction also applies a command of group 0, the command has changed the schema, and the
-/// result is `false`. A request and its command can share a transaction only if the node is the
-/// only voter.
+/// Whether this transaction, which handles a client's request, changes the schema outside of
+/// group 0. Returns `false` if the transaction also applies a command of group 0, because the
+/// schema change then comes from that command. This case occurs only if the node is the only voter.
 fn writes_schema_itself(persist: &Persist) -> bool {
     let of_schema = |write: &Write| {
         let (Write::Put(table, ..) | Write::Delete(table, _) | Write::DeleteRange(table, ..)) =

@@ -221,8 +221,8 @@ impl OperatorProcess {
                     } else {
                         until.clamp(DEBOUNCE, RETRY_AFTER * 10)
                     };
-                // After an action, the next reconcile does not come earlier because a status has
-                // changed: the effect of the action must be visible first.
+                // A status change normally brings the next reconcile forward. After an action it
+                // must not, because the effect of the action has to become visible first.
                 life.reconcile_at =
                     if plan.actions.is_empty() { life.reconcile_at.min(then) } else { then };
                 self.complete =

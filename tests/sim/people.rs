@@ -175,9 +175,9 @@ impl People {
         }
     }
 
-    /// Returns the nodes that are lost now, if any. The loss is planned either for the middle of
-    /// the upgrade or for the time after it. If the upgrade completes before a loss that was
-    /// planned for the middle, this loss does not happen.
+    /// Returns the planned loss of nodes if it is due now. A loss is planned either for the middle
+    /// of the upgrade or for after it. A loss planned for the middle is dropped if the upgrade
+    /// completes first.
     fn due_disaster(&mut self, phase: Phase) -> Option<Disaster> {
         let disaster = self.disaster.take()?;
         match (phase, disaster.is_early) {

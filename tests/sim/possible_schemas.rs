@@ -2,9 +2,9 @@
 //! received.
 //!
 //! If the outcome of a change is unknown, the change may take effect at any later time, or never.
-//! It may be a command in the log of a leader without a majority, or a request to a paused node.
-//! Once another change of the same client succeeds that began at least [`LATE_EFFECT_MAX`] later,
-//! the unknown change can no longer take effect.
+//! For example, it may sit in the log of a leader without a majority, or wait at a paused node.
+//! This uncertainty ends when a later change of the same client succeeds, provided that it began at
+//! least [`LATE_EFFECT_MAX`] later. The earlier change can then no longer take effect.
 
 use crate::history::Reply;
 use std::{
@@ -13,9 +13,9 @@ use std::{
     time::Duration,
 };
 
-/// The longest time for which a client's request can wait somewhere without being in a log of group
-/// 0. It is a little more than the sum of the client's timeout, the longest random pause of a
-/// process, and the node's own timeout.
+/// The longest time that a client's request can be delayed before it enters a log of group 0. It is
+/// a little more than the sum of the client's timeout, the longest random pause of a process, and
+/// the node's own timeout.
 const LATE_EFFECT_MAX: Duration = Duration::from_secs(40);
 
 /// The tables by number, each with the numbers of its columns. `None` while the keyspace does not
@@ -106,10 +106,10 @@ impl Change {
         Effect::Changes(Some(after))
     }
 
-    /// Returns the tables after two nodes with different schemas merge them. One node has created a
-    /// table by this change. The other node has the same table, with the columns in `tables`. The
-    /// merged table has the columns of both. Returns `None` if this change creates no table, if
-    /// `tables` lacks it, or if the merge changes nothing.
+    /// Returns the result of merging two definitions of the same table: the one that this change
+    /// creates on one node, and the one in `tables` on another node. The merged table has the
+    /// columns of both. Returns `None` if this change creates no table, if `tables` lacks the
+    /// table, or if the merge changes nothing.
     fn merged_with(self, tables: &Tables) -> Option<Tables> {
         let (Self::Create { table, column, .. }, Some(tables)) = (self, tables) else {
             return None;

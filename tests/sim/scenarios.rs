@@ -23,9 +23,9 @@ struct Scenario {
     name: &'static str,
     setup: Setup,
     script: Vec<Step>,
-    /// Additional delays before each step of the scenario. The scenario runs once with each delay.
-    /// The failure matters only at a certain moment, which depends on the speed of the cluster, so
-    /// only some of the runs meet it.
+    /// The extra delays to try before each step of the scenario, one delay per run. The failure
+    /// matters only if it hits a certain moment, and that moment depends on the speed of the
+    /// cluster. So only some of the runs hit it.
     later: Vec<Duration>,
     judge: fn(&Outcome) -> Result<(), String>,
 }

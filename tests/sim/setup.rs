@@ -1,5 +1,5 @@
-//! Draws the simulated cluster of a seed before it runs: its size, the faults that occur in it, and
-//! how strong they are.
+//! Derives the setup of a run from its seed: the size of the cluster, the faults that occur, and
+//! their intensity.
 //!
 //! Most runs have only some of the faults. Such runs find more errors than runs with all faults,
 //! because a cluster in which everything breaks never reaches an interesting state.
@@ -202,10 +202,9 @@ impl Setup {
     /// A quiet world with this number of nodes, in which only the nodes in `lost` are lost.
     pub fn with_loss(seed: u64, nodes: usize, lost: Vec<usize>, is_early: bool) -> Self {
         let planned_loss = Some(Disaster { lost, is_early, another: None, returns: None });
-        // A loss in the middle of the upgrade needs a slow upgrade, so the nodes are far apart.
-        // After a loss that follows the upgrade, people must approve the recovery. The simulated
-        // people ask for an automatic recovery if the fault `Disaster` is missing, so set this
-        // fault.
+        // For a loss during the upgrade, `Sites` puts the nodes far apart, so that the upgrade is
+        // slow enough. For a loss after the upgrade, people must approve the recovery. `Disaster`
+        // is set for that: without it, the simulated people ask for an automatic recovery.
         let unusual: &[Fault] = if is_early { &[Fault::Sites] } else { &[Fault::Disaster] };
         Self { nodes, planned_loss, ..Self::quiet(seed, 1, unusual, None) }
     }
@@ -250,9 +249,9 @@ impl Setup {
         self.faults.contains_key(&fault)
     }
 
-    /// Returns the node that people decommission in this run, if any. This is always the last node,
-    /// and only if the cluster has more than three. Few runs have such a node, because the client
-    /// that uses this node then makes only some of its changes.
+    /// Returns the node that people decommission in this run, if any. It is always the last node of
+    /// a cluster with more than three nodes. Few runs decommission a node, because the client of
+    /// that node then cannot make all its schema changes.
     pub fn leaver(&self) -> Option<usize> {
         let may = self.up_to(Fault::Leave, 100) > 50 && self.may_lose_one();
         may.then(|| self.nodes - 1)

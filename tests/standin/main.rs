@@ -60,8 +60,8 @@ async fn by_cql(node: &Node, statement: &str) -> String {
     }
 }
 
-/// Sends all recorded requests. Returns the answers that differ from those of ScyllaDB without a
-/// reason. Adds each entry of [`DIFFERENCES`] that explains an answer to `used`.
+/// Sends all recorded requests. Returns the answers that differ from those of ScyllaDB, unless an
+/// entry of [`DIFFERENCES`] explains the difference. Adds each such entry to `used`.
 async fn compare(node: &Node, used: &mut BTreeSet<&str>) -> Vec<String> {
     let mut wrong = Vec::new();
     for line in RECORDED.lines().filter(|line| !line.starts_with('#')) {

@@ -61,8 +61,8 @@ fn exports(module: &[String], code: &str) -> BTreeMap<String, Vec<String>> {
     named.collect()
 }
 
-/// Converts a path in a `use` of `module` to a path from the root of the crate. A path that does
-/// not begin with `crate`, `self` or `super` leads to a child module.
+/// Converts a path from a `use` declaration in `module` to a path from the root of the crate. A
+/// path that does not begin with `crate`, `self` or `super` is taken to name a child module.
 fn absolute(module: &[String], path: &str) -> Vec<String> {
     let mut base: Vec<String> = module.to_vec();
     let mut segments = path.split("::").peekable();

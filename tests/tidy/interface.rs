@@ -17,8 +17,8 @@ const OF_NODES: [&str; 10] = [
     "/readyz",
 ];
 
-/// Returns complaints about REST paths in a document that no node serves. `sources` has the source
-/// files that define the routes.
+/// Returns a complaint for each REST path that the document mentions but no node serves. `sources`
+/// has the source files that define the routes.
 pub fn unrouted(path: &str, text: &str, sources: &[&str]) -> Vec<String> {
     let routes: Vec<&str> = sources.iter().flat_map(|source| routes(source)).collect();
     let lines = (1_usize..).zip(text.lines());
@@ -160,8 +160,8 @@ fn metrics(source: &str) -> Vec<String> {
     named.chain(gauges).map(|name| format!("{prefix}_{name}")).collect()
 }
 
-/// Returns complaints about metrics in queries that the document does not explain. `text` has the
-/// queries. The parts of a histogram have the suffixes `_bucket` and `_count`.
+/// Returns a complaint for each metric that the queries in `text` use but `document` does not
+/// mention. The histogram suffixes `_bucket` and `_count` are ignored.
 pub fn unknown_metrics(path: &str, text: &str, document: &str) -> Vec<String> {
     let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
     let used: BTreeSet<&str> = words.filter(|word| word.starts_with("group0_")).collect();

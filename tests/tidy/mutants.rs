@@ -1,5 +1,5 @@
-//! Checks that the patches in `tests/mutants`, which plant bugs, still apply. `make mutants` checks
-//! that a test catches each bug, which takes long.
+//! Checks that the patches in `tests/mutants`, which plant bugs, still apply. The slow check that a
+//! test catches each bug is left to `make mutants`.
 
 use crate::source::root;
 use std::{fs, path::Path, process::Command};

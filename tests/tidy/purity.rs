@@ -1,13 +1,13 @@
-//! Checks that the code of the core and of the planner names nothing that would make it impure. The
-//! core must not access the machine, and the planner must not use a client.
+//! Checks that the core and the planner stay pure, by searching their code for forbidden names. The
+//! core must not access the operating system, and the planner must not use an API client.
 //!
 //! The check first writes out the paths in `use` trees, so that `use std::{fs, io}` counts as
 //! `std::fs`.
 
 use crate::source::code_of;
 
-/// Names that are forbidden in the core. It must not read a clock, files, the network, the
-/// environment or random numbers of the system, and must not depend on the order of hashes.
+/// Names that are forbidden in the core. The core must not use the system's clock, files, network,
+/// environment or random numbers, and must not depend on the iteration order of hash maps.
 const CORE: [&str; 17] = [
     "tokio",
     "tonic",

@@ -18,8 +18,8 @@ const OWN: &str = "scars/";
 /// The beginning of a cell that gives the reason why the simulator does not test the row.
 const NOT_THERE: &str = "not there: ";
 
-/// The number of rows. If somebody deletes a row and numbers the later rows anew, only this number
-/// shows that a row is missing.
+/// The expected number of rows. Without it, a deleted row would go unnoticed if the later rows were
+/// renumbered.
 const ROWS: usize = 34;
 /// The folder of the tests on Kubernetes.
 const STORIES: &str = "tests/e2e/stories/";
@@ -99,8 +99,8 @@ fn unshown(cells: &[&str]) -> Option<&'static str> {
     }
 }
 
-/// Returns complaints about names in a table that lead to no file. A name is a path from the root
-/// of the repository, or a transcript without `.txt`.
+/// Returns a complaint for each file that the table names but that does not exist. A name is a path
+/// from the root of the repository, or the name of a transcript without `.txt`.
 pub fn gone(path: &str, table: &str, paths: &BTreeSet<String>) -> Vec<String> {
     let is_there = |name: &&str| {
         let transcript = format!("{TRANSCRIPTS}{name}.txt");

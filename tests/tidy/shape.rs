@@ -1,5 +1,5 @@
-//! Checks each file for itself: its length, the comment in its first lines, unfinished code, and
-//! references to files outside the repository.
+//! Checks each file on its own: its length, its header comment, unfinished code, and references to
+//! files outside the repository.
 
 use crate::source::code_of;
 

@@ -117,8 +117,8 @@ pub fn code_of(text: &str) -> String {
     code
 }
 
-/// Returns the length in bytes of the comment, string or character with which `rest` begins, or 0
-/// if `rest` begins with code. `before` is the last character before `rest`.
+/// Returns the length in bytes of the comment, string or character literal at the start of `rest`,
+/// or 0 if `rest` starts with other code. `before` is the character that precedes `rest`.
 fn skipped(rest: &str, before: Option<char>) -> usize {
     let inside_word = before.is_some_and(|c| c.is_alphanumeric() || c == '_');
     if rest.starts_with("//") {

@@ -1,6 +1,5 @@
-//! Generates clusters that have lost nodes. In most of them a recovery is in progress. It may have
-//! just begun, be nearly complete, or be anywhere in between, and one survivor may be a little
-//! further than another.
+//! Generates clusters that have lost nodes. In most of these clusters a recovery is in progress, at
+//! any stage from just begun to nearly complete. One survivor may be slightly ahead of another.
 
 use super::{Case, Choices};
 use crate::world::{host, value};
@@ -143,9 +142,9 @@ impl Choices {
         lost: &BTreeSet<PodName>,
         point: u16,
     ) -> Recovery {
-        // The operator records these times one after another, so a later time implies the earlier
-        // ones. A survivor stores only approved recovery plans. So if a survivor has stored the
-        // plan, there must be a time of approval.
+        // The operator records these timestamps in order, so if one is set, the earlier ones must
+        // be set too. `approved_at` must also be set if a survivor has stored the recovery plan,
+        // because survivors store only approved plans.
         let is_stored = answering(case).iter().any(|node| node.evidence.plan.is_some());
         let mut at = |after: u16| self.maybe_time(point >= after);
         let (approved_at, reset_at) = (at(1), at(6));

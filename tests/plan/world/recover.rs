@@ -1,5 +1,5 @@
-//! The effects of a recovery on a node, as the planner observes them. The state machine of a real
-//! node decides about each request.
+//! The effects of a recovery on a node, as the planner observes them. Each request is accepted or
+//! refused by the same state machine that a real node uses.
 
 use super::{World, host, known, new_node, new_pod, peer};
 use group0_core::recovery::{self, Mode, Record, View};
@@ -257,7 +257,7 @@ impl World {
         (self.pod(name).state, self.view(name).node) = (PodState::Running, known(node));
     }
 
-    /// What `kubectl describe` shows of the recovery.
+    /// Returns the description of the recovery that `kubectl describe` shows.
     pub fn tell_of_recovery(&self) -> String {
         let Some(recovery) = &self.status.recovery else { return "no recovery\n".into() };
         let mut text = format!("step {}\n", recovery.step);

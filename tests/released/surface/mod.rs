@@ -15,7 +15,7 @@ use std::{
     fs,
 };
 
-/// The end of the name of each group that lists required arguments or fields. A new item in such a
+/// The name suffix that marks a group of required arguments or fields. Adding an item to such a
 /// group breaks existing callers.
 const REQUIRED: &str = ": required";
 

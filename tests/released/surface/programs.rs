@@ -90,8 +90,8 @@ fn names(argument: &Arg) -> Vec<String> {
     long.into_iter().chain(short.into_iter().map(|name| format!("-{name}"))).collect()
 }
 
-/// Returns the configuration keys that a node accepts. To find them, tries each word from the
-/// source of the configuration as a key, and as a key inside each map.
+/// Returns the configuration keys that a node accepts. Finds them by trial: each lowercase word
+/// among the string literals in `node/src/config` is tried as a top-level key and as a nested key.
 fn keys() -> Items {
     let words: Vec<_> = literals(&["node/src/config"])
         .into_iter()

@@ -1,6 +1,6 @@
 //! Checks that every node applies each command of group 0 once, and that all nodes apply the
-//! commands in the same order. Then the command history of a slower node is always the beginning of
-//! the history of a faster one.
+//! commands in the same order. The command history of a slower node must therefore be a prefix of
+//! the history of a faster node.
 
 use super::{Invariant, Turn, Verdict};
 use crate::events::Events;

@@ -1,7 +1,6 @@
-//! Checks that no node completes the upgrade too early. If no other member has completed it, every
-//! other member must have reached `synchronize`, and the node must have all their schema rows. If
-//! another member has completed the upgrade, that is enough. This is invariant S2 in
-//! `ARCHITECTURE.md`.
+//! Checks that no node completes the upgrade too early. The first node may complete it only when
+//! every other member has reached `synchronize`, and when it has all their schema rows. After that,
+//! any other node may complete it. This is invariant S2 in `ARCHITECTURE.md`.
 
 use super::{Invariant, Turn, Verdict};
 use crate::events::Events;

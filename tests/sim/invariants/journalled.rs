@@ -6,8 +6,8 @@ use super::{Act, ClusterState, Invariant, Verdict};
 use crate::events::Events;
 use std::time::Duration;
 
-/// How long earlier actions may take effect after somebody has deleted the `Group0Upgrade` and
-/// created it again. The new journal does not contain these actions, so the check ignores them for
+/// The time for which an earlier action may still take effect after the `Group0Upgrade` was deleted
+/// and recreated. The new journal does not contain such actions, so the check ignores them during
 /// this time.
 const LATE_EFFECT_MAX: Duration = Duration::from_mins(1);
 

@@ -29,7 +29,8 @@ pub struct Linear {
     /// Whether a recovery has founded a new group. The new group begins with the schema of the
     /// survivors. Some of this schema may be in no group's history.
     has_recovered: bool,
-    /// The operations of all clients. Each has the group in which its node was when it answered.
+    /// The operations of all clients, each with the group that the answering node was in at the
+    /// time.
     operations: Vec<(Option<GroupId>, Operation)>,
     group_of: BTreeMap<Pid, GroupId>,
     /// The nodes that have completed the upgrade, and since when.
@@ -37,9 +38,8 @@ pub struct Linear {
 }
 
 impl Linear {
-    /// Returns the client operations that belong to a group. These are all operations whose node
-    /// was in the group when it answered, and all changes in the group's history, whichever node
-    /// answered them.
+    /// Returns the client operations that belong to a group. An operation belongs to it if the
+    /// answering node was in the group at the time, or if the group's history contains the change.
     fn of(&self, group: GroupId, order: &[Row]) -> Vec<Operation> {
         let tags: BTreeSet<_> = order.iter().filter_map(|row| row.tag.as_deref()).collect();
         let is_of_it = |(at, operation): &&(Option<GroupId>, Operation)| {

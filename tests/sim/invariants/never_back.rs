@@ -1,5 +1,5 @@
-//! Checks that what Raft has stored on a node never goes back to an older state, not even after a
-//! restart. This concerns the group, the term, the vote in this term, and the committed and applied
+//! Checks that the stored Raft state of a node never goes backwards, not even after a restart. This
+//! state consists of the group, the term, the vote in this term, and the committed and applied
 //! indexes. This is invariant S4 in `ARCHITECTURE.md`.
 
 use super::{Invariant, Member, Turn, Verdict};

@@ -1,9 +1,9 @@
 //! Checks that a recovery removes only hosts whose machines were lost, or that people have declared
 //! dead. A recovery must never remove a host that is merely unreachable.
 //!
-//! Also checks that a recovery never deletes a group that still works. A group still works if a
-//! majority of its voters is not lost and has completed the upgrade, because it can then replace
-//! its lost members.
+//! Also checks that a recovery never deletes a group that still works, because such a group can
+//! replace its lost members. A group still works if a majority of its voters have survived and have
+//! completed the upgrade.
 //!
 //! Manual recoveries are not checked. A joining node that leaves one group for another is not
 //! checked either, because no recovery plan orders that.

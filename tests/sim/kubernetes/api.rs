@@ -1,6 +1,6 @@
 //! The requests to the simulated API server, and its answers. When an operator changes an object,
-//! it names the version or the UID that it has read. The API server refuses the change if the
-//! object has another one now. Changes by people name neither.
+//! it sends the version or the UID that it has read as a precondition. The API server refuses the
+//! change if the object no longer matches. Changes by people have no precondition.
 
 use crate::process::Pid;
 use group0_operator::{

@@ -41,8 +41,8 @@ impl World {
             Injection::Crash(node) => self.end(node, &End::Crash("killed".into())),
             Injection::Restart(node) => self.restart(node),
             Injection::Pause(node, long) => self.pause(node, long),
-            // Some faults follow an event, and may come after the period in which faults occur. Let
-            // no clock jump then, because nothing would correct the clock any more.
+            // A fault that is triggered by an event may arrive after the fault period has ended.
+            // Skip a clock jump in that case, because nothing would correct the clock afterwards.
             Injection::Jump(..) if !self.faults_occur => {}
             Injection::Jump(node, micros) => {
                 self.events.count(if micros < 0 {

@@ -53,8 +53,8 @@ const QUIET: Duration = Duration::from_secs(3);
 const CHECK_EVERY: Duration = Duration::from_millis(500);
 /// The number of clients that change the same tables.
 const CONCURRENT_CLIENTS: u64 = 3;
-/// The name of an invariant that is checked at the end of a run: each node must know the same hosts
-/// as members of group 0 and as members of the ring.
+/// The name of an invariant that is checked at the end of a run: on each node, the members of
+/// group 0 must equal the members of the ring.
 const MEMBERSHIP: &str = "group 0 and the ring agree";
 /// The port of peers.
 const PORT: u16 = 7000;
