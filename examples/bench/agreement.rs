@@ -16,8 +16,8 @@ const PEER_VERSIONS: &str = "SELECT schema_version FROM system.peers";
 /// A node, and a SELECT of schema versions.
 type View = (SocketAddr, &'static str);
 
-/// Measures how long it takes from a change on the first node until the versions of all nodes are
-/// the same: on the nodes themselves, and as a driver sees them, which asks one node only.
+/// Measures the time from a change on the first node until all nodes have the same schema version.
+/// Measures it twice: by asking every node, and by asking only one node, as a driver does.
 pub async fn measure(nodes: &[SocketAddr]) -> Result<(), Why> {
     let everywhere = nodes.iter().map(|node| (*node, LOCAL_VERSION)).collect();
     let of_driver = nodes.iter().take(1);

@@ -55,8 +55,8 @@ impl Session {
         }
     }
 
-    /// Runs several SELECTs and reads all their rows in pages of `page_rows` rows. Sends the first
-    /// requests of all statements at once, and asks for the other pages one after the other.
+    /// Runs several SELECTs and reads all their rows in pages of `page_rows` rows. Requests the
+    /// first page of every statement at once, and then the remaining pages one by one.
     pub async fn read_pages(&mut self, statements: &[&str], page_rows: i32) -> Result<(), Why> {
         let mut socket = match self.socket.take() {
             Some(socket) => socket,
@@ -115,7 +115,7 @@ impl Frame {
         }
     }
 
-    /// Where the next page begins, if there is one. Does not decode the rows.
+    /// Returns the paging state, if there is another page. Does not decode the rows.
     fn paging_state(&self) -> Result<Option<Vec<u8>>, Why> {
         let mut reader = Reader::new(&self.body);
         let (_kind, flags, _columns) = (reader.int(), reader.int().map_err(text)?, reader.int());

@@ -9,7 +9,8 @@
 //!
 //! [`floor`] measures the machine: no replicated change can be faster than a round trip and a write
 //! to disk. [`changes`] measures schema changes by one client and by many. [`sizes`] measures how
-//! the figures grow with the number of tables, and [`cycles`] what dropped tables leave behind.
+//! the figures grow with the number of tables, and [`cycles`] measures what dropped tables leave
+//! behind.
 
 mod agreement;
 mod changes;
@@ -35,7 +36,7 @@ use setup::Setup;
 use std::{io::Write as _, process::ExitCode};
 use tokio::signal::unix::{SignalKind, signal};
 
-/// Why a measurement is not possible.
+/// The reason why a measurement is not possible.
 type Why = String;
 
 #[tokio::main]

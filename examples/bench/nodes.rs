@@ -119,8 +119,8 @@ impl Nodes {
         millis.map(Duration::from_millis).ok_or_else(missing)
     }
 
-    /// Restarts the process of the last node in [`Self::leader_first`], which is no leader. Returns
-    /// how long it takes until the node is ready again.
+    /// Restarts a follower: the last node in [`Self::leader_first`]. Returns the time until the
+    /// node is ready again.
     pub async fn restart(&self) -> Result<Duration, Why> {
         let nodes = self.leader_first().await?;
         let address = nodes.last().ok_or("there is no node")?.ip();

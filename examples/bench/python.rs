@@ -1,5 +1,6 @@
-//! Measures how long the Python driver needs to connect. Beside the node is a server that replays
-//! the node's answers, which shows the time that the driver itself needs.
+//! Measures how long the Python driver needs to connect. For comparison, the driver also connects
+//! to a server that only replays the node's recorded answers. That shows the time spent in the
+//! driver itself.
 
 use crate::{Why, report};
 use futures::future::try_join_all;

@@ -23,8 +23,8 @@ const SCHEMA: [&str; 8] = [
     "SELECT * FROM system_schema.views",
 ];
 
-/// An application that starts: each time it makes a new connection and reads the schema as the
-/// Python driver does.
+/// Simulates the start of an application: each run opens a new connection and reads the schema as
+/// the Python driver does.
 pub struct Connecting(pub SocketAddr);
 
 impl Client for Connecting {

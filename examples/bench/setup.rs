@@ -20,8 +20,8 @@ pub struct Setup {
 }
 
 impl Setup {
-    /// Creates a new folder in `parent`, by default in Cargo's build folder. The folder for
-    /// temporary files would not do: it is often in memory, where a write to disk costs nothing.
+    /// Creates a new folder in `parent`, by default in Cargo's build folder. The system's temporary
+    /// folder is unsuitable: it is often in memory, where a write to disk costs nothing.
     pub fn new(parent: Option<&Path>) -> Result<Self, Why> {
         let parent = parent.map_or_else(build_folder, |parent| Ok(parent.to_owned()))?;
         let made = fs::create_dir_all(&parent)
@@ -54,8 +54,8 @@ impl Setup {
         }
     }
 
-    /// The servers to which clients can connect now. Starts etcd at the first call, on the
-    /// addresses of the nodes, if its program is there.
+    /// Returns the servers to which clients can connect now. If etcd is installed, the first call
+    /// starts it on the IP addresses of the nodes.
     pub async fn targets(&mut self) -> Result<Targets, Why> {
         if let (None, Ok(program)) = (&self.etcd, etcd::program()) {
             let (folder, addresses) = (self.folder().join("etcd"), self.nodes()?.addresses()?);

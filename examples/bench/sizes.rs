@@ -1,6 +1,8 @@
-//! Measures how the figures grow with the number of tables. Every size has new nodes.
+//! Measures how the figures grow with the number of tables. Each schema size is measured on a new
+//! cluster.
 //!
-//! Most figures have no counterpart in etcd. Beside them are those of the first size.
+//! Most figures have no counterpart in etcd, so the report compares them with the figures of the
+//! first schema size.
 
 use crate::{
     Why,

@@ -1,5 +1,5 @@
-//! Measures schema changes, writes to etcd and writes to disk in turns, so that a disturbance by
-//! other programs meets all of them.
+//! Alternates between measuring schema changes, writes to etcd and writes to disk, so that load
+//! from other programs affects all three alike.
 
 use crate::{
     Why,
@@ -57,8 +57,8 @@ impl Turns {
     }
 }
 
-/// Lets `clients` change the schema, and as many write to etcd, each system for `time` in total.
-/// Both have their data in `folder`.
+/// Runs `clients` clients that change the schema, and the same number that write to etcd. Each
+/// system is measured for `time` in total. Both systems keep their data in `folder`.
 pub async fn measure(
     targets: &Targets,
     clients: usize,

@@ -29,8 +29,8 @@ type Why = String;
 
 /// The number of nodes.
 const NODES: u8 = 5;
-/// The time limit of the whole demo. Most of the time passes while the operator waits until lost
-/// nodes count as dead.
+/// The time limit of the whole demo. The demo spends most of its time waiting for the operator to
+/// consider the lost nodes dead.
 const LIMIT: Duration = Duration::from_mins(4);
 /// The nodes consider a peer down after 3 s without an answer.
 const DOWN_AFTER: &str = "failure_detector_timeout_in_ms=3000";

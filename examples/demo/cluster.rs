@@ -45,8 +45,8 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Starts `group0-operator local` with this number of nodes, in a new folder under `demo/`. The
-    /// operator uses a copy of `example`, a file with a `Group0Upgrade` from `examples/`.
+    /// Starts `group0-operator local` with `nodes` nodes, in a new folder under `demo/`. `example`
+    /// names a `Group0Upgrade` manifest in `examples/`; the operator uses a copy of it.
     pub async fn start(nodes: u8, example: &str, settings: &[&str]) -> Result<Self, Why> {
         let checkout = Path::new(env!("CARGO_MANIFEST_DIR"));
         let folder = checkout.join("demo").join(std::process::id().to_string());

@@ -86,9 +86,9 @@ impl Workload {
         self.phase.send_replace(Order::Completed);
     }
 
-    /// Waits until every node has acknowledged at least `each` changes that were sent after the
-    /// upgrade, and the whole cluster at least `all` changes, including those before the upgrade.
-    /// Returns an error if a schema change has failed.
+    /// Waits until two counts are reached. Every node must have acknowledged `each` changes that
+    /// were sent after the upgrade. The cluster must have acknowledged `all` changes in total,
+    /// including those before the upgrade. Returns an error if a schema change has failed.
     pub async fn enough(&mut self, each: usize, all: usize) -> Result<(), Why> {
         loop {
             let changes: Vec<_> =
@@ -203,8 +203,8 @@ impl Worker {
 }
 
 /// Classifies an error of the CQL protocol. If the text says that the node refuses schema changes
-/// at present, nothing was changed. Otherwise, a code from 0x2000 on means that the statement is
-/// wrong. A lower code means that the server failed, and the statement may have taken effect.
+/// at present, nothing was changed. Otherwise, a code of 0x2000 or higher means that the statement
+/// is wrong. A lower code means that the server failed, and the statement may have taken effect.
 fn judge(code: i32, message: String) -> Outcome {
     match code {
         _ if message.starts_with(REFUSED) => Outcome::Refused,

@@ -21,8 +21,8 @@ const LOG_EVERY: Duration = Duration::from_secs(10);
 
 /// A client that sends no byte within this time after it connected is disconnected.
 const FIRST_BYTE_WITHIN: Duration = Duration::from_secs(5);
-/// The maximum number of accepted TCP connections whose clients have not sent a byte yet. For each
-/// further connection, the oldest of these is closed.
+/// The maximum number of accepted TCP connections whose clients have not sent a byte yet. At the
+/// limit, each new connection causes the oldest of them to be closed.
 const AWAITING_FIRST_BYTE_MAX: usize = 4096;
 
 /// A TCP listener that keeps accepting after errors, with a pause between attempts.

@@ -11,9 +11,9 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, codec::Streaming};
 
-/// How much longer the server may work on a request than the caller waits for the reply. The
-/// caller's deadline must expire first. If the server's time limit expired first, the caller would
-/// get the error `Cancelled`, which looks like an abort.
+/// The margin by which the server's time limit exceeds the caller's deadline. The caller's deadline
+/// must expire first. Otherwise the caller would get the error `Cancelled`, which looks like an
+/// abort.
 const SERVER_GRACE: Duration = Duration::from_millis(50);
 
 /// The abort and the deadline of a call, which end it if it has no answer yet.
@@ -25,7 +25,7 @@ pub struct Call {
     pub deadline: Option<Instant>,
 }
 
-/// Why a call has no answer.
+/// The reason why a call got no answer.
 #[derive(Debug, thiserror::Error)]
 pub enum CallError {
     /// The caller aborted it.

@@ -1,5 +1,5 @@
-//! Runs a limited number of futures at the same time. If a new one comes when there are as many as
-//! allowed, it does not wait: the oldest one is dropped.
+//! Runs a limited number of futures at the same time. At the limit, a new future does not wait: the
+//! oldest running future is dropped to make room.
 
 use futures::{
     Stream, StreamExt as _,

@@ -1,7 +1,7 @@
 //! The gRPC services of a node: `Peer` between nodes, and `Admin` for the operator. The files in
 //! `proto/` define them.
 //!
-//! Messages, clients and servers are generated into [`v1`] at build time. For each verb that these
+//! Messages, clients and servers are generated into [`v1`] at build time. For each rpc that these
 //! files mark as cancellable, the client also has a method that ends in `_with_abort`. The other
 //! modules:
 //!

@@ -13,8 +13,8 @@ const EVERY: Duration = Duration::from_mins(1);
 pub struct LogLimit(Mutex<(Option<Instant>, u64)>);
 
 impl LogLimit {
-    /// Counts an event. If a message is due, returns how many events there were since the last
-    /// message, including this one.
+    /// Counts an event. If it is time to log again, returns the number of events since the last log
+    /// message, including this event.
     pub fn count(&self) -> Option<u64> {
         self.count_at(Instant::now())
     }

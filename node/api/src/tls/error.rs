@@ -35,7 +35,7 @@ pub struct TlsError {
     pub part: Part,
     /// The file that it was read from, if any.
     pub path: Option<PathBuf>,
-    /// What is wrong with it.
+    /// A description of the problem.
     pub cause: String,
 }
 

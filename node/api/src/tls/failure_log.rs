@@ -10,8 +10,8 @@ use std::{
 
 /// The same message about the same address is logged again after this time.
 const REPEAT_EVERY: Duration = Duration::from_mins(1);
-/// The maximum number of remembered addresses whose failed handshakes were logged. If there are
-/// more, the list is cleared. Some failures are then logged again before their minute is over.
+/// The maximum number of addresses for which the last logged failure is remembered. Above the
+/// limit, the list is cleared, so some failures are logged again in less than a minute.
 const ADDRESSES_MAX: usize = 1024;
 
 /// The last message about each address.

@@ -12,9 +12,9 @@ use tokio::{
 };
 use tokio_rustls::{TlsAcceptor, server::TlsStream};
 
-/// The maximum number of TLS handshakes at the same time. For each further connection, the oldest
-/// handshake is given up, so that clients that never complete theirs do not delay others. A
-/// cluster has at most 100 nodes, which need a few connections each.
+/// The maximum number of TLS handshakes at the same time. At the limit, each new connection aborts
+/// the oldest handshake, so that stalled clients cannot delay other clients. A cluster has at most
+/// 100 nodes, which need a few connections each.
 const HANDSHAKES_MAX: usize = 1024;
 
 /// Accepts TLS connections.
@@ -48,8 +48,8 @@ impl Server {
         Self { clients: Clients::Cql { must_prove }, ..Self::new(identity) }
     }
 
-    /// Returns the connections whose TLS handshake succeeded, in the order of success. A failed
-    /// handshake is logged, and does not affect other connections.
+    /// Returns the connections whose TLS handshake succeeded, in the order in which the handshakes
+    /// completed. A failed handshake is logged, and does not affect other connections.
     pub fn incoming(
         self,
         listener: TcpListener,
@@ -63,8 +63,8 @@ impl Server {
             if let Some(handshakes) = log_limit.count() {
                 tracing::warn!(
                     target: "tls", handshakes,
-                    "TLS handshakes were given up, because too many clients begin one and do not \
-                     complete it"
+                    "TLS handshakes were aborted, because too many clients start a handshake and \
+                     do not complete it"
                 );
             }
         };

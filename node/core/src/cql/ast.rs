@@ -416,8 +416,8 @@ pub struct Relation {
     pub of_token: bool,
     /// The operator.
     pub operator: Operator,
-    /// The right side. There are several terms for `IN (…)`. For `m[key] = value`, the only term
-    /// is a call of `element` with the key and the right side.
+    /// The right-hand side of the relation. `IN (…)` has several terms. `m[key] = value` has a
+    /// single term, the call `element(key, value)`.
     pub terms: Vec<Term>,
 }
 

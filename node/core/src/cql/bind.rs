@@ -14,8 +14,9 @@ use crate::{
     value::CqlType,
 };
 
-/// The marker in `(a, b, …) = ?` has the type blob if there are more columns than this. Each marker
-/// has a copy of its type, so the limit bounds the memory of a statement with many markers.
+/// The maximum number of columns for which the bind marker in `(a, b, …) = ?` gets a tuple type.
+/// With more columns, its type is blob. Each marker holds a copy of its type, so this bounds the
+/// memory of a statement with many markers.
 const TUPLE_COLUMNS_MAX: usize = 32;
 
 /// Returns the statement with `values` in place of its bind markers. Values without names replace
@@ -95,9 +96,9 @@ fn for_each_term(statement: &mut Statement, each: &mut impl FnMut(&mut Term)) {
 }
 
 /// Returns the name and type of each bind marker of a statement. A client receives them when it
-/// prepares the statement. `text` is the text of the statement. `tables` has all columns of the
-/// statement's table, or of the table of each write in a batch. Returns an error if a table lacks a
-/// column that the statement sets, deletes or compares.
+/// prepares the statement. `text` is the text of the statement. `tables` describes the columns of
+/// the statement's table; for a batch, it has one entry per write. Returns an error if a table
+/// lacks a column that the statement sets, deletes or compares.
 pub fn describe(
     prepared: &Prepared,
     text: &str,
@@ -125,9 +126,9 @@ pub fn describe(
     Ok(found)
 }
 
-/// Returns the position, name and type of each marker in a part that the parsed statement lacks,
-/// such as `USING TTL ?` or the key in `DELETE m[?]`. The parser drops these parts, because the
-/// node ignores them.
+/// Returns the position, name and type of the bind markers in clauses that the parser drops, such
+/// as `USING TTL ?` or the key in `DELETE m[?]`. The parser drops these clauses because the node
+/// ignores them.
 fn unparsed(
     prepared: &Prepared,
     text: &str,
@@ -221,8 +222,8 @@ impl<'s> Clauses<'s> {
 }
 
 /// Returns the name and type of each bind marker, derived from the columns of the table. The marker
-/// of an unknown column has the type blob. A marker in a clause that is missing from the parsed
-/// statement has the type bigint.
+/// of an unknown column has the type blob. A marker in a clause that the parser drops has the type
+/// bigint.
 fn markers(
     prepared: &Prepared,
     tables: &[&ResultSet],
@@ -306,8 +307,9 @@ impl Markers<'_> {
         }
     }
 
-    /// The parser reads `c = c + ?` as a call of `sum`, `c = c - ?` as one of `difference`, and
-    /// `m[k] = ?` as one of `element`.
+    /// Assigns names and types to the bind markers in the arguments of a call. The parser also
+    /// represents three assignments as calls: `c = c + ?` as `sum`, `c = c - ?` as `difference`,
+    /// and `m[k] = ?` as `element`.
     fn call(&mut self, function: &str, terms: &[Term], column: &str, kind: &CqlType) {
         match (function, terms, kind) {
             ("difference", _, CqlType::Map(key, _)) => {

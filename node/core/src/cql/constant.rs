@@ -93,7 +93,7 @@ fn collection(column: &str, term: &Term, kind: &CqlType) -> Result<Option<Value>
     })
 }
 
-/// Whether a constant has a form that values of this type can have. Terms that are not constants
+/// Whether `term` is the right kind of literal for the type `kind`. Terms that are not constants
 /// always count as assignable.
 pub fn is_assignable(term: &Term, kind: &CqlType) -> bool {
     use CqlType::{

@@ -374,8 +374,8 @@ fn text(value: &Value, kind: &CqlType) -> Option<String> {
     })
 }
 
-/// Writes the day of this time as `2024-02-29`. The calculation uses years that begin on 1 March,
-/// so that a leap day is the last day of its year.
+/// Formats the date of a timestamp as `2024-02-29`. The calculation uses years that begin on 1
+/// March, so that a leap day is the last day of its year.
 fn date(millis: i64) -> String {
     const DAYS_TO_EPOCH: i64 = 719_468;
     const DAYS_PER_ERA: i64 = 146_097;

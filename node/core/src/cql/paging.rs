@@ -9,8 +9,8 @@ use super::select::Row;
 use crate::io::ResultSet;
 use serde::{Deserialize, Serialize};
 
-/// The first byte of each paging state that contains the key of a row. Release 0.1.0 wrote a number
-/// of rows instead, and its paging states begin with 0.
+/// The first byte of each paging state that contains the key of a row. The paging states of release
+/// 0.1.0 contain a row count instead, and begin with 0.
 const BY_KEY: u8 = 1;
 
 /// The page that a client asks for.

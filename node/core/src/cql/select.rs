@@ -18,12 +18,13 @@ use crate::{
 };
 use std::{cmp::Ordering, collections::BTreeMap};
 
-/// The maximum memory of the rows of one result in bytes. A larger result is refused. ScyllaDB
-/// limits results without pages to 100 MB.
+/// The maximum memory, in bytes, that the rows of one result may use. A larger result is refused.
+/// ScyllaDB limits unpaged results to 100 MB.
 pub const RESULT_BYTES_MAX: usize = 96 << 20;
 
-/// A page ends early once its rows take this memory in bytes, but has at least one row. 5,000 rows
-/// of `system_schema.columns`, the usual page of drivers, take less.
+/// The maximum memory, in bytes, of the rows in one page. A page ends early at this limit, but
+/// always has at least one row. The usual page size of drivers, 5,000 rows, stays below the limit
+/// for `system_schema.columns`.
 const PAGE_BYTES_MAX: usize = 4 << 20;
 
 /// The role of a column in its table.
@@ -256,15 +257,15 @@ fn aggregate(
     Ok(Output { name, kind, source })
 }
 
-/// Whether the `SELECT` has no aggregate. Its result then has one row for each selected row of
-/// the table. With one, the result has a single row, in which the other items have the values
-/// of the first selected row.
+/// Whether the `SELECT` has no aggregate. Its result then has one row for each selected row of the
+/// table. With an aggregate, the result is a single row, whose non-aggregate columns come from the
+/// first selected row.
 fn is_by_row(outputs: &[Output]) -> bool {
     outputs.iter().all(|output| matches!(output.source, Source::Row(_)))
 }
 
-/// Computes the result from the selected rows. Stops after `size` rows, or earlier if they take
-/// [`PAGE_BYTES_MAX`]. If there is no `size`, the result has all rows.
+/// Computes the result from the selected rows. Stops after `size` rows, or earlier if their size
+/// reaches [`PAGE_BYTES_MAX`]. If there is no `size`, the result has all rows.
 fn project(
     table: &TableData,
     outputs: &[Output],
@@ -315,7 +316,7 @@ fn project(
 
 fn too_large() -> CqlError {
     CqlError::Invalid(format!(
-        "The result takes more than {} MiB, which is the limit. Ask for pages, or for fewer rows \
+        "The result takes more than {} MiB, which is the limit. Enable paging, or select fewer rows \
          or columns",
         RESULT_BYTES_MAX >> 20
     ))

@@ -1,5 +1,5 @@
-//! The types of native functions that a node does not compute. Clients need them to prepare
-//! statements, and to read the empty tables of users.
+//! The argument and result types of the native functions that this node cannot evaluate. Clients
+//! need the types to prepare statements, and to query user tables, which are always empty.
 
 use crate::value::CqlType;
 

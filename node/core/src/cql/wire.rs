@@ -17,8 +17,8 @@ const DEPTH_MAX: usize = 64;
 /// The maximum number of types within one type that is written. Clients see further ones as blobs.
 const TYPES_MAX: usize = 1000;
 
-/// The CQL types without parameters, each with its id in the protocol and its class name. A vector
-/// names the type of its elements by the class name.
+/// The CQL types without parameters, each with its id in the protocol and its class name. The
+/// protocol uses the class name to identify the element type of a vector.
 const NATIVE: [(u16, CqlType, &str); 20] = [
     (0x01, CqlType::Ascii, "AsciiType"),
     (0x02, CqlType::Bigint, "LongType"),
@@ -50,8 +50,8 @@ const USER_TYPE: u16 = 0x30;
 const TUPLE: u16 = 0x31;
 const MARSHAL: &str = "org.apache.cassandra.db.marshal";
 
-/// Writes a type, which the protocol calls `[option]`. Clients see a user type that is not in
-/// `user_types` as a blob.
+/// Writes a type, which the protocol calls `[option]`. If a user type is missing from `user_types`,
+/// it is written as blob.
 pub fn write_type(writer: &mut Writer, kind: &CqlType, keyspace: &str, user_types: &UserTypes) {
     TypeWriter { writer, keyspace, user_types, left: TYPES_MAX }.write(kind);
 }
@@ -232,7 +232,7 @@ fn write_value(writer: &mut Writer, value: &Value, kind: &CqlType) -> Result<(),
             writer
         }
         (_, Value::Blob(bytes)) => writer.raw(bytes),
-        _ => return Err(Malformed("a value is not of its column's type")),
+        _ => return Err(Malformed("a value does not match its column's type")),
     };
     Ok(())
 }

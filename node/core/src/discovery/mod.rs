@@ -5,7 +5,7 @@
 //! it knows has responded.
 //!
 //! Discovery is a state machine without time, random ids or side effects: [`step`] returns the
-//! actions. The known peers must be durable before any message that depends on them leaves, so
+//! actions. The known peers must be durable before any message that depends on them is sent, so
 //! [`Action::Persist`] always comes first.
 
 use crate::{
@@ -81,7 +81,7 @@ pub enum Event {
     Removed(BTreeSet<HostId>),
 }
 
-/// What the caller must do.
+/// An action that the caller must carry out.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Action {
     /// Make the known peers durable before any other action of this step.
@@ -145,8 +145,8 @@ impl Discovery {
         named.chain(self.unidentified.iter().map(|address| (*address, None))).collect()
     }
 
-    /// Whether this host founds group 0 once all hosts that it knows have responded. This is so if
-    /// it knows the ids of all these hosts, its own id is the smallest, and
+    /// Whether this host will found group 0 once all known hosts have responded. That requires
+    /// three things: this host knows the ids of all these hosts, its own id is the smallest, and
     /// [`Self::seeking_members`] was not called. Such a host does not answer discovery requests
     /// until it is a member of a group.
     pub fn may_found_group(&self) -> bool {

@@ -115,8 +115,8 @@ impl Detector {
         self.settle(now, &outcome);
     }
 
-    /// Declares the host down, unless a process with a higher generation is active. The host itself
-    /// has reported that its process with this generation has ended.
+    /// Handles a host's own report that its process with this generation has ended. Declares the
+    /// host down, unless a process with a higher generation is active.
     pub fn end(&mut self, now: Duration, host: HostId, generation: Generation) {
         let ended =
             self.active().find(|it| it.host == host && it.generation <= generation).copied();

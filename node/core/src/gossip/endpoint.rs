@@ -1,4 +1,4 @@
-//! What a host reports about itself to all others.
+//! The state that a host publishes about itself to all other hosts.
 
 use crate::ids::{Generation, GroupId, HostId, Incarnation};
 use serde::{Deserialize, Serialize};

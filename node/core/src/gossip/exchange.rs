@@ -20,9 +20,9 @@ const WAITING_KEPT: Duration = Duration::from_hours(1);
 
 impl Gossip {
     /// Exchanges endpoints with one random live peer, if an exchange is due. Also contacts
-    /// addresses where a host may have returned: the seeds at whose address no host is alive, and
-    /// one other known host that is not alive. If there is no live peer at all, contacts up to
-    /// [`CONTACTS_MAX`] such hosts instead of one.
+    /// addresses where a host may have returned: the seed addresses without a live host, and one
+    /// other known host that is down. If no peer is alive, contacts up to [`CONTACTS_MAX`] hosts
+    /// that are down instead of one.
     pub(super) fn exchange_if_due(&mut self, now: Duration) {
         if now < self.exchange_at {
             return;
@@ -48,8 +48,8 @@ impl Gossip {
     }
 
     /// Forgets dead hosts that had not joined the ring: those that had the status `WAITING` and
-    /// have been dead for [`WAITING_KEPT`]. Other hosts may forget such a host later, and still
-    /// report it. Their reports are therefore ignored for another [`WAITING_KEPT`].
+    /// have been dead for [`WAITING_KEPT`]. Peers may remember such a host for longer and keep
+    /// reporting it, so reports about it are ignored for another [`WAITING_KEPT`].
     fn forget_dead_joining_hosts(&mut self, now: Duration) {
         self.forgotten.retain(|_, (_, at)| now.saturating_sub(*at) < WAITING_KEPT);
         let waiting = self
@@ -270,9 +270,9 @@ impl Gossip {
         }
     }
 
-    /// Makes the present endpoint of this host win over the endpoint `remembered`, which another
-    /// host has kept from an earlier process. Raises the version of the present endpoint. If the
-    /// remembered generation is higher, raises the generation as well, but at most
+    /// Makes the current endpoint of this host newer than `remembered`, an endpoint that a peer has
+    /// kept from an earlier process of this host. Raises the version of the current endpoint. If
+    /// the remembered generation is higher, raises the generation as well, but at most
     /// [`GENERATION_RAISES_MAX`] times.
     fn supersede(&mut self, now: Duration, remembered: Entry) {
         if self.me.entry().is_newer_than(&remembered) {

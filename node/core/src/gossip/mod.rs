@@ -104,7 +104,7 @@ pub enum GossipInput {
     Shutdown,
 }
 
-/// What gossip needs the caller to do.
+/// The effects of one gossip step, which the caller must carry out.
 #[must_use]
 #[derive(Clone, Debug, Default)]
 pub struct GossipEffects {

@@ -11,8 +11,8 @@ use crate::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The maximum age of a row in microseconds, relative to the row that is appended. Each append
-/// removes the oldest rows that exceed it.
+/// The maximum age of a history row in microseconds, measured from the row being appended. Each
+/// append removes the oldest rows that are past this age.
 const KEPT_MICROS: i64 = 7 * 24 * 3600 * 1_000_000;
 
 /// The maximum number of rows in the history. If a new row exceeds the limit, the oldest row is
@@ -63,8 +63,8 @@ impl History {
         self.states.contains(&state)
     }
 
-    /// Whether the schema version of another member is a state id that this node has not reached
-    /// yet. A digest is no state id.
+    /// Whether `version`, the schema version of another member, is a state id that this node has
+    /// not reached yet. Returns `false` if `version` is a schema digest instead of a state id.
     pub fn is_ahead(&self, version: uuid::Uuid) -> bool {
         version.get_version_num() == 1
             && self.states.last().is_some_and(|it| TimeUuid(version) > *it)
@@ -79,7 +79,7 @@ impl History {
 
     /// Whether the history goes back far enough to contain the state id `state`. If the history is
     /// too short, it is unknown whether the command with this id was applied. The answer is correct
-    /// only for commands that this process made.
+    /// only for commands that this process created.
     pub fn reaches_back_to(&self, state: TimeUuid) -> bool {
         let is_in_time =
             self.states.last().is_none_or(|newest| state.micros() >= oldest_kept(*newest));

@@ -54,7 +54,7 @@ pub enum Event {
     Retry,
 }
 
-/// Why a member did not add us.
+/// The reason why a member did not add this node to the group.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum ModifyFailure {
     /// Another try may succeed, with this member or another one.
@@ -63,7 +63,7 @@ pub enum ModifyFailure {
     OtherGroup(String),
 }
 
-/// What the caller must do.
+/// An action that the caller must carry out.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Action {
     /// Make the peers that discovery knows durable before any other action of this step.
@@ -152,7 +152,7 @@ impl Joining {
     }
 
     /// Asks all known hosts for a group that this node can join. If this node already has a group
-    /// id, discovery starts again, because it may find another member of the group than before.
+    /// id, discovery starts again, because it may find a different member of the group this time.
     fn search(&mut self, actions: &mut Vec<Action>) {
         self.phase = Phase::Searching;
         if self.group.is_some() {

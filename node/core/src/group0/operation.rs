@@ -1,13 +1,13 @@
 //! The state machine of one schema change through group 0. The change is validated against the
 //! schema of this node, and proposed to the group as a command that is based on this schema. If
-//! another change comes first, the leader makes the command again on the newer schema. If the leader
+//! another change comes first, the leader rebuilds the command on the newer schema. If the leader
 //! cannot do that, the command has no effect, and the change starts again, until its time limit has
 //! passed.
 //!
 //! The schema of this node may lag behind the group. A command that is based on an outdated schema
-//! is harmless, because it has no effect. An answer without a command would be wrong, for example
-//! that the table exists already. So before such an answer, the change waits for a read barrier and
-//! is validated again.
+//! is harmless, because it has no effect. But an answer that needs no command, such as "the table
+//! already exists", could be wrong. So before such an answer, the change waits for a read barrier
+//! and is validated again.
 //!
 //! A proposal may get lost, or its outcome may be unknown. In both cases the identical command is
 //! submitted again. That is harmless: each command has an id, and a command whose id is already in
@@ -45,8 +45,8 @@ pub enum Event {
     Answered,
     /// The command took effect.
     Applied,
-    /// The command was applied without effect, because another change was faster. No copy of the
-    /// command can take effect later.
+    /// The command was applied without effect, because another change was applied first. No copy of
+    /// the command can take effect later.
     Superseded,
     /// It is unknown whether a command of this change took effect, because the history does not go
     /// back far enough.
@@ -57,7 +57,7 @@ pub enum Event {
     Expired,
 }
 
-/// What the caller must do.
+/// An action that the caller must carry out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Action {
     /// Wait for the next turn of this change. A command that was made for it is outdated.

@@ -19,7 +19,7 @@ pub struct Proposal {
     pub source: Option<Source>,
 }
 
-/// The input that the leader needs to rebase a command, which is to make it again on a newer schema.
+/// The input that the leader needs to rebase a command, that is, to rebuild it on a newer schema.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Source {
     /// The client's statement.
@@ -31,8 +31,9 @@ pub struct Source {
 }
 
 impl Source {
-    /// Encodes a proposal: appends this source to an encoded command, if both fit into a log entry.
-    /// Release 0.1.0 ignores bytes after a command, so its leaders and followers accept the result.
+    /// Turns an encoded command into a proposal by appending this `Source`, unless the result would
+    /// be too large for a log entry. Release 0.1.0 ignores bytes after a command, so nodes of that
+    /// release accept the proposal too.
     pub fn append_to(&self, command: &mut Vec<u8>) {
         let source = postcard::to_allocvec(self).unwrap_or_default();
         if command.len() + source.len() <= MAX_COMMAND_BYTES {
@@ -50,8 +51,8 @@ impl Proposal {
     }
 }
 
-/// The random part of a state id. A rebased command has a later time but the same mark, by which
-/// the proposing node recognizes it.
+/// The random part of a state id. When the leader rebases a command, the state id gets a later
+/// timestamp but keeps its mark, so the proposing node can still recognize its command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Mark(u64);
 

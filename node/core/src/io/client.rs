@@ -43,7 +43,7 @@ pub struct ResultSet {
     pub columns: Vec<(String, CqlType)>,
     /// Ordered by primary key unless the statement asks for another order.
     pub rows: Vec<Vec<Option<Value>>>,
-    /// Where the next page begins, if there is one.
+    /// The position at which the next page begins, if there is one.
     pub next: Option<Position>,
 }
 
@@ -68,7 +68,7 @@ pub struct SchemaEvent {
     pub name: String,
 }
 
-/// What happened to an element of the schema.
+/// The kind of change to an element of the schema.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SchemaChange {
     /// CREATED
@@ -99,7 +99,7 @@ pub enum CqlError {
     /// 0x1000: group 0 has no quorum, or similar.
     #[error("{message}")]
     Unavailable {
-        /// What failed and what to do.
+        /// The error text, which names the failure and the remedy.
         message: String,
         /// The number of voters that are needed.
         required: i32,
@@ -110,8 +110,8 @@ pub enum CqlError {
     #[error("{0}")]
     Overloaded(String),
     /// The CQL error with code 0x1100: it is unknown whether the schema change will take effect.
-    /// CQL drivers do not repeat the statement automatically after this code. They do so after the
-    /// codes 0x0000 and 0x1000.
+    /// CQL drivers do not retry automatically after this code, unlike after the codes 0x0000 and
+    /// 0x1000.
     #[error("{0}")]
     Unknown(String),
     /// 0x2000

@@ -60,7 +60,7 @@ pub struct Path {
     pub fsyncs: u32,
 }
 
-/// What the driver loop reports to the node.
+/// An event that the driver loop passes to the node.
 #[derive(Clone, Debug)]
 pub enum Input {
     /// The time [`Effects::wake_at`] has come. An earlier `Wake` is harmless.
@@ -131,12 +131,12 @@ pub enum Input {
     Shutdown,
 }
 
-/// What the driver loop must do after a step, in the order of the fields.
+/// The effects of a step. The driver loop carries them out in the order of the fields.
 #[must_use]
 #[derive(Debug, Default)]
 pub struct Effects {
-    /// Messages that may leave before `persist` is durable. The leader of group 0 sends its log
-    /// entries this way: the followers then write them at the same time as the leader.
+    /// Messages that may be sent before `persist` is durable. The leader of group 0 sends its log
+    /// entries this way, so that the followers write them to disk in parallel with the leader.
     pub ahead: Vec<Send>,
     /// Must be durable before any of the following effects is carried out.
     pub persist: Persist,
@@ -208,8 +208,8 @@ pub enum Reply {
         /// The reply.
         reply: ClientReply,
     },
-    /// To a CQL client that reads the schema. The receiver runs the read to get the reply, outside
-    /// of the driver loop: its cost grows with the schema.
+    /// The reply to a CQL client that reads the schema. The reply is not computed yet: the I/O
+    /// layer runs `read` outside the driver loop, because the cost grows with the schema.
     SchemaRead {
         /// The request.
         id: RequestId,
@@ -262,7 +262,7 @@ pub enum Apply {
     Fatal(String),
 }
 
-/// Why the schema of this node is not that of the cluster.
+/// The reason why the schema of this node differs from that of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lagging {
     /// Whether it is certain that this node is behind, and not the other one.

@@ -23,8 +23,8 @@ pub struct Header {
     pub from_address: SocketAddr,
     /// The host that the sender wants to reach. Absent while the sender knows only an address.
     pub to: Option<HostId>,
-    /// The number of the group in which the sender is or was. The number grows with each recovery.
-    /// It is 0 if the sender never had a group.
+    /// The incarnation of the sender's current or last group 0: a number that grows with each
+    /// recovery. It is 0 if the sender never had a group.
     pub incarnation: Incarnation,
     /// The causal chain that led to the message.
     pub path: Path,
@@ -82,8 +82,8 @@ pub enum PeerRequest {
         /// The host that it replaces, if any.
         replaces: Option<Replacement>,
     },
-    /// Removes a host outside group 0, for example before the upgrade. Every live host first agrees
-    /// to the removal, and then records it.
+    /// Removes a host without going through group 0, for example before the upgrade. Every live
+    /// host first agrees to the removal, and then records it.
     RemoveHost {
         /// The host to remove.
         host: HostId,
@@ -154,9 +154,8 @@ pub enum PeerReply {
     Exchange {
         /// The answer.
         reply: ExchangeReply,
-        /// The number of the group in which the replying host is or was. This number grows with
-        /// each recovery of the cluster: a host that founds a group gives it a higher number than
-        /// any that it knows.
+        /// The incarnation of the replying host's current or last group 0. This number grows with
+        /// each recovery: the founder of a group picks a higher incarnation than any that it knows.
         incarnation: Incarnation,
     },
     /// To `Group0ModifyConfig`, once the change is applied.
@@ -242,7 +241,7 @@ pub enum JoinReply {
     Refused(String),
 }
 
-/// Why a call has no reply.
+/// The reason why a call got no reply.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CallError {
     /// This node aborted the call.
@@ -272,7 +271,7 @@ impl CallError {
     }
 }
 
-/// Why a node refuses a request.
+/// The reason why a node refuses a request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum Refusal {
     /// The message names another cluster.

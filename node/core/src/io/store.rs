@@ -7,12 +7,14 @@ pub struct Persist {
     pub writes: Vec<Write>,
     /// The points that this transaction makes durable. Error injection refers to them by name.
     pub points: Vec<Point>,
-    /// Whether the transaction changes the entries, the term or the vote of the Raft log. While it
-    /// is not durable, no further message of Raft may leave: see [`super::Effects::ahead`].
+    /// Whether the transaction changes the entries, the term or the vote of the Raft log. If so, no
+    /// later Raft message may be sent until the transaction is durable: see
+    /// [`super::Effects::ahead`].
     pub changes_log: bool,
-    /// Whether the other effects may leave before this transaction is durable. That is so if the
-    /// transaction only applies log entries, which the node can apply again after a power failure.
-    /// The next transaction without this flag makes all earlier ones durable, even if it is empty.
+    /// Whether messages and replies may be sent before this transaction is durable. This is allowed
+    /// if the transaction only applies log entries, which the node can apply again after a power
+    /// failure. The next transaction without this flag makes all earlier transactions durable, even
+    /// if it has no writes itself.
     pub is_deferred: bool,
 }
 

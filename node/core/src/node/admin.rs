@@ -1,6 +1,7 @@
 //! Answers the requests of the Admin service. Some requests only read, others change this node. An
-//! operator adds its epoch to each order. This number grows whenever another operator process takes
-//! over. The node refuses an order if a higher epoch was claimed before.
+//! operator sends its epoch with each *order*, a request that changes the node. The epoch grows
+//! whenever another operator process takes over. The node refuses an order if an operator has
+//! already claimed a higher epoch.
 
 use super::{Node, barrier::Waiter, local::key};
 use crate::{
@@ -249,7 +250,7 @@ impl Node {
         }
         AdminReply::Refused(
             "the node is already shutting down because of an earlier request or a signal, so this \
-             order does not restart it. Start it again if nothing else does"
+             order does not restart it. Start it yourself unless it restarts automatically"
                 .into(),
         )
     }

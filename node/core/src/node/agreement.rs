@@ -1,6 +1,6 @@
 //! Delays the answer to a schema change until all live nodes have the change, or until a short time
-//! limit. Drivers compare the schema versions of the nodes right after a change, and sleep if the
-//! versions differ.
+//! limit has passed. This saves time, because CQL drivers compare the schema versions of the nodes
+//! right after a change, and sleep if the versions differ.
 
 use super::{Node, Timer};
 use crate::{
@@ -9,8 +9,8 @@ use crate::{
 };
 use std::{collections::BTreeSet, time::Duration};
 
-/// The maximum delay of the answer to a client, while not all live nodes have the schema change.
-/// The change is already durable by then, so a slower node does no harm.
+/// The maximum time for which the answer to a client waits for all live nodes to get the schema
+/// change. The change is already durable by then, so a slower node does no harm.
 const AGREEMENT_LIMIT: Duration = Duration::from_millis(500);
 
 /// A completed schema change whose client has not been answered yet. The client gets its answer

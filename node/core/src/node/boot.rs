@@ -27,7 +27,7 @@ use std::{
 /// The time between two rounds of join requests.
 const RETRY: Duration = Duration::from_millis(500);
 
-/// How long a new node waits for an unresponsive host before it founds a ring. The unit is the
+/// How long a new node waits for an unresponsive host before it founds a ring, as a multiple of the
 /// failure detection timeout. The unresponsive host may belong to an existing ring that this node
 /// cannot reach at the moment. A host that has only crashed usually returns within this time.
 /// ScyllaDB waits 30 s in the corresponding phase, its shadow round.
@@ -51,7 +51,7 @@ pub enum Boot {
     RequestingApproval {
         /// The addresses that were asked, with what is known of each.
         contacts: BTreeMap<SocketAddr, Contact>,
-        /// Why some seeds cannot be asked, if their names have no address.
+        /// The message for the status, if the host names of some seeds are unresolved.
         unresolved: Option<String>,
         /// When the node started to ask. It founds no ring until some time later.
         since: Duration,
@@ -83,7 +83,7 @@ pub enum Boot {
     Left,
 }
 
-/// What this node knows of a host that it has asked for permission to join.
+/// The state of this node's join request to one host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Contact {
     /// The host was asked and may still answer.
@@ -134,7 +134,7 @@ impl Boot {
         }
     }
 
-    /// What the node waits for. `None` once it is in the ring.
+    /// Describes what the first boot is waiting for. `None` once the node is in the ring.
     pub fn waiting(&self) -> Option<String> {
         match self {
             Self::Completed => None,
@@ -336,7 +336,7 @@ impl Node {
             && !ring_is_known
     }
 
-    /// Founds a ring or keeps waiting, after no host has answered that it is in a ring. Only the
+    /// Called when no host has reported an existing ring. Founds a ring or keeps waiting. Only the
     /// first configured seed founds a ring. It first waits for `LISTENING`, or longer if a host is
     /// unresponsive: that host may be the last member of a ring whose other members have lost their
     /// data.
@@ -405,8 +405,8 @@ impl Node {
         }
     }
 
-    /// Starts to wait until the other hosts see this host up. Clients expect this of every host
-    /// that accepts their connections.
+    /// Starts to wait until the other hosts see this host as up. CQL clients expect that a host
+    /// that accepts connections is also reported as up by its peers.
     fn await_peers(&mut self, by: Option<HostId>) {
         let until = self.now.elapsed + self.settings.failure_detector_timeout;
         self.boot = Boot::AwaitingPeers { by, status: self.boot.ring_status(), until };
@@ -521,8 +521,8 @@ impl Node {
         self.boot_into_group(group, false);
     }
 
-    /// Returns the group 0 that has added this node as a member and whose snapshot this node has
-    /// installed. Returns `None` if the join has not come that far.
+    /// Returns the id of group 0 once this node is a member and has installed the group's snapshot.
+    /// Returns `None` before that.
     fn group_of_installed_snapshot(&self) -> Option<GroupId> {
         self.group0
             .with_member(self.host)

@@ -35,9 +35,9 @@ pub enum Purpose {
     },
     /// Asks the leader to remove a host from the group. Contains the host to remove.
     Departure(HostId),
-    /// Asks a host for its part in a departure that does not use group 0: to merge the schema rows
-    /// of the leaving host, to agree to the removal, or to record it. Contains the host that is
-    /// asked, not the one that departs.
+    /// Asks a peer to do one step of a departure that does not go through group 0: merge the schema
+    /// rows of the leaving host, agree to the removal, or record it. Contains the id of the peer,
+    /// not of the departing host.
     RemoveHost(HostId),
     /// Asks a host of the ring for its upgrade state, to learn whether this node was removed. If
     /// this node was removed, the host refuses the call with that reason.
@@ -263,13 +263,11 @@ impl Node {
             (purpose, reply) => {
                 tracing::warn!(
                     target: "rpc", ?purpose, ?reply,
-                    "a peer sent another type of answer than requested"
+                    "a peer sent an answer of an unexpected type"
                 );
                 self.failed(
                     purpose,
-                    &CallError::Closed(
-                        "the peer sent another type of answer than requested".into(),
-                    ),
+                    &CallError::Closed("the peer sent an answer of an unexpected type".into()),
                 );
             }
         }
@@ -319,8 +317,8 @@ impl Node {
     }
 }
 
-/// Returns the host that has sent this answer about group 0, if the answer names it. A list of
-/// peers contains its sender.
+/// Returns the id of the host that sent this discovery reply, if the reply contains it. A list of
+/// peers includes the sender, which is found by its `address`.
 fn replier(address: SocketAddr, reply: &ExchangeReply) -> Option<HostId> {
     match reply {
         ExchangeReply::Group { member, .. } => Some(member.host),

@@ -129,8 +129,8 @@ impl Node {
         }
     }
 
-    /// Takes over the new addresses of the configured seeds, after the process has resolved their
-    /// host names. If no name could be resolved, the last known addresses stay in use.
+    /// Adopts the new addresses of the configured seeds, after the process has resolved their host
+    /// names. If no name could be resolved, the last known addresses stay in use.
     pub(super) fn seeds_resolved(&mut self, seeds: Vec<SocketAddr>, unresolved: usize) {
         self.cluster.unresolved_seeds = Some(unresolved);
         if seeds.is_empty() {

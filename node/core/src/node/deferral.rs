@@ -1,9 +1,9 @@
 //! Decides whether a step may skip the wait for the disk: see [`crate::io::Persist::is_deferred`].
 //!
 //! A committed command is durable in the logs of a majority, so its client need not wait until the
-//! applied rows are durable too. Only the steps on the path of a schema change skip the wait. Every
-//! read waits, so that no client sees a schema that a power failure could take back. So does every
-//! tick of Raft, which bounds the delay.
+//! applied rows are durable too. Only the steps that process a schema change skip the wait. Every
+//! read waits for the disk, so that no client sees a schema that a power failure could undo. Every
+//! Raft tick also waits, which limits how long a write can remain non-durable.
 
 use crate::io::{AdminReply, Apply, Effects, Input, Point, Reply, Send, Table, Write};
 
@@ -16,8 +16,9 @@ pub fn permits_input(input: &Input) -> bool {
     }
 }
 
-/// Whether the effects only apply commands of the log and report them. The node must have completed
-/// the upgrade, because schema rows then come only from the log.
+/// Whether the effects do nothing but apply commands from the Raft log and report the results.
+/// Valid only after this node has completed the upgrade, because only then do all schema rows come
+/// from the log.
 pub fn permits_effects(Effects { persist, send, apply, reply, .. }: &Effects) -> bool {
     let follows_from_log = |write: &Write| {
         let (Write::Put(table, ..) | Write::Delete(table, _) | Write::DeleteRange(table, ..)) =

@@ -76,7 +76,7 @@ struct Departure {
     /// The requests to answer at the end.
     waiting: Vec<RequestId>,
     method: Method,
-    /// Why the last request to remove the host from group 0 has failed.
+    /// The error of the last request to remove the host from group 0.
     refusal: Option<String>,
     retry: Duration,
     until: Duration,
@@ -87,8 +87,8 @@ struct Departure {
 enum Method {
     /// Through group 0: by a change of the configuration, after a read barrier.
     ThroughGroup0 { may_change: bool },
-    /// Not through group 0, but in rounds of requests to the other hosts. `missing` contains the
-    /// hosts that have not confirmed the current round.
+    /// The departure bypasses group 0 and uses rounds of requests to the other hosts. `missing`
+    /// contains the hosts that have not confirmed the current round.
     WithoutGroup0 { round: Round, missing: BTreeSet<HostId> },
 }
 
@@ -119,7 +119,7 @@ impl Node {
     ) -> Option<AdminReply> {
         if host == self.host {
             return Some(AdminReply::Refused(format!(
-                "host {host} is this node itself, which cannot remove itself: use decommission"
+                "host {host} is this node, and a node cannot remove itself: use decommission"
             )));
         }
         self.depart(Some(id), host, ignore)
@@ -132,8 +132,8 @@ impl Node {
         let host = replaced.host;
         if host == self.host {
             return Err(format!(
-                "host {host} cannot be replaced, because it is alive: it has received this request \
-                 itself"
+                "host {host} cannot be replaced, because it is alive: it is the host that received \
+                 this request"
             ));
         }
         match self.depart(None, host, &replaced.ignore) {
@@ -278,9 +278,9 @@ impl Node {
         }
     }
 
-    /// Whether the departure of the host does not go through group 0. This is so before the upgrade
-    /// has begun, while this node is in recovery, and if the host went down before it had completed
-    /// its join or its departure.
+    /// Whether the departure of `host` bypasses group 0. It does in three cases: the upgrade has
+    /// not begun, this node is in recovery, or `host` went down in the middle of joining or
+    /// leaving.
     fn departs_without_group0(&self, host: HostId) -> bool {
         let is_before = self.group0.joining.group().is_none() && !self.flag().enabled;
         self.upgrade_state() == UpgradeState::Recovery
@@ -290,8 +290,8 @@ impl Node {
     }
 
     /// Whether the host announced that it was leaving, and then went down before any group 0
-    /// existed. The host may have completed its departure although no other host has recorded it.
-    /// The host then never returns, so other hosts must be able to remove it.
+    /// existed. Such a host may have left without any peer recording that. It then never returns,
+    /// so its peers must be able to remove it.
     fn died_while_leaving(&self, host: HostId) -> bool {
         let known =
             self.cluster.endpoints().get(&host).or_else(|| self.cluster.peers.rows().get(&host));
@@ -304,7 +304,7 @@ impl Node {
 
     /// Whether the host went down before it had completed its join. This includes hosts that had no
     /// permission to join yet. The upgrade begins only when every known host is up, so a lost host
-    /// would stop it forever. The removal of such a host therefore does not need group 0.
+    /// would block it indefinitely. Such a host can therefore be removed without group 0.
     fn died_while_joining(&self, host: HostId) -> bool {
         let has_begun = match self.cluster.peers.rows().get(&host) {
             Some(row) => {
@@ -330,9 +330,9 @@ impl Node {
             && !self.group0.has_member(host)
     }
 
-    /// Returns an error if this host wants to leave and no other host could continue the cluster.
-    /// At least one other host must be up, have completed its join, not be leaving itself, and
-    /// satisfy `is_whole`. If `host` is not this host, always returns `Ok`.
+    /// Prevents the last usable host from leaving. If `host` is this host, returns an error unless
+    /// another live host has the status `Normal` (joined and not leaving) and satisfies `is_whole`.
+    /// For any other `host`, returns `Ok`.
     fn check_another_host_stays(
         &self,
         host: HostId,
@@ -346,8 +346,8 @@ impl Node {
             return Ok(());
         }
         Err(format!(
-            "host {host} cannot leave the cluster, because no other host is up that has joined \
-             completely and is not leaving itself"
+            "host {host} cannot leave the cluster, because no other host is up, fully joined and \
+             staying in the cluster. Start or add another host first"
         ))
     }
 
@@ -428,8 +428,8 @@ impl Node {
 
     /// Handles a peer's answer during a departure that does not go through group 0. An error ends
     /// the departure, unless this host itself has already left. After such an error, a person or
-    /// the operator can order the departure again: peers that have already done their part confirm
-    /// it at once.
+    /// the operator can order the departure again: peers that have already handled the request
+    /// confirm it at once.
     pub(super) fn removal_recorded(&mut self, peer: HostId, outcome: &Result<(), String>) {
         let Some(departure) = &mut self.departures.current else { return };
         let host = departure.host;
@@ -596,8 +596,8 @@ impl Node {
     /// configuration no longer contains the host, because the leader's answer alone does not prove
     /// the outcome.
     ///
-    /// If this host itself has left and its departure does not go through group 0, repeats the
-    /// request to record the departure to the hosts that have not confirmed it.
+    /// If this host itself has left and its departure does not go through group 0, asks the hosts
+    /// that have not confirmed the departure once more to record it.
     pub(super) fn request_removal_from_group0(&mut self) {
         let Some(departure) = &mut self.departures.current else { return };
         let host = departure.host;
@@ -638,9 +638,9 @@ impl Node {
     }
 
     /// Handles the leader's answer to the request to remove `host` from group 0. If this node
-    /// itself is leaving, this answer may be its only news that it was removed, because the group
-    /// sends nothing more to a removed member. An answer that belongs to the departure of another
-    /// host is ignored.
+    /// itself is leaving, this answer may be the only way for it to learn that it was removed,
+    /// because the group sends nothing more to a removed member. An answer that belongs to the
+    /// departure of another host is ignored.
     pub(super) fn departure_answered(
         &mut self,
         host: HostId,

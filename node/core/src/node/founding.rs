@@ -58,8 +58,8 @@ impl Node {
 
     /// Returns this node to the state `synchronize`. The node had completed the upgrade in a former
     /// group 0, and may have schema rows from there that the new group lacks. It submits these rows
-    /// and then completes the upgrade again. Because the state is stored, the node continues with
-    /// this after a crash.
+    /// and then completes the upgrade again. The state is durable, so the node resumes this work
+    /// after a crash.
     fn complete_upgrade_again(&mut self) {
         self.local.set_upgrade_state(&mut self.effects.persist, UpgradeState::Synchronize);
         self.state_entered(UpgradeState::Synchronize);

@@ -86,9 +86,9 @@ impl Node {
         group.transfer_leadership(&targets)
     }
 
-    /// Transfers leadership to a member that has completed the upgrade, if this node leads group 0
-    /// although recovery was ordered on it. Until its restart, such a node refuses to change the
-    /// members of the group, and other members refuse its snapshots.
+    /// If this node leads group 0 and its stored state is `recovery`, transfers leadership to a
+    /// member that has completed the upgrade. The node cannot serve as leader: until its restart,
+    /// it refuses membership changes, and other members refuse its snapshots.
     pub(super) fn step_down_in_recovery(&mut self) {
         if self.group0.is_leader() && self.upgrade_state() == UpgradeState::Recovery {
             self.hand_over_leadership(|endpoint| endpoint.is_final);
@@ -102,12 +102,12 @@ impl Node {
         (configuration.voters.iter().filter(is_up).count(), configuration.voters.len())
     }
 
-    /// Why group 0 does not answer a call.
+    /// Returns the error text for a call that group 0 did not answer in time.
     pub(super) fn quorum_report(&self) -> String {
         self.no_answer_report(self.settings.raft_operation_timeout)
     }
 
-    /// Why group 0 has not answered a call within that time.
+    /// Returns the error text for a call that group 0 did not answer within `limit`.
     pub(super) fn no_answer_report(&self, limit: Duration) -> String {
         format!("group 0 did not answer in {limit:?}: {}", self.voters_report())
     }

@@ -26,7 +26,7 @@ const JOIN_BACKOFF_LAST: Duration = Duration::from_secs(1);
 #[derive(Debug, Default)]
 pub struct JoinRetry {
     backoff: Option<Duration>,
-    /// Why the last try failed.
+    /// The error of the last attempt.
     pub failure: Option<String>,
 }
 

@@ -1,6 +1,6 @@
-//! Notices that the schema of this node lags behind that of the cluster: a copy of the schema does
-//! not arrive, or copying it fails again and again. Reports it to the process and, once a minute,
-//! in the log.
+//! Detects that the schema of this node lags behind that of the cluster, because a snapshot does
+//! not arrive or pulling a peer's schema keeps failing. Reports the lag to the driver loop for
+//! `/readyz`, and logs it once a minute.
 
 use super::Node;
 use crate::{
@@ -10,8 +10,8 @@ use crate::{
 };
 use std::{collections::BTreeMap, time::Duration};
 
-/// How long a copy of the schema may be missing before the node reports it. Even the largest schema
-/// usually arrives within this time.
+/// How long the node waits for a snapshot or a peer's schema before it reports a lag. Even the
+/// largest schema usually arrives within this time.
 const LAG_MAX: Duration = Duration::from_secs(10);
 
 /// How often the log repeats that the schema lags.
@@ -20,8 +20,8 @@ const LOG_EVERY: Duration = Duration::from_mins(1);
 /// The missing copies of the schema.
 #[derive(Debug, Default)]
 pub struct Lag {
-    /// The applied index when the leader of group 0 announced a snapshot to this node, and the
-    /// time. The member lags as long as the index stays the same.
+    /// The applied index and the time at which the leader of group 0 announced a snapshot to this
+    /// node. The node lags until its applied index changes.
     snapshot: Option<(u64, Duration)>,
     /// The hosts whose different schema could not be copied: since when, and the last error.
     failed: BTreeMap<HostId, (Duration, String)>,
@@ -40,8 +40,8 @@ impl Lag {
         self.failed.remove(&host);
     }
 
-    /// The leader of group 0 has announced a snapshot, because this member lacks log entries that
-    /// the leader does not have any more.
+    /// Records that the leader of group 0 has announced a snapshot. The leader does so when this
+    /// node needs log entries that the leader has already compacted.
     pub fn snapshot_announced(&mut self, applied: u64, now: Duration) {
         if self.snapshot.is_none_or(|(before, _)| before != applied) {
             self.snapshot = Some((applied, now));
@@ -95,9 +95,9 @@ impl Node {
         })
     }
 
-    /// Before the upgrade, two nodes with different schemas copy from each other, and neither knows
-    /// which one is behind. Only a node that has exchanged schemas with no other node since its
-    /// start is certainly behind.
+    /// Returns the lag that failing schema pulls cause before the upgrade. Two nodes with different
+    /// schemas pull from each other, and neither knows which one is behind. So `is_behind` is set
+    /// only if this node has not exchanged schemas with any peer since the process started.
     fn pulls_lag(&mut self) -> Option<Lagging> {
         if self.lag.failed.is_empty() {
             return None;

@@ -168,9 +168,9 @@ impl Local {
         )
     }
 
-    /// Returns the stored upgrade state. If no state is stored, returns `synchronize` for a node
-    /// that had reached that state or a later one in its present group 0, and
-    /// `use_pre_raft_procedures` for every other node. An unknown text counts as `recovery`.
+    /// Returns the stored upgrade state. An unknown value counts as `recovery`. If no state is
+    /// stored, the result is `use_pre_raft_procedures`, or `synchronize` if the node had already
+    /// reached at least that state in its current group 0.
     pub fn upgrade_state(&self) -> UpgradeState {
         let stored = self.get(key::UPGRADE_STATE);
         match stored.map(UpgradeState::parse) {

@@ -164,8 +164,8 @@ impl Node {
     }
 
     /// Returns the time at which the node must run again, even if no input arrives. Returns `None`
-    /// if the node has nothing to do without input. That is so after its shutdown, once it takes no
-    /// part in gossip and group 0 any more.
+    /// if the node has nothing to do without input. That happens after a shutdown, once the node
+    /// has stopped gossip and Raft.
     fn wake_at(&self) -> Option<Duration> {
         let raft = self
             .group0

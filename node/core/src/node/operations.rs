@@ -146,8 +146,8 @@ impl Node {
             self.effects.reply.push(refuse(CqlError::Server(IN_SYNCHRONIZE.into())));
         } else if upgrade_state == UpgradeState::PostRaft && request.text.len() > MAX_COMMAND_BYTES
         {
-            // Refuse a statement that is too large at once. Otherwise the node would keep it in
-            // memory while it waits for a majority, and then refuse it.
+            // Refuse an oversized statement immediately. Otherwise the node would keep it in memory
+            // while it waits for a majority, and then refuse it.
             self.effects.reply.push(refuse(too_large(request.text.len())));
         } else if upgrade_state == UpgradeState::PostRaft {
             self.open_operation(id, Work::Statement(Box::new(request.clone())));
@@ -215,9 +215,9 @@ impl Node {
         all.into_iter().collect()
     }
 
-    /// Returns the write timestamp for a schema change. It is later than the last change in group
-    /// 0, every write timestamp in the schema, and `after`. So the new change overrides all earlier
-    /// ones, even if they come from a host whose clock is fast.
+    /// Returns the write timestamp for a schema change. It is later than all of these: the last
+    /// change in group 0, every write timestamp in the schema, and `after`. So the new change
+    /// overrides all earlier ones, even if they come from a host whose clock is fast.
     pub(super) fn next_timestamp(&self, after: Option<Micros>) -> Micros {
         let last = self.history.last().map(TimeUuid::micros);
         let newest =
@@ -238,9 +238,9 @@ impl Node {
         );
     }
 
-    /// Proposes to group 0 schema rows that its log lacks. Unlike the schema change of a client,
-    /// such a command always takes effect, whatever was applied before it. `missing_rows` is set if
-    /// the upgrade procedure waits for the outcome.
+    /// Proposes a command that merges schema rows that are missing from group 0. Unlike the schema
+    /// change of a client, such a command always takes effect, whatever was applied before it.
+    /// `missing_rows` is set if the upgrade procedure waits for the outcome.
     pub(super) fn propose_merge(
         &mut self,
         rows: Rows,
@@ -316,8 +316,9 @@ impl Node {
             return self.close_operation(id, ClientReply::Error(too_large(size)));
         }
         if submitted.is_none() && !self.operations.in_flight.is_empty() {
-            // A command in flight may make the statement valid: a client can send CREATE KEYSPACE
-            // and CREATE TABLE without waiting for the first answer.
+            // Validate the statement again later, because a command in flight may make it valid: a
+            // client can send CREATE KEYSPACE and CREATE TABLE without waiting for the first
+            // answer.
             self.operations.is_draining = true;
             return self.operations.queued.push_front(id);
         }
@@ -340,11 +341,10 @@ impl Node {
         })
     }
 
-    /// Returns the command for a change, if it needs one, and the reply for the client.
+    /// Returns the group 0 command for a schema change, if one is needed, and the client's reply.
     ///
-    /// The command is based on the applied schema, never on a command in flight. An applied state
-    /// never becomes the last state again, so a command that was once superseded stays without
-    /// effect.
+    /// The command is based on the applied schema, never on a command in flight. The history never
+    /// returns to an earlier state id, so a superseded command can never take effect later.
     fn make_command(&mut self, work: Work) -> (Option<Submitted>, ClientReply) {
         let at = self.next_timestamp(None);
         let (state, creator) = (self.random.time_uuid(at), self.host);

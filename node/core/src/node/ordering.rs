@@ -1,14 +1,15 @@
 //! Lets the leader of group 0 put the schema changes of all nodes in order.
 //!
-//! A command takes effect only on the schema state on which it is based. So of several concurrent
-//! commands, only the first would take effect. The leader therefore *rebases* the others: it
-//! validates the statement again, on the schema that results from the commands before it.
+//! A command takes effect only if the schema has not changed since the command was built. So of
+//! several concurrent commands, only the first would take effect. The leader therefore *rebases*
+//! the others: it validates each statement again, against the schema that the preceding commands
+//! produce.
 //!
 //! If the leader cannot rebase a command, it appends the command unchanged. The command then has no
 //! effect, and the proposing node validates the statement again and answers its client.
 //!
-//! Nodes repeat their proposals, but each must take effect only once. So the leader rebases a
-//! proposal only if it knows that the log has no command with the same [`Mark`].
+//! Nodes resend their proposals, but each proposal must take effect only once. So the leader
+//! rebases a proposal only if it knows that the log has no command with the same [`Mark`].
 //!
 //! The leader appends the next batch of commands once it has applied its whole log. All commands of
 //! a batch share one write to disk and one round trip.
@@ -27,14 +28,15 @@ use bytes::Bytes;
 use std::collections::{BTreeSet, VecDeque};
 
 /// The maximum size in bytes of the proposals that wait at the leader. The leader drops further
-/// proposals, and their nodes repeat them.
+/// proposals, and the proposing nodes resend them.
 const WAITING_BYTES_MAX: usize = 16 << 20;
 
 /// A batch ends once it has this size in bytes, so that it delays no heartbeat for long.
 const BATCH_BYTES: usize = 1 << 20;
 
-/// The number of applied commands whose marks a node keeps. This covers the commands that 100 nodes
-/// can have in flight. The leader does not rebase proposals of a node that lags further behind.
+/// The number of recently applied commands whose [`Mark`] a node remembers, to detect resent
+/// proposals. This covers the commands that 100 nodes can have in flight. The leader does not
+/// rebase proposals of a node that lags further behind.
 const MARKS_KEPT: usize = 8_192;
 
 /// The proposals that wait at the leader, and the marks of recently applied commands.
@@ -97,8 +99,9 @@ impl Node {
         }
     }
 
-    /// Appends the next batch of proposals if the log is applied. Returns whether it has done so.
-    /// The caller must have carried out all output of Raft.
+    /// On the leader, appends the next batch of proposals to the Raft log once all earlier entries
+    /// are applied. Returns whether it appended a batch. The caller must first carry out all
+    /// pending output of Raft.
     pub(super) fn settle_ordering(&mut self) -> bool {
         let ordering = &mut self.group0.ordering;
         let Some((_, group)) = self.group0.raft.as_ref().filter(|(_, it)| it.is_leader()) else {

@@ -38,8 +38,8 @@ impl Peers {
         self.rows.insert(endpoint.host, endpoint);
     }
 
-    /// Updates the row of a host from its gossip state. The row is not written to disk if only the
-    /// schema version and the gossip version have changed, because they change often.
+    /// Updates the row of a host from its gossip state. The schema version and the gossip version
+    /// change often, so a change of only these two is not written to disk.
     pub fn update(&mut self, persist: &mut Persist, endpoint: &Endpoint) {
         let lasting =
             |e: &Endpoint| Endpoint { version: 0, schema_version: uuid::Uuid::nil(), ..e.clone() };

@@ -1,12 +1,14 @@
-//! Purges the deletions that dropped tables, columns and keyspaces leave in the schema.
+//! Purges deletions: the tombstones that remain in the schema after a table, column or keyspace is
+//! dropped.
 //!
-//! A deletion keeps the dropped rows of another node from coming back in a merge. So a node purges
-//! a deletion only after every member has reported a schema without those rows. A member that is
-//! down, joining or in recovery stops all purges.
+//! A deletion prevents a merge from restoring dropped rows that another node still has. So a node
+//! purges a deletion only after every member has reported a schema without those rows. A member
+//! that is down, joining or in recovery stops all purges.
 //!
 //! After the upgrade, a purge does not change the schema version, and each node purges by itself.
 //! Before the upgrade, the version is a digest that includes the deletions. All nodes therefore
-//! purge the same deletions, and each follows as soon as it sees the new version on another node.
+//! purge the same deletions, and each node does so as soon as it sees the resulting version on
+//! another node.
 
 use super::{Node, Timer};
 use crate::{
@@ -21,19 +23,20 @@ use std::{
 };
 use uuid::Uuid;
 
-/// The time between two checks. After the upgrade, two checks in a row must succeed. In between,
-/// calls with old rows end, and the members make their applied state durable.
+/// The interval between checks for deletions that can be purged. After the upgrade, a purge needs
+/// two successful checks in a row. The interval between them lets calls that carry dropped rows
+/// finish, and lets the members make their applied state durable.
 const PERIOD: Duration = Duration::from_secs(30);
 
 /// After the upgrade, a node purges this many deletions at once and then pauses, so that a purge
-/// delays no heartbeat of Raft.
+/// does not delay Raft heartbeats.
 const AT_ONCE: usize = 2_000;
 const PAUSE: Duration = Duration::from_millis(20);
 
 const DAY_MICROS: i64 = 24 * 3_600 * 1_000_000;
 
-/// The number of whole days that a deletion stays before the upgrade. This is the
-/// `gc_grace_seconds` of the schema tables in Cassandra and ScyllaDB.
+/// In a cluster that is not upgraded yet, a deletion is kept for this many whole days. This equals
+/// the `gc_grace_seconds` of the schema tables in Cassandra and ScyllaDB.
 const GRACE_DAYS: i64 = 7;
 
 /// The progress of purges.
@@ -44,8 +47,9 @@ pub struct Purge {
     confirmed: Vec<(RowKey, Micros)>,
     /// Before the upgrade: a cutoff, and the digest of the deletions before it. May be outdated.
     expired: Option<(Micros, u128)>,
-    /// The cutoff of the last purge before the upgrade. A node of release 0.1.0 does not follow, so
-    /// this node pulls the deletions again. It then starts no purge until the next day.
+    /// The cutoff time of the last purge before the upgrade. Each cutoff, which advances daily,
+    /// starts at most one purge. Otherwise purges would repeat, because nodes of release 0.1.0
+    /// never purge, and this node pulls the deletions back from them.
     last_cutoff: Option<Micros>,
 }
 
@@ -116,8 +120,8 @@ impl Node {
         }
     }
 
-    /// The processes of all other members, if each has completed the upgrade in this group and has
-    /// applied the log up to `state`.
+    /// Returns the gossip generation of every other member. Returns `None` unless all of them have
+    /// completed the upgrade in this group and have applied the log up to `state`.
     fn all_at(&self, state: TimeUuid) -> Option<BTreeMap<HostId, Generation>> {
         let (members, group) = (self.all_members()?, self.group0.with_member(self.host)?);
         let mut versions: BTreeSet<Uuid> = members.iter().map(|it| it.schema_version).collect();

@@ -14,8 +14,8 @@ use std::{collections::BTreeSet, time::Duration};
 /// one.
 const SNAPSHOT_LIMIT: Duration = Duration::from_secs(3);
 
-/// The number of log entries above which the log is compacted. At its start, a node can load this
-/// many entries within moments.
+/// The number of log entries above which the log is compacted. A starting node loads this many
+/// entries quickly.
 const LOG_LENGTH_MAX: u64 = 1_000;
 
 /// The maximum size of the log entries in bytes before the log is compacted. The log is kept in

@@ -31,7 +31,7 @@ pub enum Response {
     Event(Event),
 }
 
-/// Why a request failed.
+/// The reason why a request failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ErrorBody {
     /// An error in the statement or its execution.

@@ -7,8 +7,8 @@ use crate::cql::{
 };
 use winnow::{Parser, stream::TokenSlice};
 
-/// Returns the relations and their text. The text is as written, except that all space and comments
-/// between two tokens become one blank.
+/// Parses a `WHERE` clause, and returns its relations and its source text. In the text, any
+/// whitespace and comments between two tokens are replaced by a single space.
 pub(super) fn filter(input: &mut Input<'_>) -> Parsed<(Vec<Relation>, String)> {
     let before = *input;
     let relations = words::joined(input, select::relation)?;

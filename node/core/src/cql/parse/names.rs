@@ -66,8 +66,8 @@ const RESERVED: [&str; 62] = [
     "with",
 ];
 
-/// Words that need quotes as a name either in Cassandra or in ScyllaDB, but not in both. The parser
-/// accepts them without quotes. Statements that a node writes have them in quotes.
+/// Words that are reserved in either Cassandra or ScyllaDB, but not in both. The parser accepts
+/// them as names without quotes. The node quotes them when it generates CQL.
 const RESERVED_ELSEWHERE: [&str; 4] = ["cast", "desc", "describe", "execute"];
 
 /// Words that cannot be the name of a user type without quotes. Sorted.

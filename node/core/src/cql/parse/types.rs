@@ -100,8 +100,8 @@ fn vector(input: &mut Input<'_>, name: TypeName) -> Parsed<CqlType> {
     }
 }
 
-/// The name of a user type in a stored type. Former releases stored names without the quotes that a
-/// statement needs today.
+/// Parses the name of a user type within a type from the stored schema. Accepts reserved words
+/// without quotes, because earlier releases stored such names unquoted.
 fn stored_name(input: &mut Input<'_>) -> Parsed<Name> {
     match words::peek(input) {
         Some(token) if token.kind == Kind::Word && !words::symbol_ahead(input, 1, ".") => {

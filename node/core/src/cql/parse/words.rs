@@ -113,8 +113,8 @@ pub(super) fn name(input: &mut Input<'_>) -> Parsed<Name> {
     Ok(Name { keyspace: Some(first), name: name_part(input)? })
 }
 
-/// The name of a user type: `[keyspace.]name`. Unlike other names, it cannot be the name of a
-/// native type without quotes.
+/// Parses the name of a user type: `[keyspace.]name`. Unlike other names, it must be quoted if it
+/// equals the name of a native type, such as `int`.
 pub(super) fn type_name(input: &mut Input<'_>) -> Parsed<Name> {
     let before = *input;
     let found = name(input)?;

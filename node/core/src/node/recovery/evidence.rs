@@ -54,7 +54,7 @@ impl Node {
     /// The plan number counts because an earlier plan may have led to a group that no living host
     /// knows. That happens if the founder of the group was lost before it told any other host. Each
     /// new plan has a higher number, so its group gets a higher incarnation than that unknown
-    /// group. This does not hold if recoveries by hand have raised the incarnation above the plan
+    /// group. This does not hold if manual recoveries have raised the incarnation above the plan
     /// numbers.
     pub(in crate::node) fn next_incarnation(&self) -> Incarnation {
         let by_plans = self
