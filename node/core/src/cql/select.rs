@@ -316,8 +316,8 @@ fn project(
 
 fn too_large() -> CqlError {
     CqlError::Invalid(format!(
-        "The result takes more than {} MiB, which is the limit. Enable paging, or select fewer rows \
-         or columns",
+        "The result takes more than {} MiB, which is the limit. Enable paging, or select fewer \
+         rows or columns",
         RESULT_BYTES_MAX >> 20
     ))
 }
