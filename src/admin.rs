@@ -219,8 +219,8 @@ fn status_text(status: &Status) -> ErrorText {
     format!("{}: {}", status.code(), status.message())
 }
 
-/// Converts the error of a call. Only errors that a node returns before it does anything prove that
-/// the call had no effect.
+/// Classifies the error of a call. The codes listed here prove that the call had no effect, because
+/// a node returns them before it changes anything. With any other code, the outcome is unknown.
 fn failure(status: &Status) -> Failure {
     match status.code() {
         Code::FailedPrecondition

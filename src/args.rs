@@ -19,12 +19,12 @@ pub struct Arguments {
     /// then link to pages of the manual instead of naming them.
     #[arg(long, env = "GROUP0_DOCS_URL", value_name = "URL", value_parser = manual::parse_url)]
     pub docs_url: Option<String>,
-    /// What to do.
+    /// The command to run.
     #[command(subcommand)]
     pub command: Command,
 }
 
-/// What to do.
+/// The command to run.
 #[derive(Subcommand, Debug)]
 pub enum Command {
     /// Check whether a ScyllaDB cluster is ready for its next release. Changes nothing.
@@ -161,8 +161,8 @@ fn setting(text: &str) -> Result<(String, String), String> {
                   done first, 2 if the check failed or readiness is unknown."
 )]
 pub struct CheckArguments {
-    /// The address of one node, through which the others are found. Of several addresses, separated
-    /// by commas, the first that answers is used.
+    /// The address of one node, through which the others are found. If you give several addresses,
+    /// separated by commas, the first one that answers is used.
     #[arg(long, value_name = "ADDRESS[:PORT]", value_delimiter = ',')]
     pub hosts: Vec<Host>,
     /// Check the databases in the StatefulSets of this Kubernetes namespace instead, through

@@ -116,13 +116,13 @@ fn order(epoch: u64, run_id: String) -> Result<Order, Status> {
     Ok(Order { run_id, epoch })
 }
 
-/// Checks the generation in a restart request, which names the process to end. The value 0 means
-/// that the client forgot the field, and is refused. Otherwise the node would take 0 for an earlier
-/// process, and report that the restart is done.
+/// Checks the generation in a restart request. The generation identifies the process that must end.
+/// The value 0 is refused, because it means that the client omitted the field. If 0 were accepted,
+/// the node would mistake it for an earlier process, and report that the restart is already done.
 fn generation(asked: u64) -> Result<Generation, Status> {
     let forgotten = || {
         Status::invalid_argument(
-            "generation is missing; nothing was changed. Send the generation that the status shows",
+            "generation is missing; nothing was changed. Copy it from the node's status",
         )
     };
     NonZeroU64::new(asked).map(|generation| Generation(generation.get())).ok_or_else(forgotten)

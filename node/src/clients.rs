@@ -21,9 +21,9 @@ use std::{
 use tokio::{sync::broadcast, task::JoinHandle, time::timeout};
 use tokio_util::sync::CancellationToken;
 
-/// The maximum number of cluster events that wait to be sent on one connection. If there are more,
-/// the connection is closed, unless its client has registered for no events. The client then
-/// connects again and reads the current state of the cluster.
+/// The maximum number of cluster events that wait to be sent on one connection. If more events pile
+/// up and the client has registered for any events, the node closes the connection. The client then
+/// reconnects and reads the current state of the cluster.
 const EVENTS: usize = 1024;
 
 /// How long [`Clients::close`] waits until all connections are closed. Connections that need longer
@@ -52,9 +52,9 @@ pub struct Listener {
 }
 
 impl Listener {
-    /// Returns the listeners for CQL clients. If TLS is enabled, it applies to
-    /// `native_transport_port`. But if `native_transport_port_ssl` is another port, TLS applies
-    /// only to that port, as in ScyllaDB.
+    /// Returns the listeners for CQL clients. As in ScyllaDB, TLS applies only to
+    /// `native_transport_port_ssl` if that is set to a separate port. Otherwise TLS, if enabled,
+    /// applies to `native_transport_port`.
     pub fn all(config: &Config, tls: Option<Server>) -> Vec<Self> {
         let plain = Self { address: config.cql, keys: CQL_KEYS, tls: None };
         match (tls, config.cql_tls_port.filter(|port| *port != config.cql.port())) {

@@ -1,10 +1,11 @@
 //! The node's store: one redb database with a few tables that map bytes to bytes, behind a
 //! write-ahead log ([`wal`]). The node reads the whole store at its start, and only writes afterwards.
 //!
-//! The node refuses a database that fails its checksums. It also refuses one that has fewer
-//! transactions than a separate file has counted ([`witness`]). It never repairs a database: a Raft
-//! member that has lost durable entries must not continue under its identity, because others may
-//! have counted its votes or acknowledgements. The error tells people what to do instead.
+//! The node refuses a database that fails its checksums. It also refuses a database that has lost
+//! transactions, which it detects with a counter in a separate file ([`witness`]). It never repairs
+//! a database: a Raft member that has lost durable entries must not continue under its identity,
+//! because others may have counted its votes or acknowledgements. The error tells people what to do
+//! instead.
 
 mod space;
 mod tables;
@@ -31,13 +32,13 @@ pub use wal::FILE as WAL_FILE;
 pub const FILE: &str = "group0.redb";
 /// The name of a new database until it is complete.
 const UNFINISHED: &str = "group0.redb.new";
-/// The maximum size in bytes of the memory in which redb keeps parts of the file. The node reads
+/// The maximum size of redb's page cache in bytes. A small cache is enough, because the node reads
 /// the file only once, at its start.
 const CACHE_BYTES: usize = 16 << 20;
-/// The format of a database that has all transactions itself. Release 0.1.0 writes it.
+/// The format of a database without a write-ahead log. Release 0.1.0 writes it.
 const FORMAT_WITHOUT_WAL: u64 = 1;
 /// The format of a database whose latest transactions are in the write-ahead log. The tables are
-/// the same, so the migration only creates the log.
+/// the same as in [`FORMAT_WITHOUT_WAL`], so a migration only creates the log.
 const FORMAT: u64 = 2;
 
 /// The name prefix of threads that open a database.
@@ -55,7 +56,7 @@ pub enum DiskError {
     Corrupt {
         /// The file.
         path: PathBuf,
-        /// What was found.
+        /// The damage that was found.
         cause: String,
     },
     /// Another process has the database open.
@@ -70,7 +71,8 @@ pub enum DiskError {
     /// No space left.
     #[error(
         "no space left for the database {path}: the last transaction was not made durable. Free \
-         space. A running node then restarts by itself; start it again if it has ended"
+         up disk space. A running node then restarts by itself. If the node has exited, start it \
+         again"
     )]
     Full {
         /// The file.
@@ -201,9 +203,10 @@ impl Disk {
 
     /// Verifies the database, and moves the transactions of the write-ahead log into it.
     ///
-    /// Refuses a store with fewer transactions than `witnessed`. Both the database and the log drop
-    /// a transaction that fails its checksums, as if a crash had interrupted the write. But the node
-    /// may already have acknowledged this transaction to others.
+    /// Refuses a store with fewer transactions than `witnessed`, the count from a separate file.
+    /// The check is needed because both the database and the log silently drop a transaction that
+    /// fails its checksums, as if a crash had interrupted the write. The node may already have
+    /// acknowledged that transaction to others.
     fn recover(
         database: Database,
         wal: Option<Box<dyn StorageBackend>>,

@@ -1,9 +1,11 @@
 //! The driver loop of the node. It gathers inputs, passes each to the state machine, and carries
-//! out the returned effects in the order ahead, persist, send, apply, reply.
+//! out the returned [`Effects`] in this order: `ahead` (messages that need not wait for the disk),
+//! `persist`, `send`, `apply`, `reply`.
 //!
 //! The loop has its own thread, so that a slow transaction delays nothing else. If a transaction
-//! fails, no effect of this turn leaves the process, and the state machine makes no further
-//! changes. The process stays alive to report the reason and to answer reads.
+//! fails, the loop drops the remaining effects of this turn (one batch of inputs), and the state
+//! machine makes no further changes. The process stays alive to report the reason and to answer
+//! reads.
 
 use crate::{
     cost::{RoundTrips, Window},
@@ -60,8 +62,8 @@ pub trait Outgoing: std::marker::Send + 'static {
 
 /// Carries out the driver's transactions.
 pub trait Store: std::marker::Send + 'static {
-    /// Returns once the transaction and all earlier ones are durable. May return earlier with
-    /// [`Persist::is_deferred`].
+    /// Returns once the transaction and all earlier ones are durable. May return earlier if
+    /// [`Persist::is_deferred`] is set.
     fn commit(&mut self, persist: &Persist) -> Result<(), DiskError>;
 }
 
@@ -236,10 +238,9 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
         turn.unwrap_or_else(|| Effects { wake_at: self.wake_at, ..Effects::default() })
     }
 
-    /// Returns whether the state machine must see the input. Only [`Input::Gone`] can be left out:
-    /// it says that nobody waits for the answer to a request any more, and has no effect if the
-    /// request was already answered. If the input is a new request, this function also remembers
-    /// where to send the answers.
+    /// Returns whether to pass the input to the state machine. The only input that is skipped is an
+    /// [`Input::Gone`] (the sender no longer waits) for a request that was already answered. For a
+    /// new request, this function also records where to send the answers.
     fn is_wanted(&mut self, input: &Input, asker: Option<Asker>) -> bool {
         if let Some(asker) = asker {
             self.askers.insert(asker.id, asker);

@@ -179,9 +179,9 @@ impl Failed {
         Self(StatusCode::SERVICE_UNAVAILABLE, why.to_string())
     }
 
-    /// The path does not exist, does not support the method, or does not exist yet. ScyllaDB adds
-    /// its paths one after the other while it starts. So this node also answers most paths only
-    /// once its store is open.
+    /// The 404 response, for an unknown path, a wrong method, or a path that is not available yet.
+    /// Most paths are available only once the store is open. This imitates ScyllaDB, which
+    /// registers its paths one by one while it starts.
     fn not_found() -> Self {
         Self(StatusCode::NOT_FOUND, "Not found".to_owned())
     }
@@ -201,9 +201,10 @@ impl IntoResponse for Failed {
 
 type Answer = Result<Json<Value>, Failed>;
 
-/// A node whose schema is certainly out of date is not ready, so that Kubernetes sends clients to
-/// other nodes. If it is not certain which node is behind, this is only a warning: otherwise
-/// Kubernetes might take all nodes out of service.
+/// Answers the readiness probe. A node that knows that its schema is out of date is not ready, so
+/// that Kubernetes sends clients to other nodes. If schemas differ but it is unclear which node is
+/// behind, the node stays ready and adds a warning. Otherwise Kubernetes might take all nodes out
+/// of service.
 async fn readyz(State(sources): State<Sources>) -> Response {
     let lagging = sources.health.lagging();
     let ready = sources.health.ready().and_then(|()| match &lagging {

@@ -1,5 +1,5 @@
 //! Opens the listeners of a node, except the one for CQL. The REST listener opens first, so that
-//! the node can report there why its start does not continue.
+//! the node can report there why its startup is stuck.
 
 use crate::config::Config;
 use futures::StreamExt as _;

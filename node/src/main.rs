@@ -17,8 +17,8 @@ use std::{
 };
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-/// Gives freed memory back to the operating system. glibc keeps it for each thread, so a node that
-/// has answered several reads of a large schema would stay at twice its size.
+/// mimalloc returns freed memory to the operating system. The allocator of glibc keeps it for each
+/// thread, so a node's memory use would stay doubled after several reads of a large schema.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

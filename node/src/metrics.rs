@@ -93,7 +93,7 @@ macro_rules! gauges {
 }
 gauges! {
     ready: "Whether CQL is usable",
-    upgrade_step: "Step in which the upgrade procedure runs or has failed, 0 to 9; otherwise -1",
+    upgrade_step: "Current or failed step of the upgrade procedure, 0 to 9; otherwise -1",
     upgrade_step_seconds: "How long the upgrade procedure has been in its step",
     upgrade_failed: "Whether the upgrade procedure has failed",
     raft_term: "Term of group 0",
@@ -109,7 +109,7 @@ gauges! {
     schema_bytes: "Size of the schema, which has a limit",
     gossip_live: "Peers that are up",
     gossip_down: "Peers that are down",
-    config_missing_protection: "Keys of the configuration that ask for protection which this release does not have; /readyz lists them",
+    config_missing_protection: "Configured security or safety features that this release lacks; /readyz lists them",
 }
 
 impl Default for Metrics {

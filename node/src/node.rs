@@ -65,8 +65,9 @@ pub enum Ended {
     Drained,
     /// It was asked to stop, but could not announce its shutdown.
     Undrained,
-    /// A restart was requested, and the node announced its shutdown. Or the store had failed
-    /// because the disk was full, and there is space again. The process must start again.
+    /// The process must start again, for one of two reasons. Either a restart was requested and the
+    /// node has announced its shutdown, or the store failed on a full disk that now has space
+    /// again.
     Restart,
     /// The core stopped it, for this reason.
     Fatal(String),
@@ -184,9 +185,8 @@ fn serve_front(tasks: &mut JoinSet<()>, front: Front, sources: &Sources) {
     tasks.spawn(http::serve(prometheus, sources.clone()));
 }
 
-/// Ends the node for a restart after its disk was full and has space again. The store cannot
-/// continue after a failed transaction, but a new process has everything that the node has
-/// confirmed.
+/// Restarts the node once a full disk has free space again. The restart is needed because the store
+/// cannot continue after a failed transaction. It loses no change that the node has confirmed.
 async fn restart_after_full_disk(
     health: Health,
     workdir: PathBuf,

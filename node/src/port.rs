@@ -32,11 +32,11 @@ const QUEUE: usize = 16_384;
 /// is further behind is disconnected, and can start to watch again.
 const WATCH_QUEUE: usize = 64;
 
-/// A read of the schema that needs rows of at most this size in bytes runs at once. It takes less
-/// than a millisecond.
+/// The maximum size in bytes of the rows that a small schema read needs. A small read never waits,
+/// because it takes less than a millisecond.
 const SMALL_READ_BYTES: usize = 32 * 1024;
-/// The maximum size in bytes of the schema rows from which larger reads make their answers at the
-/// same time. Further reads wait. An answer takes up to ten times as much memory as its rows.
+/// The maximum total size in bytes of the rows that large schema reads process at the same time.
+/// Further large reads wait. An answer takes up to ten times as much memory as its rows.
 const READ_BYTES_MAX: usize = 12 * 1024 * 1024;
 
 /// The reply to a peer.

@@ -56,15 +56,15 @@ pub fn check_schema_commit_log(config: &Config, image: &Image) -> Result<(), Con
     Ok(())
 }
 
-/// Returns an error if the configuration asks for protection that this release lacks, and the node
-/// is new. A node that already has data only logs a warning. It can therefore still start after an
+/// Returns an error if a new node is configured with a security or safety feature that this release
+/// lacks. A node that already has data only logs a warning, so that it can still start after an
 /// update from release 0.1.0.
 pub fn check_protection(config: &Config, image: &Image) -> Result<(), ConfigError> {
     match config.missing.first() {
         Some(missing) if image.is_empty() => Err(ConfigError::Bad(missing.clone())),
         _ => {
             for missing in &config.missing {
-                tracing::warn!(target: "config", missing, "protection that the configuration asks for is missing");
+                tracing::warn!(target: "config", missing, "a configured safety feature is not supported");
             }
             Ok(())
         }

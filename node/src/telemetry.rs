@@ -105,7 +105,7 @@ impl Loggers {
 }
 
 fn ended() -> String {
-    "the log of this process has ended".to_owned()
+    "logging has been shut down in this process".to_owned()
 }
 
 fn known(target: &str) -> Result<&'static str, String> {

@@ -296,7 +296,7 @@ async fn a_client_that_does_not_read_is_not_answered_without_end_and_then_given_
     let begin = tokio::time::Instant::now();
     while counts.open.load(Ordering::Relaxed) > 0 {
         tokio::time::sleep(Duration::from_secs(1)).await;
-        assert!(begin.elapsed() < Duration::from_mins(5), "it is kept for ever");
+        assert!(begin.elapsed() < Duration::from_mins(5), "the connection is never closed");
     }
     assert!(begin.elapsed() >= Duration::from_secs(29), "{:?}", begin.elapsed());
     // The socket buffers of the operating system hold some of the replies.

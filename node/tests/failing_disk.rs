@@ -251,9 +251,9 @@ async fn a_node_does_not_start_on_a_full_disk_and_says_why() {
         .expect("what the first start had begun is in nobody's way");
 }
 
-/// Returns the `strace` command line that runs the node with a failing disk. After `after`
-/// successful calls of the system call `call`, the next ones fail or hang, as `fate` says. The node
-/// remains the direct child of the test.
+/// Returns the `strace` command line that runs the node with a failing disk. The system call `call`
+/// succeeds `after` times. Later calls fail or hang, depending on `fate`. The node remains the
+/// direct child of the test.
 fn failing(call: &'static str, fate: &str, after: usize) -> Vec<String> {
     let inject = format!("inject={call}:{fate}:when={}+", after + 1);
     let trace = format!("trace={call}");

@@ -1,5 +1,5 @@
-//! Tests that a node with as many tables as a cluster may have lives in the memory that the chart
-//! `group0-cluster` gives it.
+//! Tests that a node with the maximum number of tables stays within the memory limit that the chart
+//! `group0-cluster` sets.
 
 use group0_core::{
     io::{Persist, Table},

@@ -1,5 +1,5 @@
-//! Tests the limits for the memory of answers that clients do not read, over real sockets. The
-//! backend answers each query with 1 MiB.
+//! Tests, over real sockets, the memory limits for answers that clients have not read. The backend
+//! answers each query with 1 MiB.
 #![allow(clippy::unwrap_used, clippy::panic)]
 
 use group0_core::{

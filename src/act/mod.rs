@@ -52,7 +52,7 @@ impl std::error::Error for Failure {}
 pub struct Stored {
     /// The object, its status included.
     pub object: Group0Upgrade,
-    /// The version, which changes with every write, whoever makes it.
+    /// The version, which changes with every write by any client.
     pub version: String,
 }
 
@@ -63,7 +63,7 @@ pub struct Event {
     pub reason: &'static str,
     /// The pod that the event concerns, if any.
     pub pod: Option<String>,
-    /// What happened, and why.
+    /// The description of the event and its cause.
     pub message: String,
     /// Whether a person has to act on this event. If so, the event has the type `Warning`, and
     /// `kubectl get events --field-selector type=Warning` lists it.
@@ -106,7 +106,7 @@ pub async fn perform(
         let elapsed = platform.now().duration_since(observed_at).abs();
         let outcome = if action.begin_within().is_some_and(|limit| elapsed > limit) {
             Err(Failure::Refused(format!(
-                "the state of the nodes was read {} s ago, which is too long ago for this action",
+                "the state of the nodes was read {} s ago, and this action needs a newer state",
                 elapsed.as_secs()
             )))
         } else {

@@ -63,8 +63,8 @@ impl Namespace {
         Ok(Self::new(connect().await?, name, None))
     }
 
-    /// The namespace with this name in the cluster of this client. `sets` are the StatefulSets to
-    /// check, if they are known.
+    /// Refers to the namespace `name` in the Kubernetes cluster that `client` connects to. `sets`
+    /// are the StatefulSets to check, if they are known.
     pub fn new(client: Client, name: &str, sets: Option<Vec<String>>) -> Self {
         Self { client, name: name.to_owned(), sets }
     }
@@ -93,8 +93,9 @@ impl Namespace {
         if candidates.is_empty() {
             let port = access.cql_port;
             let message = format!(
-                "no StatefulSet of the namespace {} has a container named {CONTAINER} or the port \
-                 {port}; correct the namespace, or give the CQL port with --cql-port",
+                "no StatefulSet of the namespace {} has a container that is named {CONTAINER} or \
+                 exposes the port {port}; correct the namespace, or give the CQL port with \
+                 --cql-port",
                 self.name
             );
             return Err(Error::mistake(message));
@@ -123,7 +124,7 @@ impl Namespace {
     }
 }
 
-/// Returns the reasons against restarting the pods whose nodes answer. There are two: a restart
+/// Returns the obstacles to restarting the pods whose nodes answer. There are two kinds: a restart
 /// would also apply a changed template, or Kubernetes would not recreate the pod while a pod with a
 /// lower number is not ready.
 fn obstacles(asked: &[(Candidate, Node)], running: &[Pod]) -> Vec<Refusal> {
@@ -148,8 +149,9 @@ fn obstacles(asked: &[(Candidate, Node)], running: &[Pod]) -> Vec<Refusal> {
 }
 
 /// Returns the pod of each replica that this StatefulSet should have, even if the pod does not
-/// exist. Returns no pods if the StatefulSet runs no database. If it is known to run one, the first
-/// container counts as the server, unless another one looks like it.
+/// exist. Returns no pods if the StatefulSet runs no database. The database container is recognized
+/// by its name or its CQL port. If no container matches but `is_known` is set, the first container
+/// is used.
 fn candidates(set: &StatefulSet, port: u16, is_known: bool) -> Vec<Candidate> {
     let Some(spec) = &set.spec else { return Vec::new() };
     let containers =

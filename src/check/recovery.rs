@@ -29,8 +29,8 @@ use std::{fmt::Write as _, net::IpAddr};
 /// The number of keyspaces in one row of the table.
 const NAMED_MAX: usize = 3;
 
-/// Prints the plan. Returns the exit code: 0 if there is a plan, 1 if nothing is to be recovered, 2
-/// if something forbids a plan.
+/// Prints the plan. Returns the exit code: 0 if there is a plan, 1 if no recovery is needed, 2 if a
+/// safety check refuses the recovery.
 pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
     let cluster = &arguments.cluster;
     let mut access = access(cluster)?;
@@ -80,7 +80,7 @@ pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
         let mut left = Vec::new();
         if code_of(&outcome, 1) == 1 && !situation.lost.is_empty() && is_over(&situation) {
             left = remaining_work(&situation, cluster.namespace.as_deref());
-            text += "\nGroup 0 has none of the lost hosts. After a recovery, this is left to do:\n";
+            text += "\nNo lost host is in group 0. After a recovery, these tasks remain:\n";
             text.extend(left.iter().map(|line| wrapped(line, "- ", "  ", WIDTH)));
         }
         texts.push(text);
@@ -99,8 +99,8 @@ pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
 }
 
 /// Combines the exit code of the clusters so far with the outcome for one more cluster. The result
-/// is 0 if any cluster has a plan, otherwise 2 if something forbids a plan for any of them,
-/// otherwise 1.
+/// is 0 if any cluster has a plan, otherwise 2 if a safety check refuses the recovery of any
+/// cluster, otherwise 1.
 fn code_of(outcome: &Result<Plan, Vec<Refusal>>, before: u8) -> u8 {
     match outcome {
         Ok(_) => 0,
@@ -188,13 +188,13 @@ impl Writer<'_> {
             }
         }
         if !plan.losses.is_empty() && !plan.lost.is_empty() {
-            *text += "\nThe most replicas that a row may have lost, and the strongest consistency \
-                      level that works\nfor every row:\n";
+            *text += "\nReplicas lost per row in the worst case, and the strongest consistency \
+                      level that still\nworks for every row:\n";
             *text += &table(&plan.losses);
         }
         if let Some(group) = plan.group {
             let again = if plan.procedure == Procedure::RecoveryLeader {
-                "Keep this text: from step 3 on, the command cannot make the plan again."
+                "Save this output: from step 3 on, this command cannot print the plan again."
             } else {
                 "Run this command again after each step: it marks what is done, and notices what \
                  has changed."
@@ -238,7 +238,7 @@ impl Writer<'_> {
         }
     }
 
-    /// Returns the call of `cqlsh` with the port, the role and the encryption that this program has
+    /// Returns a `cqlsh` command line with the same port, role and TLS settings that this program
     /// used. `cqlsh` asks for the password.
     fn cqlsh(&self, host: &str, statements: &[String]) -> String {
         let Access { login, tls, cql_port, .. } = self.access;

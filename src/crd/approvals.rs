@@ -1,4 +1,4 @@
-//! Who approved a run or the plan of a recovery, as far as the API server records it.
+//! Finds the approver of a run or a recovery plan, as far as the API server records it.
 
 use super::Group0Upgrade;
 use serde_json::Value;
@@ -10,8 +10,8 @@ const PLAN: [&str; 3] = ["f:spec", "f:recovery", "f:approvedPlanHash"];
 
 impl Group0Upgrade {
     /// Maps each approved run id and plan hash to the field manager that set the approval. The API
-    /// server records no user for a field. Its audit log, if it is enabled, shows who used that
-    /// manager at that time.
+    /// server records only the manager of a field, not the user. To find the user, look up that
+    /// manager and time in the API server's audit log, if it is enabled.
     pub fn approvals(&self) -> BTreeMap<String, String> {
         let run = self
             .spec

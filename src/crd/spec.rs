@@ -80,9 +80,9 @@ pub struct Group0UpgradeSpec {
     /// How fast the rolling restart may go.
     #[serde(default)]
     pub pacing: Pacing,
-    /// When the operator may restart nodes and pass the point of no return. Absent means at any
-    /// time. A recovery does not wait for the window, nor does the restart of a pod that cannot
-    /// run.
+    /// The maintenance window in which the operator may restart nodes and pass the point of no
+    /// return. Absent means at any time. A recovery does not wait for the window, nor does the
+    /// restart of a pod that cannot run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub window: Option<Window>,
     /// Time limits: for a restarted node to become ready, for the run to make progress, and for a

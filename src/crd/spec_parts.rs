@@ -64,8 +64,8 @@ impl ClusterRef {
         }
     }
 
-    /// Whether the nodes keep running and move to Raft on request. In all other clusters the
-    /// operator restarts each node with the Raft flag.
+    /// Whether the nodes move to Raft on an API request, without a restart, as ScyllaDB nodes do.
+    /// In all other clusters the operator restarts each node with the Raft flag.
     pub fn moves_on_request(&self) -> bool {
         self.dialect == Dialect::ScyllaDb
     }
@@ -74,8 +74,8 @@ impl ClusterRef {
 /// The software that the nodes run. It decides how the cluster moves to Raft.
 #[derive(JsonSchema, Serialize, Deserialize, Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Dialect {
-    /// Nodes with the Admin service. The operator restarts them with the setting
-    /// consistent_cluster_management, and their schema moves to Raft.
+    /// Nodes that offer the gRPC Admin service, such as group0-node. The operator restarts them
+    /// with the setting consistent_cluster_management, and their schema moves to Raft.
     #[default]
     Group0,
     /// ScyllaDB from 6.0 to 2026.1. The nodes keep running, and their topology moves to Raft on

@@ -13,16 +13,16 @@ use kube::KubeSchema;
 use schemars::{Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 
-/// The observations and actions of the operator. Figures that change by themselves, such as log
-/// indexes, are written with a delay.
+/// The observations and actions of the operator. Values that change constantly, such as log
+/// indexes, are updated with a delay.
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct Group0UpgradeStatus {
     /// The phase of the upgrade.
     #[serde(default)]
     pub phase: Phase,
-    /// How many of the nodes are done, such as 2/3. Up to the point of no return these are the
-    /// nodes that have the setting consistent_cluster_management, afterwards the nodes that have
+    /// How many of the nodes are done, such as 2/3. Before the point of no return, a node is done
+    /// once it has the setting consistent_cluster_management. Afterwards, it is done once it has
     /// completed the upgrade.
     #[schemars(length(max = 16))]
     #[serde(default)]
@@ -64,8 +64,9 @@ pub struct Group0UpgradeStatus {
     /// When the operator last restarted a node.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_restart_at: Option<Time>,
-    /// Since when the health check between two restarts has passed without a break. It passes while
-    /// all nodes see each other up and have exchanged their schemas.
+    /// The time since which the cluster has been continuously healthy. The operator checks this
+    /// between two restarts. Healthy means that all nodes see each other up and have exchanged
+    /// their schemas.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub gate_held_since: Option<Time>,
     /// When the run last made progress. The start and the end of an intended wait, such as a pause,
@@ -75,8 +76,8 @@ pub struct Group0UpgradeStatus {
     /// When the lack of progress becomes a stall. Absent while the wait is intended.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deadline_at: Option<Time>,
-    /// When the last node should have the setting consistent_cluster_management, estimated from the
-    /// restarts so far. Absent while no estimate is possible.
+    /// The estimated time at which all nodes will have the setting consistent_cluster_management,
+    /// based on the restarts so far. Absent while no estimate is possible.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub eta: Option<Time>,
     /// When the schemas of all nodes had been backed up.
@@ -121,8 +122,8 @@ pub struct Group0UpgradeStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 32), inner(length(max = 1100)))]
     pub overridden: Vec<String>,
-    /// When the run passed the point of no return: the operator stored its intent to send the first
-    /// Proceed, the call that lets a node start the upgrade.
+    /// When the run passed the point of no return. This is when the operator recorded its intent to
+    /// send the first Proceed, the call that lets a node start the upgrade.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub point_of_no_return_at: Option<Time>,
     /// When the last node had completed the upgrade.

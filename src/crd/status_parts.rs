@@ -184,8 +184,8 @@ pub struct RecoveryStatus {
     /// When the plan was made.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub started_at: Option<Time>,
-    /// Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The choices
-    /// of the recovery plan, and when each step took place.
+    /// Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The contents
+    /// of the recovery plan, and the time of each step.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub frozen: Option<FrozenStatus>,
 }
@@ -235,8 +235,8 @@ pub struct FrozenStatus {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 36))]
     pub donor: Option<String>,
-    /// When the recovery passed its point of no return: the operator stored its intent to send the
-    /// first ResetGroup0, the call that deletes the old group on a node.
+    /// When the recovery passed its point of no return. This is when the operator recorded its
+    /// intent to send the first ResetGroup0, the call that deletes the old group on a node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reset_at: Option<Time>,
     /// When the survivors began to leave recovery mode.
@@ -348,8 +348,8 @@ pub struct Run {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100), inner(length(max = 36)))]
     pub excluded: Vec<String>,
-    /// How long schema changes were impossible until a recovery brought them back, in milliseconds,
-    /// as far as the operator knows.
+    /// The duration of the outage of schema changes that a recovery ended, in milliseconds, as
+    /// observed by the operator.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub schema_changes_off_millis: Option<i64>,
     /// The part of schemaChangesOffMillis that passed before every lost host counted as dead.

@@ -60,7 +60,7 @@ pub struct Status {
     pub cost: Cost,
     /// The highest epoch that an operator has claimed; 0 if none has.
     pub operator_epoch: u64,
-    /// What people must still do after they ordered recovery on this node.
+    /// The manual steps that remain after a person has requested recovery on this node.
     pub recovery: Option<&'static str>,
     /// The state of this node from which a recovery is planned.
     pub evidence: Evidence,

@@ -1,5 +1,5 @@
-//! Reads the keys of the configuration one by one, and records their effective values. Keys that
-//! nothing has read at the end are unknown and have no effect. [`Keys::finish`] returns them.
+//! Reads the keys of the configuration one by one, and records their effective values. A key that
+//! is never read counts as unknown and has no effect. [`Keys::finish`] returns the unknown keys.
 
 use super::value::Setting;
 use group0_core::{ids::HostId, io::Replacement};
@@ -127,8 +127,8 @@ impl Keys {
         Ok(Section { key, map })
     }
 
-    /// Whether the seeds are a text without any address, as a template leaves it that was not
-    /// filled in. Must be called before [`Self::seeds`], which consumes the keys.
+    /// Whether the seeds are set to a string that contains no address, as happens when a template
+    /// is not filled in. Must be called before [`Self::seeds`], which consumes the keys.
     pub fn has_blank_seeds(&self) -> bool {
         let provider = self.left.get("seed_provider");
         let nested = provider.and_then(|provider| provider.pointer("/0/parameters/0/seeds"));

@@ -27,8 +27,9 @@ pub struct Layers {
 /// Returns the path of the configuration file: `conf/scylla.yaml` under the work directory or, if
 /// that does not exist, `/etc/group0/node.yaml`. Returns `None` if neither exists.
 ///
-/// A path that the node has no permission to look up counts as existing, so that reading it fails.
-/// If the node ignored such a file, it would found a new cluster.
+/// If the node lacks the permission to check a path, the file counts as existing, so reading it
+/// fails with an error. Otherwise the node would start without its configuration and create a new
+/// cluster.
 pub fn default_path(workdir: &Path) -> Option<PathBuf> {
     [workdir.join("conf/scylla.yaml"), PathBuf::from(SYSTEM_PATH)]
         .into_iter()
@@ -89,10 +90,10 @@ impl Layers {
     }
 }
 
-/// Whether an environment variable with the prefix `GROUP0_` is not meant as a key of the
-/// configuration. Kubernetes sets such variables for each service whose name begins with `group0`.
-/// `GROUP0_LOG` and `GROUP0_LOG_…` configure the log. Any other variable with an unknown key causes
-/// a warning.
+/// Whether an environment variable with the prefix `GROUP0_` has a purpose other than setting a
+/// configuration key. There are two kinds: the variables that Kubernetes sets for each Service
+/// whose name begins with `group0`, and the log settings `GROUP0_LOG` and `GROUP0_LOG_…`. Any other
+/// variable with an unknown key causes a warning.
 fn is_of_others(key: &str, text: &str) -> bool {
     let is_of_service = key.starts_with("service_")
         || key.contains("_service_")

@@ -1,6 +1,7 @@
-//! Finds configuration keys that ask for protection which ScyllaDB has and this release lacks. The
-//! node must not ignore these keys: people would wrongly believe that clients need a password, or
-//! that a dead node is being replaced. Blank seeds are reported in the same way.
+//! Finds configuration keys that enable security or safety features of ScyllaDB that this release
+//! lacks. The node must not ignore these keys: people would wrongly believe that clients need a
+//! password, or that a dead node is being replaced. An empty `seeds` string is reported in the same
+//! way.
 
 use super::keys::{ConfigError, Keys};
 
@@ -31,8 +32,8 @@ pub fn protection(keys: &mut Keys) -> Result<Vec<String>, ConfigError> {
     }
     if keys.has_blank_seeds() {
         found.push(
-            "seeds is an empty text, so a new node would found a cluster of its own. Name a node \
-             of the cluster, or leave the key out to found one"
+            "seeds is an empty string, so a new node would create its own cluster. Set seeds to a \
+             node of the existing cluster, or remove the key to create a new cluster"
                 .into(),
         );
     }

@@ -46,8 +46,8 @@ const FAILURE_DETECTOR_TIMEOUT_MS: u64 = 20_000;
 const RAFT_OPERATION_TIMEOUT_MS: u64 = 60_000;
 /// The default length of a Raft tick. A voter starts an election after 10 to 20 ticks without a
 /// leader, which is half a second to a second. A leader sends no heartbeat during a disk
-/// transaction, so 10 ticks must take longer than a transaction. The slowest transactions that were
-/// measured on a busy disk were much shorter.
+/// transaction, so 10 ticks must take longer than a transaction. Even on a busy disk, the slowest
+/// measured transactions took much less than 10 ticks.
 const RAFT_TICK_MS: u64 = 50;
 
 /// The configuration of a node. Its values have been checked.
@@ -68,8 +68,8 @@ pub struct Config {
     pub cql_encryption: Option<Cql>,
     /// `native_transport_port_ssl`: the port for TLS, if `native_transport_port` stays unencrypted.
     pub cql_tls_port: Option<u16>,
-    /// Messages about protection that the configuration asks for and this release lacks, one for
-    /// each key. Each message says what to do instead. A new node starts only if this list is
+    /// One message for each configuration key that enables a security or safety feature that this
+    /// release lacks. Each message says what to do instead. A new node starts only if this list is
     /// empty.
     pub missing: Vec<String>,
     /// The address that the node announces to CQL clients: `broadcast_rpc_address`.
@@ -85,7 +85,7 @@ pub struct Config {
     /// The address for metrics.
     pub prometheus: SocketAddr,
     /// The configured seeds: IP addresses or host names, each with or without a port. If there are
-    /// none, the node is its own only seed.
+    /// none, the node uses itself as the only seed.
     pub seeds: Vec<String>,
     /// `replace_node_first_boot`, `ignore_dead_nodes_for_replace`
     pub replaces: Option<Replacement>,

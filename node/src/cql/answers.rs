@@ -39,8 +39,9 @@ impl Share {
         Self { all, free: Arc::new(Semaphore::new(CLIENT_ANSWERS_BYTES_MAX)) }
     }
 
-    /// Takes memory for an answer of this size. Small answers need none. An answer that is larger
-    /// than the share takes the whole share. Fails if there is not enough memory.
+    /// Reserves memory for an answer of this size. Small answers need no reservation. An answer
+    /// that exceeds the limit of this connection reserves all of the connection's share. Fails if
+    /// not enough memory is free.
     pub fn take(&self, bytes: usize) -> Result<Option<Taken>, ErrorBody> {
         if bytes <= SMALL_FRAME_MAX {
             return Ok(None);
@@ -59,7 +60,7 @@ impl Share {
 
     fn refuse(&self, clients_have: &str, max: usize) -> ErrorBody {
         let why = format!(
-            "the answers that {clients_have} not read yet take {} MiB, which is the limit",
+            "{clients_have} unread answers that take {} MiB, which is the limit",
             max >> 20
         );
         if let Some(requests) = self.all.log_limit.count() {

@@ -148,8 +148,8 @@ impl CqlClient {
         }
     }
 
-    /// Receives one frame. Returns a response with its stream id. Stores an event for
-    /// [`Self::event`] instead, and returns `None`.
+    /// Receives one frame. If it is a response, returns it with its stream id. If it is an event,
+    /// stores it for [`Self::event`] and returns `None`.
     async fn receive(&mut self) -> Result<Option<(i16, Response)>, ClientError> {
         let closed =
             || io::Error::new(io::ErrorKind::UnexpectedEof, "the server closed the connection");

@@ -36,8 +36,8 @@ use tracing::debug;
 /// refuses a client's version of the protocol, CQL drivers expect the error under this id.
 const CONNECTION_STREAM: i16 = 0;
 
-/// A frame to be written, not compressed yet. Once it is written, its memory and the permit of the
-/// read that it answers are released.
+/// An uncompressed frame that waits to be written. It holds its reserved memory and, if it answers
+/// a read, that read's concurrency permit. Both are released once the frame is written.
 struct Outgoing {
     frame: Vec<u8>,
     _taken: Option<Taken>,

@@ -106,7 +106,7 @@ async fn receive(
     }
 }
 
-/// What the decoder returns: a large frame in two parts, a small one in one part.
+/// The output of the decoder. A large frame comes in two parts, a small frame in one.
 enum Part {
     /// A large frame has begun, and its body needs this many bytes. The body is read when the next
     /// part is requested.

@@ -4,7 +4,7 @@
 //! `group0_core::cql` parses frames and statements. The modules here:
 //!
 //! * `server` accepts connections
-//! * `places` limits their number
+//! * `places` limits the number of connections
 //! * `intake` receives frames
 //! * `codec` splits the received bytes into frames
 //! * `compression` compresses and decompresses their bodies
@@ -37,14 +37,14 @@ pub use server::{Backend, Counts, CqlServer};
 /// operators, and for the database.
 pub const CONNECTIONS_MAX: usize = 4096;
 
-/// The maximum number of unanswered requests on one connection. If there are so many, the node
-/// stops reading from the connection until it has sent an answer.
+/// The maximum number of unanswered requests on one connection. At this limit, the node stops
+/// reading from the connection until it has sent an answer.
 pub const IN_FLIGHT_MAX: usize = 1024;
 
-/// The maximum size in bytes of all large requests together that the node is reading or answering.
-/// Further large requests wait. A schema change counts until a majority has stored it, which may
-/// take a minute. So the limit is several times as large as the largest frame. Otherwise a single
-/// schema change could block all other large requests for this time.
+/// The maximum total size in bytes of the large requests that the node is reading or answering.
+/// Further large requests wait. The limit is several times the size of the largest frame, so that
+/// one schema change cannot block all other large requests. A schema change counts towards the
+/// limit until a majority has stored it, which may take a minute.
 const LARGE_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// The maximum size in bytes of the body of a small frame, also after decompression. Small frames
@@ -64,10 +64,10 @@ const ANSWERS_QUEUED_MAX: usize = 64;
 /// megabytes.
 const READS_MAX: usize = 64;
 
-/// The maximum size in bytes of all answers together that wait until their clients read them. A
-/// request whose answer does not fit is refused. Answers of at most [`SMALL_FRAME_MAX`] do not
-/// count, so that slow readers of large results do not keep other clients from connecting. The
-/// limit allows two results of the maximum size.
+/// The maximum total size in bytes of the answers that clients have not read yet. A request whose
+/// answer does not fit is refused. Answers of at most [`SMALL_FRAME_MAX`] do not count, so that
+/// slow readers of large results do not keep other clients from connecting. The limit allows two
+/// results of the maximum size.
 const ANSWERS_BYTES_MAX: usize = 2 * group0_core::cql::select::RESULT_BYTES_MAX;
 
 /// The same limit for the answers of one connection. A single answer may be larger.
@@ -84,7 +84,7 @@ const WRITTEN_BYTES: usize = 1024 * 1024;
 /// statement again.
 pub const PREPARED_MAX: usize = 10_000;
 
-/// The maximum memory in bytes of all prepared statements that the node remembers. 10,000 usual
+/// The maximum memory in bytes of all prepared statements that the node remembers. 10,000 typical
 /// statements take half of it.
 const PREPARED_BYTES_MAX: usize = 64 * 1024 * 1024;
 
@@ -92,17 +92,18 @@ const PREPARED_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// connection.
 const GREETING_MAX: std::time::Duration = std::time::Duration::from_secs(30);
 
-/// The same time limit while all places for connections are taken. It includes the TLS handshake.
+/// The time limit for STARTUP while the node is at its connection limit. It includes the TLS
+/// handshake.
 const START_MAX: std::time::Duration = std::time::Duration::from_secs(1);
 
-/// How long a new connection waits for the place of another one that is being closed.
+/// How long a new connection waits for the slot of a connection that is being closed.
 const PLACE_FREED_MAX: std::time::Duration = std::time::Duration::from_secs(1);
 
-/// The time limit for telling a client that there is no place for its connection.
+/// The time limit for sending the error to a client that is refused at the connection limit.
 const REFUSAL_MAX: std::time::Duration = std::time::Duration::from_secs(2);
 
-/// The maximum number of refused clients that get this error at the same time. The connections of
-/// further clients are closed without an answer.
+/// The maximum number of refused clients to which the node sends an "overloaded" error at the same
+/// time. The connections of further clients are closed without an answer.
 const REFUSALS_MAX: usize = 256;
 
 /// The time after which the node sends TCP keep-alive probes on an idle connection. If the client's

@@ -1,5 +1,6 @@
-//! The places for client connections. If all are taken, a new connection gets the place of the
-//! oldest one that has not completed its start, or an error that says that the node is overloaded.
+//! Limits the number of client connections. Each connection occupies a slot ([`Place`]). If all
+//! slots are taken, a new connection replaces the oldest connection that is overdue with its
+//! STARTUP message. If there is no such connection, the new client gets an "overloaded" error.
 
 use super::{PLACE_FREED_MAX, REFUSAL_MAX, REFUSALS_MAX, START_MAX};
 use group0_api::{log_limit::LogLimit, tls};
@@ -103,8 +104,8 @@ impl Places {
         Some(Place { start, _permit: permit })
     }
 
-    /// Ends the oldest connection that has not started, if it has had [`START_MAX`] for it. Returns
-    /// whether there was one.
+    /// Closes the oldest connection that has not sent STARTUP, if it has been open for at least
+    /// [`START_MAX`]. Returns whether it closed a connection.
     fn give_up_oldest(&self) -> bool {
         let mut starting = self.starting.lock().unwrap_or_else(PoisonError::into_inner);
         while let Some(oldest) = starting.front() {
@@ -121,14 +122,15 @@ impl Places {
         false
     }
 
-    /// Answers a client for which there is no place with an error, and closes its connection. Only
-    /// a few clients get the answer at the same time, because they take sockets, too.
+    /// Refuses a client at the connection limit: sends an error and closes the connection. Only a
+    /// few clients at a time get the error, because each keeps a socket open meanwhile. Further
+    /// clients are disconnected without it.
     pub async fn refuse(&self, socket: TcpStream, tls: Option<tls::Server>) {
         if let Some(connections) = self.log_limit.count() {
             tracing::warn!(
                 target: "cql", connections, max = self.max,
-                "connections of CQL clients were refused, because the node has as many as it \
-                 allows. Use fewer clients or more nodes"
+                "connections of CQL clients were refused, because the node has reached its \
+                 connection limit. Use fewer clients or more nodes"
             );
         }
         let Ok(_turn) = self.refusals.try_acquire() else { return };

@@ -42,8 +42,9 @@ const TOKEN_BYTES: usize = 128;
 /// The memory of a column of the result, in bytes: its type, and two strings on the heap.
 const COLUMN_BYTES: usize = size_of::<(String, CqlType)>() + 64;
 
-// A selected column is the smallest item with a large syntax tree. It has two tokens: its name and
-// a comma. The vector of the items may have twice their size, and each name is on the heap.
+// Checks `TOKEN_BYTES` against the worst case, a list of selected columns. Each column has only two
+// tokens (its name and a comma), but needs a whole `SelectItem`. The vector of items may have twice
+// the capacity that it needs, and each name is on the heap.
 const _: () = assert!(2 * size_of::<SelectItem>() + 32 <= 2 * TOKEN_BYTES);
 
 impl Remembered {

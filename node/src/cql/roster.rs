@@ -17,8 +17,8 @@ const DRIVER_CHARS_MAX: usize = 128;
 
 type Row = BTreeMap<&'static str, Value>;
 
-/// The rows by the address of the client, and by whether it uses TLS. A client may connect from the
-/// same port to the listeners with and without TLS.
+/// One row per connection, keyed by the client's address and by whether it uses TLS. The address
+/// alone is not unique: a client may use one source port for both the TLS and the plain listener.
 type Rows = BTreeMap<(SocketAddr, bool), Row>;
 
 /// The open connections of all listeners.

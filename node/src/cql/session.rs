@@ -286,8 +286,8 @@ impl<B: Backend> Session<B> {
         }
     }
 
-    /// Answers a `SELECT` of the traces or the connections, which only this server has. Returns
-    /// `None` for any other statement.
+    /// Answers a `SELECT` on the tables of traces or client connections. The CQL server holds this
+    /// data, not the backend. Returns `None` for any other statement.
     fn own_table(&self, request: &ClientRequest) -> Option<ClientReply> {
         let Statement::Select(select) = &request.statement else { return None };
         let keyspace = select.from.keyspace.as_ref().or(request.keyspace.as_ref());

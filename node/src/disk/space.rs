@@ -29,8 +29,8 @@ pub async fn await_space(workdir: &Path) {
     }
 }
 
-/// Writes and removes a file. The file system may report free space that this node cannot use,
-/// because of a quota for example.
+/// Tests for free space by writing and removing a file. Asking the file system is not enough: it
+/// may report free space that this node cannot use, for example because of a quota.
 fn probe(workdir: &Path) -> io::Result<()> {
     let path = workdir.join(PROBE);
     let written = File::create(&path).and_then(|mut file| {

@@ -13,7 +13,7 @@
 //! | 4 | the length of the writes |
 //! | length | the writes, each a [`Change`] in postcard |
 //!
-//! The log ends before the first record that fails its checksum or follows another checkpoint.
+//! The log ends before the first record with a wrong checksum or a different checkpoint number.
 
 use group0_core::io::{Table, Write};
 use redb::StorageBackend;
@@ -22,8 +22,8 @@ use std::io;
 
 /// The name of the file in the work directory.
 pub const FILE: &str = "group0.wal";
-/// The size of the file in bytes. It holds a few hundred schema changes, whose checkpoint takes a
-/// few milliseconds. The size is part of the format.
+/// The size of the file in bytes. The file holds a few hundred schema changes, so a checkpoint
+/// takes a few milliseconds. The size is part of the format.
 const BYTES: usize = 256 << 10;
 const HEADER_BYTES: usize = 16;
 
@@ -64,7 +64,8 @@ impl Wal {
         file.sync_data()
     }
 
-    /// Reads the records that follow `checkpoint`, and returns the log with their number.
+    /// Reads the records that follow `checkpoint`, and returns the log and the number of these
+    /// records.
     ///
     /// The caller must make a checkpoint before it appends. A power failure may have left intact
     /// records after a torn one, and a new record would make them part of the log again.

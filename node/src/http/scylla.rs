@@ -133,7 +133,7 @@ async fn upgrade_topology(State(sources): State<Sources>, _: FromHere) -> Result
     change(&sources, AdminRequest::UpgradeTopology).await
 }
 
-/// What gossip knows of each node, as `nodetool gossipinfo` prints it.
+/// The gossip state of each node, as `nodetool gossipinfo` prints it.
 async fn endpoints(State(sources): State<Sources>) -> Answer {
     let (status, locations) = (sources.status().await?, sources.locations().await?);
     let own = Endpoint {

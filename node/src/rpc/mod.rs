@@ -22,8 +22,9 @@ use std::time::Duration;
 /// messages. One Raft message has up to [`MAX_PART_BYTES`] of commands, and the limit leaves as
 /// much space for the rest of the batch.
 pub const MESSAGE_BYTES: usize = 2 * MAX_PART_BYTES;
-/// The maximum size of a pulled schema in bytes, with the history of group 0. Clients cannot make a
-/// schema so large. Schemas of former releases had no limit.
+/// The maximum size of a pulled schema in bytes, with the history of group 0. It exceeds the size
+/// that clients can reach ([`schema::BYTES_MAX`]), because earlier releases did not limit the
+/// schema.
 pub const SCHEMA_BYTES: usize = 256 << 20;
 const _: () = assert!(schema::BYTES_MAX + group0::HISTORY_BYTES_MAX <= SCHEMA_BYTES);
 /// The size of a chunk of a schema in bytes.

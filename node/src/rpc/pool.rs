@@ -16,8 +16,8 @@ use tonic::{
 
 /// The time limit for connecting. A peer in the same network answers within milliseconds.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
-/// The maximum number of connections that the pool keeps. Peers have few addresses, so the pool
-/// simply forgets all connections when it reaches this number.
+/// The maximum number of connections that the pool keeps. At this limit, the pool simply drops all
+/// of them. That is rare, because peers have few addresses.
 const LINES: usize = 1024;
 
 /// The purpose of a connection.

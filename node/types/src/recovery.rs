@@ -31,10 +31,10 @@ pub struct Evidence {
     pub removed: BTreeSet<HostId>,
     /// The plan that was stored last.
     pub plan: Option<StoredPlan>,
-    /// Whether the recovery of this node can no longer be withdrawn. This is so from the moment
-    /// when the node deletes its group (`ResetGroup0`) until the recovery is closed, even if the
-    /// node has stored a newer plan since. In that time, the node cannot accept the excluded hosts
-    /// again.
+    /// Whether the recovery of this node is past its point of no return. True from when the node
+    /// deletes its group (`ResetGroup0`) until the recovery is closed, even if the node stores a
+    /// newer plan in between. During that time, the recovery cannot be withdrawn, and the node
+    /// cannot accept the excluded hosts again.
     pub forward_only: bool,
 }
 
@@ -69,9 +69,9 @@ pub struct StoredPlan {
     pub plan: RecoveryPlan,
     /// Its progress on this survivor.
     pub state: PlanState,
-    /// Whether the schema of this survivor includes every log entry of the donor, the survivor
-    /// whose schema is copied. The donor achieves this by applying its own log. The other survivors
-    /// merge the donor's schema.
+    /// Whether this survivor's schema includes every change in the donor's Raft log. The donor is
+    /// the survivor whose schema is copied. The donor applies its own log, and the other survivors
+    /// then merge the donor's schema.
     pub rolled_forward: bool,
 }
 

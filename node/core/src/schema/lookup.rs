@@ -77,8 +77,8 @@ pub struct Column {
 }
 
 impl Column {
-    /// Whether this is a placeholder without values. `system_schema` lists it for a table with
-    /// `COMPACT STORAGE` if all columns of the table are in the primary key.
+    /// Whether this column is a placeholder without values. `system_schema` lists such a column for
+    /// a table with `COMPACT STORAGE` if all columns of the table are in the primary key.
     fn is_empty(&self) -> bool {
         self.kind == CqlType::UserType(EMPTY_TYPE.to_owned())
     }
@@ -133,8 +133,8 @@ impl Layout {
         }
     }
 
-    /// The columns that a client sees. The stored columns of a table with `COMPACT STORAGE` include
-    /// some that CQL does not have.
+    /// Returns the columns that a client sees. A table with `COMPACT STORAGE` also stores internal
+    /// columns, which CQL hides.
     fn visible(self, columns: Vec<Column>) -> Vec<Column> {
         let visible = |column: Column| match (self, column.role) {
             (Self::Static, ColumnRole::Clustering { .. } | ColumnRole::Regular) => None,

@@ -1,12 +1,13 @@
 //! The schema of a node.
 //!
 //! [`Rows`] holds the rows of a schema or of a change, and merges them. [`Cells`] is the content of
-//! a row. [`Schema`] is a whole schema with its digest and size. A clone of it costs no more than a pointer.
-//! The module `store` encodes a schema for the disk, and `lookup` reads it as tables and columns.
-//! `local_index` encodes the target of an index. `buckets` finds the rows in which two schemas differ.
+//! a row. [`Schema`] is a whole schema with its digest and size. Cloning it is cheap. The module
+//! `store` encodes a schema for the disk, and `lookup` reads it as tables and columns.
+//! `local_index` encodes the target of an index. `buckets` finds the rows in which two schemas
+//! differ.
 //!
 //! The module [`ddl`] turns schema statements into changes. The module `creation` does the
-//! opposite: it turns a schema into statements, with which [`describe()`] answers.
+//! opposite: it turns a schema into the statements that [`describe()`] returns.
 
 mod buckets;
 mod cells;
@@ -81,8 +82,9 @@ impl Schema {
         merged
     }
 
-    /// The deletions that are older than `before`. Omits those with the newest timestamp of the
-    /// schema: later changes must get later timestamps, also after a purge and a restart.
+    /// Returns the deletions that are older than `before`, which may be purged. Never returns a
+    /// deletion that has the newest timestamp in the schema. That timestamp must survive a purge
+    /// and a restart, so that later changes get higher timestamps.
     pub fn deletions_before(
         &self,
         before: Micros,
@@ -91,8 +93,8 @@ impl Schema {
         self.rows.deletions.clone().into_iter().filter(move |(_, at)| *at < before)
     }
 
-    /// Removes these deletions, unless they were replaced. If another node still has rows that they
-    /// cover, the next merge brings those rows back.
+    /// Removes these deletions (tombstones), except those that a newer deletion has replaced. If
+    /// another node still has the deleted rows, the next merge brings those rows back.
     pub fn purge(&mut self, deletions: impl IntoIterator<Item = (RowKey, Micros)>) -> Merged {
         let mut merged = Merged::default();
         for (key, at) in deletions {

@@ -1,5 +1,5 @@
-//! Generates schemas statement by statement, describes them, and loads the descriptions into an
-//! empty schema, which must then be equal.
+//! A round-trip test of `DESCRIBE`. It generates a schema, describes it, and runs the resulting
+//! statements on an empty schema. The two schemas must then be equal.
 
 use super::{ColumnRole, Ids, RowKey, Schema, SchemaTable, ddl::tests::World};
 use crate::{cql::parse::quote_name, value::Value};
@@ -15,10 +15,9 @@ const TYPES: [&str; 3] = ["address", "phone", "\"count\""];
 #[derive(Clone, Debug)]
 enum Step {
     Statement(String),
-    /// Creates a view of the table with the number `table`. The key of the view has all key columns
-    /// of the table, and the regular column with the number `other`, if the table has regular
-    /// columns. With `all`, the view has every column of the table. Otherwise, it has only the
-    /// columns of its own key.
+    /// Creates a view of table number `table`. The view's key consists of the table's key columns
+    /// and, if the table has regular columns, regular column number `other`. If `all` is set, the
+    /// view selects every column of the table. Otherwise it selects only its own key columns.
     View {
         name: &'static str,
         table: usize,
@@ -182,8 +181,8 @@ fn view_of(schema: &Schema, name: &str, table: usize, other: usize, all: bool) -
     ))
 }
 
-/// Returns the cells without their timestamps, and without dropped columns. The test compares
-/// dropped columns through the descriptions.
+/// Returns the cells without their timestamps, and without dropped columns. The test checks dropped
+/// columns separately, by comparing the output of `DESCRIBE`.
 fn timeless(schema: &Schema) -> BTreeMap<(RowKey, String), Option<Value>> {
     let rows = schema.rows().cells.iter();
     let cells =

@@ -3,9 +3,9 @@
 //! [`Rows`] represents a whole schema as well as a change to one. It is a join-semilattice under
 //! [`Rows::merge`], which is associative, commutative and idempotent. In each cell, the last write
 //! wins. Among writes of the same time, a tombstone wins over any value, and the larger value wins
-//! over the smaller one. The deletion of a key covers every cell at or below this key that is not
-//! newer. Covered cells are dropped, so that equal schemas have equal rows and equal
-//! [`Rows::digest`]s.
+//! over the smaller one. The deletion of a key covers every cell at or below this key, unless the
+//! cell is newer than the deletion. Covered cells are dropped, so that equal schemas have equal
+//! rows and equal [`Rows::digest`]s.
 //!
 //! This module does not interpret the rows. [`super::Schema`] keeps the digest of a whole schema up
 //! to date.
@@ -73,8 +73,8 @@ pub struct Cell {
 /// [`Rows::merge`] keeps them in canonical form. Every row has at least one cell. No deletion
 /// covers a cell or a narrower deletion.
 ///
-/// A clone costs no more than a pointer, whatever the size of the schema. Both copies share all
-/// rows that neither changes.
+/// Cloning is as cheap as copying a pointer, whatever the size of the schema. The two copies share
+/// each row until one of them changes it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Rows {
     /// The cells of each row.
@@ -370,8 +370,9 @@ impl Rows {
         cells.chain(deletions).sum::<usize>() + 2 * LENGTH_MAX
     }
 
-    /// Appends the encoding of these rows in postcard. For a whole schema, this is much faster than
-    /// their `Serialize`, because it copies each row at once.
+    /// Appends these rows to `bytes` in the postcard format. For a whole schema, this is much
+    /// faster than `Serialize`, because it copies the already encoded cells of each row as one
+    /// block.
     pub fn encode_into(&self, bytes: &mut Vec<u8>) {
         bytes.extend(encoded(&self.cells.len()));
         for (key, cells) in &self.cells {
@@ -381,8 +382,8 @@ impl Rows {
         bytes.extend(encoded(&self.deletions));
     }
 
-    /// The size of all cells and deletions in bytes, each encoded with its key. The rows take less
-    /// in a transfer, where the cells of a row share its key. The size is a sum like
+    /// The size of all cells and deletions in bytes, each encoded with its key. A transfer is
+    /// smaller, because it encodes the key only once per row. The size is a sum like
     /// [`Rows::digest`], so that [`super::Schema::merge`] can update it.
     pub fn bytes(&self) -> usize {
         let cells = self.cells.iter().flat_map(|(key, cells)| {

@@ -4,11 +4,12 @@ use super::{Rows, Schema};
 use crate::io::CqlError;
 
 /// The maximum size of a schema in bytes, as [`Rows::bytes`] counts it. Deletions count, too.
-/// 10,000 tables with eight columns take less than half of it. Joining and returning nodes copy the
-/// whole schema with the history of group 0, and accept a limited size.
+/// 10,000 tables with eight columns take less than half of it. The limit exists because a node that
+/// joins or returns copies the whole schema and the history of group 0, and that transfer has a
+/// maximum size.
 ///
-/// Only the schema changes of clients are refused. Rows of other nodes are always merged, because
-/// the nodes would otherwise have different schemas.
+/// The limit applies only to schema changes from clients. Rows from other nodes are always merged,
+/// because the nodes would otherwise have different schemas.
 pub const BYTES_MAX: usize = 128 << 20;
 
 impl Schema {

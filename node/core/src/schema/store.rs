@@ -16,13 +16,13 @@ use crate::{
 pub struct CorruptSchema {
     /// The key of the entry.
     pub key: Vec<u8>,
-    /// What is wrong with the entry.
+    /// The reason why the entry is invalid.
     pub reason: String,
 }
 
 impl Schema {
     /// Returns the writes that update the stored schema after a merge. They are correct only if the
-    /// stored schema is that from before the merge.
+    /// store holds the schema as it was just before this merge.
     pub fn writes(&self, merged: &Merged) -> Vec<Write> {
         merged.touched().into_iter().map(|key| self.write(key)).collect()
     }

@@ -1,5 +1,5 @@
-//! Defines the system keyspaces, and builds the rows of `system_schema`, which describe the
-//! keyspaces of users and of the system.
+//! Defines the system keyspaces, and builds the rows of `system_schema`. These rows describe both
+//! user keyspaces and system keyspaces.
 //!
 //! [`catalog`] defines the tables, [`schema_rows`] builds the rows, and [`read`] answers statements
 //! from them. The rows of the keyspace

@@ -1,5 +1,5 @@
-//! Reads of the schema. The node does not carry them out itself, because their cost grows with the
-//! schema. Instead, its answer contains a [`SchemaRead`], which any thread can run.
+//! Queries that read the schema. Their cost grows with the schema, so the node's state machine does
+//! not run them. Instead, it replies with a [`SchemaRead`], which any thread can run.
 
 use super::{KEYSPACES, Part, find_table, schema_table_rows, table_data};
 use crate::{
@@ -13,8 +13,8 @@ use crate::{
     value::CqlType,
 };
 
-/// A statement that reads only the schema, with the schema at the time of the request. The copy of
-/// the schema shares its memory with the schema of the node.
+/// A statement that reads only the schema, together with a snapshot of the schema at the time of
+/// the request. The snapshot shares its memory with the node's schema.
 #[derive(Clone, Debug)]
 pub struct SchemaRead {
     /// The schema.

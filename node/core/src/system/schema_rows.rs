@@ -12,8 +12,8 @@ use crate::{
 
 type Row = Vec<Option<Value>>;
 
-/// The rows of a table in `system_schema` from which a page of a result is made. The other rows are
-/// not built, so that the cost of a page does not depend on the size of the schema.
+/// The range of rows in a `system_schema` table that one page of a query result needs. The other
+/// rows are not built, so that the cost of a page does not depend on the size of the schema.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Part {
     /// The first values of the primary key. Empty for all rows.
@@ -30,9 +30,9 @@ impl Part {
         Self { below, after: None, most: usize::MAX }
     }
 
-    /// Returns the rows that this page of a `SELECT` needs. If its `LIMIT` allows it, returns one
-    /// more row, which shows that another page follows. The caller must still check all conditions
-    /// of the `SELECT`.
+    /// Returns the range of rows that the requested page of a `SELECT` needs. If the `LIMIT` allows
+    /// it, the range has one extra row, so that the caller can tell whether another page follows.
+    /// The caller must still check all conditions of the `SELECT`.
     pub fn of(definition: &Table, select: &Select) -> Self {
         let part = Self::below(key_prefix(definition, select));
         let keys = definition.columns.iter().filter(|column| column.role.is_key()).count();

@@ -79,9 +79,9 @@ pub struct Confirm {
 }
 
 /// Whether the Raft log contains all schema rows that the members have compared. Rows that a member
-/// created in recovery are missing from the log until this node submits them. Only a host that is
-/// joining the group needs them there: its schema is not compared, and it receives only a snapshot
-/// and the log after the snapshot.
+/// created in recovery mode are missing from the log until this node submits them. The missing rows
+/// matter only to a host that is joining the group. Such a host takes no part in the schema
+/// comparison, and receives only a snapshot and the log entries after it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Logged {
     /// Not submitted: no joining node needs it so far.
@@ -154,7 +154,7 @@ pub enum Event {
     Fatal(String),
 }
 
-/// What the caller must do.
+/// An action that the caller must carry out.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Action {
     /// Drop all calls of the last attempt, and its back-off.
@@ -167,15 +167,16 @@ pub enum Action {
     Compare(HostId),
     /// Perform a read barrier.
     Barrier,
-    /// Get the schema of this host, which has completed the upgrade. Merge the rows that this node
-    /// lacks, and find the rows that only this node has.
+    /// Get the schema of the given host, which has completed the upgrade. Merge the rows that this
+    /// node lacks, and find the rows that only this node has.
     Reconcile(HostId),
     /// Submit the rows that the reconciled member lacks.
     SubmitMissingRows,
     /// Submit all rows. [`Event::MissingRowsCommitted`] or [`Event::MissingRowsFailed`] follows.
     SubmitSchema,
-    /// Store the upgrade state `to`, but only if the stored state is `from`. In the same turn, the
-    /// caller reports [`Event::Entered`], or [`Event::StateConflict`] if another state is stored.
+    /// Store the upgrade state `to`, but only if the stored state is `from`. In the same turn of
+    /// the driver loop, the caller reports [`Event::Entered`], or [`Event::StateConflict`] if
+    /// another state is stored.
     Enter {
         /// The state that must be stored.
         from: UpgradeState,
@@ -351,9 +352,9 @@ impl Upgrade {
         };
     }
 
-    /// Returns the members that must reach the state `synchronize` before this host can continue.
+    /// Returns the members that must reach the state `synchronize` before this node can continue.
     /// Excludes hosts that are still joining: they wait until a member has completed the upgrade,
-    /// so waiting for them could last forever.
+    /// so waiting for them could deadlock.
     fn awaited(&self, view: &View<'_>) -> BTreeSet<HostId> {
         let mut members = view.others();
         members.retain(|host| !(self.joining.contains(host) && view.is_joining(*host)));
@@ -387,8 +388,8 @@ impl Upgrade {
     }
 
     /// Handles a failed call to `host`. If the current step needs the answer, the attempt has
-    /// failed, and is repeated after a back-off. Step 3 continues without the schema of this host,
-    /// because the schemas pulled in step 3 only make step 7 shorter.
+    /// failed, and is repeated after a back-off. Step 3 (pulling schemas) continues without the
+    /// schema of `host`, because that step only speeds up the schema comparison in step 7.
     fn unresponsive(&mut self, host: HostId, cause: &str, actions: &mut Actions) {
         match &mut self.phase {
             Phase::Pull(round) => {
@@ -431,11 +432,10 @@ impl Upgrade {
 
     fn compared(&mut self, host: HostId, comparison: Comparison, actions: &mut Actions) {
         if comparison == Comparison::Behind(UpgradeState::PostRaft) {
-            // This member has completed the upgrade, so it does not pull the rows that only this
-            // node has. This node must submit them in `Phase::Early`, which begins only if
-            // `upgraded` has a member. An earlier failure of that phase may have removed this
-            // member from `upgraded`, and the member does not report its unchanged state again. So
-            // add it here.
+            // `host` has completed the upgrade, so it no longer pulls the rows that it lacks. This
+            // node must submit them to group 0 in `Phase::Early`, which begins only if `upgraded`
+            // is not empty. Add `host` here, because an earlier failure of that phase may have
+            // removed it from `upgraded`, and it will not report an unchanged state again.
             self.upgraded.insert(host);
         }
         match (&mut self.phase, comparison) {
@@ -467,7 +467,7 @@ impl Upgrade {
             }
             (Phase::Confirm(_), Comparison::Behind(_) | Comparison::Equal(_)) => {
                 self.attempt_failed(
-                    format!("host {host} is not in synchronize with an equal schema yet"),
+                    format!("host {host} is not in state synchronize yet, or its schema differs"),
                     actions,
                 );
             }
@@ -610,8 +610,8 @@ impl Upgrade {
                 actions.extend(round.ask(&view.others(), Action::Compare));
                 if round.is_complete(&view.others()) {
                     actions.extend([Action::Abort, Action::ResetBackoff]);
-                    // If every member had an equal schema, every member has also reported its
-                    // upgrade state in this attempt. Step 4 is then complete.
+                    // A member that reports an equal schema also reports its upgrade state. So if
+                    // all schemas were equal in this attempt, step 4 is already complete.
                     let round = if view.others().is_subset(&round.equal) {
                         std::mem::take(round)
                     } else {

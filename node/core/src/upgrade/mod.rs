@@ -5,8 +5,8 @@
 //! [`crate::node`] carries out its actions. The model checker explores the same state machine with
 //! a simulated Raft log.
 //!
-//! [`feature`] decides when the procedure may begin. Every report uses the types [`UpgradeState`],
-//! [`UpgradeStep`] and [`WaitingOn`].
+//! [`feature`] decides when the procedure may begin. All status reports about the upgrade use the
+//! types [`UpgradeState`], [`UpgradeStep`] and [`WaitingOn`].
 
 pub mod feature;
 pub mod machine;
