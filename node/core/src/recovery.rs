@@ -101,9 +101,9 @@ impl Record {
     }
 }
 
-/// Returns the actions that carry out `step` of the recovery plan with this number, or the reason
-/// why the node refuses the step. Only `PrepareFence` needs the plan itself. `LiftFence` with
-/// number 0 clears a stored `recovery` state that belongs to no plan.
+/// Returns the actions to perform for `step` of recovery plan `number`, or the reason why the node
+/// refuses the step. Only `PrepareFence` needs the plan itself. `LiftFence` with number 0 clears a
+/// stored `recovery` state that belongs to no plan.
 pub fn step(
     record: Option<&Record>,
     view: &View<'_>,
@@ -288,9 +288,10 @@ fn is_in_recovery(view: &View<'_>) -> Result<(), Refused> {
     }
 }
 
-/// Adds the schema changes in the donor's log to the schema of this node. That log may contain
-/// changes that were acknowledged to clients but are not applied yet. The donor applies its own
-/// log. Every other survivor merges the schema that the donor then has.
+/// Brings this node's schema up to date with the Raft log of the donor, the survivor with the
+/// longest log. That log may contain changes that were acknowledged to clients but are not applied
+/// yet. The donor applies its own log. Every other survivor then pulls and merges the donor's
+/// schema.
 fn roll_forward(record: Record, view: &View<'_>, donor: HostId) -> Result<Vec<Action>, Refused> {
     match record.stored.state {
         PlanState::Withdrawn => {
@@ -316,8 +317,9 @@ fn roll_forward(record: Record, view: &View<'_>, donor: HostId) -> Result<Vec<Ac
     })
 }
 
-/// Returns the record to store together with the merged schema of the donor. Returns an error if
-/// the donor was not in recovery when it sent its schema. The schema must not be merged then.
+/// Returns the updated plan record, which the caller stores when it merges the donor's schema.
+/// Returns an error if the donor was not in recovery when it sent the schema. The caller must then
+/// not merge it.
 pub fn rolled_forward(
     record: Option<&Record>,
     number: u64,

@@ -61,9 +61,9 @@ impl Node {
         }
     }
 
-    /// Checks whether this node may accept a message of this sender, and returns the refusal if
-    /// not. In both cases, records when this node last received a message from the sender, unless
-    /// the sender is in another cluster.
+    /// Returns a refusal if this node must not accept messages from the sender. Also records the
+    /// time of the sender's last message, even of a refused one, unless the sender is in another
+    /// cluster.
     fn check_sender(&mut self, header: &Header) -> Result<(), Refusal> {
         if header.cluster == self.settings.cluster_name {
             self.recovery.last_contact.record(header.from, self.now.elapsed);
@@ -73,9 +73,9 @@ impl Node {
         Ok(())
     }
 
-    /// Refuses a request that changes schema rows or removes a host, if its sender is in a former
-    /// group 0, which a recovery has replaced. Accepts senders that were never in a group, because
-    /// they may be joining their first one.
+    /// Checks a request to change schema rows or to remove a host. Refuses it if the sender is
+    /// still in a group 0 that a recovery has replaced. Accepts senders that were never in a group,
+    /// because they may be joining their first one.
     fn check_change(&self, header: &Header) -> Result<(), Refusal> {
         let (ours, theirs) = (self.local.incarnation(), header.incarnation);
         let is_former =
@@ -186,10 +186,10 @@ impl Node {
 
     // Discovery.
 
-    /// Answers a host that asks whether this node is in a group 0. In two cases, the answer is
-    /// delayed: this node may still found the group, or it is joining a group and is not in the
-    /// applied configuration yet. If the caller stops waiting, it treats this node as a host that
-    /// has not answered.
+    /// Answers a discovery request, which asks whether this node is in a group 0. The answer is
+    /// delayed while this node may still found the group. It is also delayed while this node is
+    /// joining a group and has not yet applied a configuration that lists it. A caller that stops
+    /// waiting treats this node as unresponsive.
     fn exchange(
         &mut self,
         id: RequestId,
@@ -262,11 +262,10 @@ impl Node {
         self.reply(id, PeerReply::Migration(Box::new(migration)));
     }
 
-    /// Handles the request of a new host for permission to join the ring. If the Raft feature is
-    /// not enabled yet, this node also records the new host in `system.peers` when it gives the
-    /// permission. The upgrade then waits for this host as for any other member. If the new host
-    /// replaces a dead one, this node first removes the dead host, and refuses the request until
-    /// that is done.
+    /// Handles a new host's request for approval to join the ring. If this node approves before the
+    /// Raft feature is enabled, it also records the new host in `system.peers`. The upgrade then
+    /// waits for the new host as for any other member. If the new host replaces a dead one, this
+    /// node refuses the request until it has removed the dead host.
     fn join_ring(
         &mut self,
         id: RequestId,
@@ -289,7 +288,7 @@ impl Node {
         }
         let reply = match self.boot.is_completed() {
             false if self.local.knows_of_ring() => JoinReply::Refused(
-                "the asked host is itself still waiting for approval to join the ring".into(),
+                "the contacted host cannot approve a join: it has not joined the ring yet".into(),
             ),
             false => JoinReply::NotInRing,
             true => self.join_decision(endpoint),

@@ -1,6 +1,6 @@
-//! Shuts this node down before its process ends, after a signal or an order of the operator. A
-//! person may instead drain the node, which then takes no part in the cluster any more but keeps
-//! its process running.
+//! Shuts this node down before its process ends, on a signal or at the operator's request. Also
+//! drains the node on request: a drained node stops taking part in the cluster, but its process
+//! keeps running.
 
 use super::{Node, boot, timers::Timers};
 use crate::{gossip::GossipInput, io::Apply};
@@ -52,8 +52,8 @@ impl Node {
             || self.group0.raft.as_ref().is_some_and(|(_, group)| group.is_handing_over())
     }
 
-    /// Announces the shutdown of this node. `then` is the effect that later ends or restarts the
-    /// process. If an earlier call has already set that effect, the earlier one is kept.
+    /// Announces the shutdown of this node. `then` says whether the process exits or restarts
+    /// afterwards. If this is called more than once, the first `then` applies.
     pub(super) fn shut_down(&mut self, then: Apply) {
         if self.shutdown.then.is_none() {
             let is_announced = self.shutdown.has_begun();
@@ -83,8 +83,8 @@ impl Node {
         }
     }
 
-    /// Announces the shutdown, and ends everything that waits for the answer of a peer, because
-    /// this node accepts no further answers.
+    /// Announces the shutdown. Also ends all operations that are waiting for an answer from a peer,
+    /// because this node accepts no answers from now on.
     fn announce_shutdown(&mut self) {
         let why = self.shutdown.reason().unwrap_or_default();
         tracing::info!(target: "gossip", "draining: announcing the shutdown");

@@ -29,10 +29,10 @@ impl Node {
         }
     }
 
-    /// Passes a pulled snapshot to Raft. Ignores a snapshot that is older than the one that the
-    /// leader has announced, or that does not contain this host as a member. While this node joins
-    /// the ring, and after its upgrade, it also ignores snapshots from members that have not
-    /// completed the upgrade.
+    /// Passes a pulled snapshot to Raft. Ignores the snapshot if it is older than the leader
+    /// announced, or does not list this host as a member. If this node is joining the ring or has
+    /// completed the upgrade, the sender must have completed the upgrade; otherwise the snapshot is
+    /// ignored, too.
     pub(super) fn snapshot_pulled(
         &mut self,
         id: GroupId,
@@ -76,8 +76,8 @@ impl Node {
         self.watchers.touch();
     }
 
-    /// Installs the pulled schema and history in the same transaction in which Raft installs the
-    /// position of the snapshot.
+    /// Installs the schema and history of the pulled snapshot. They are written in the same
+    /// transaction as the snapshot's position in the Raft log.
     pub(super) fn install_snapshot(&mut self) {
         if let Some(migration) = self.group0.snapshots.pulled.take() {
             if !self.boot.is_completed() {
@@ -97,8 +97,8 @@ impl Node {
         }
     }
 
-    /// The position of the applied state in the log of that group, for a member that copies this
-    /// state. `None` if this node is not in the group.
+    /// Returns the log position up to which this node has applied entries of group `of`. A member
+    /// that pulls a snapshot from this node needs it. `None` if this node is not in that group.
     pub(super) fn make_snapshot(&self, of: GroupId) -> Option<Snapshot> {
         self.group0
             .raft

@@ -68,9 +68,9 @@ impl Node {
         has_moved.then_some(("auth_version", "2")).into_iter()
     }
 
-    /// Returns the cluster features that `system.scylla_local` shows. These are the `enabled`
-    /// features of this node. If the node stands in for ScyllaDB and has completed the upgrade,
-    /// there is one more, which ScyllaDB needs to move its topology to Raft.
+    /// Returns the cluster features to show in `system.scylla_local`: those in `enabled`. A node
+    /// that imitates ScyllaDB and has completed the upgrade also shows the feature that ScyllaDB
+    /// needs to move its topology to Raft.
     pub(super) fn scylla_features(&self, enabled: &str) -> String {
         let is_ready =
             self.scylla_release().is_some() && self.upgrade_state() == UpgradeState::PostRaft;

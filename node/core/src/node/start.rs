@@ -41,7 +41,7 @@ pub enum StartError {
     FeatureWithdrawn(#[from] FeatureWithdrawn),
     /// The data belongs to another cluster.
     #[error(
-        "the data of this node belongs to cluster '{stored}', the configuration says \
+        "the data of this node belongs to cluster '{stored}', but the configuration says \
          cluster_name: '{configured}'. Correct the configuration, or give the node another workdir"
     )]
     OtherCluster {
@@ -149,9 +149,9 @@ impl Node {
             cluster: Cluster {
                 gossip,
                 peers,
-                // On the very first start, the process waits until the name of every seed is
-                // resolved, so the number is 0. On later starts, the number is unknown until the
-                // process has resolved the names.
+                // On the very first start, no seed is unresolved: the process has already waited
+                // for all seed names to resolve. On later starts it does not wait, so the count is
+                // unknown at first.
                 unresolved_seeds: local.get(key::HOST_ID).is_none().then_some(0),
             },
             schema: Schema::load(rows(Table::Schema))?,
@@ -259,10 +259,10 @@ fn flag(settings: &Settings, local: &Local) -> Flag {
     }
 }
 
-/// Returns the id of the former group 0 of a host whose stored group id was deleted, so that the
-/// log of that group is loaded once more. The recovery leader applies the rest of this log when it
-/// founds the new group. Every other host only reports the commands that it never applied. Returns
-/// `None` in recovery, or if `recovery_leader` is not configured.
+/// Returns the id of this host's former group 0, after a person has deleted the stored group id.
+/// The caller loads the log of that group one last time. The host named in `recovery_leader`
+/// applies the rest of that log when it founds the new group. Every other host only logs the
+/// commands that it never applied. Returns `None` in recovery, or if `recovery_leader` is not set.
 fn previous_group(settings: &Settings, local: &Local) -> Option<GroupId> {
     let is_moving = local.upgrade_state() != UpgradeState::Recovery;
     settings.recovery_leader.filter(|_| is_moving).and(local.reached_group()?.parse().ok())
@@ -283,9 +283,9 @@ fn check(settings: &Settings, local: &Local) -> Result<(), StartError> {
     }
 }
 
-/// Returns the gossip generation of this start. It is at least the wall clock in seconds, and
-/// higher than the last generation of this host. Because of the clock, it is normally also higher
-/// than the generation of any earlier host that used the same address.
+/// Returns the gossip generation for this process. It is at least the wall-clock time in seconds,
+/// and higher than this host's previous generation. Using the clock normally also makes it higher
+/// than the generation of any earlier host at the same address.
 fn next_generation(last: Generation, now: Now) -> Generation {
     let seconds = u64::try_from(now.wall.0 / 1_000_000).unwrap_or_default();
     Generation(seconds.max(last.0 + 1))

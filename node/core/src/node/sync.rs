@@ -23,10 +23,10 @@ const PULL_DELAY: Duration = Duration::from_millis(500);
 /// The schema exchanges with other hosts.
 #[derive(Debug, Default)]
 pub struct Sync {
-    /// The hosts with which this node has exchanged schemas since this node started. The value is
-    /// the gossip generation that the host had at that time. An exchange is a completed pull, or a
-    /// comparison that found no difference. After the upgrade, every comparison counts, because the
-    /// log of group 0 brings all changes.
+    /// The hosts with which this node has exchanged schemas since its process started, each with
+    /// its gossip generation at the time of the exchange. An exchange is a completed pull, or a
+    /// comparison that found equal schema versions. After the upgrade, the versions need not be
+    /// equal, because the log of group 0 delivers all changes.
     pub pulled_from: BTreeMap<HostId, Generation>,
     seen: BTreeMap<HostId, uuid::Uuid>,
 }
@@ -56,9 +56,9 @@ impl Node {
 
     /// Handles schema rows that another node sent outside the log of group 0.
     ///
-    /// Usually, the rows are merged. While the upgrade compares schemas, they are kept aside until
-    /// the comparison ends. After the upgrade, the rows that this node lacks are proposed to group
-    /// 0 instead.
+    /// Usually, this node merges the rows. While the upgrade is comparing schemas, the node defers
+    /// them until the comparison ends. After the upgrade, it does not merge them, but proposes
+    /// those that it lacks to group 0.
     ///
     /// A node that is waiting to join the ring, or joining it through group 0, ignores the rows:
     /// its schema must come only from the member through which it joins.
@@ -124,11 +124,10 @@ impl Node {
         }
     }
 
-    /// Handles the schema version that gossip reports for another host. If that host has started
-    /// since the last exchange, compares schemas with it at once. Otherwise, if its version differs
-    /// from that of this node, checks again after `PULL_DELAY` and pulls the schema if the versions
-    /// still differ. After the upgrade, the node does not pull, because the log of group 0 brings
-    /// all changes.
+    /// Handles the schema version that gossip reports for another host. If this node has not
+    /// exchanged schemas with the host's current process yet, it does so at once. Otherwise, it
+    /// pulls the host's schema if their versions differ now and still differ after `PULL_DELAY`.
+    /// After the upgrade, the node never pulls, because the log of group 0 delivers all changes.
     pub(super) fn schema_version_seen(&mut self, endpoint: &Endpoint) {
         let host = endpoint.host;
         let moved =
@@ -169,9 +168,9 @@ impl Node {
         }
     }
 
-    /// Handles the schema version of another host, which this node has requested because one of the
-    /// two has started. Pulls the schema of that host if the versions differ, unless this node has
-    /// completed the upgrade.
+    /// Handles another host's answer to a request for its schema version. This node sends that
+    /// request after it or the other host has started. If the versions differ, pulls the host's
+    /// schema, unless this node has completed the upgrade.
     pub(super) fn exchange_compared(
         &mut self,
         host: HostId,
@@ -242,9 +241,9 @@ fn schema_events(schema: &Schema, merged: &Merged) -> Vec<SchemaEvent> {
     events
 }
 
-/// Returns the position of an event in the order in which drivers are notified of one schema
-/// change. A keyspace comes before the elements that are created in it, and after the elements that
-/// are dropped with it, as in ScyllaDB. So a driver always knows the keyspace of an element.
+/// Returns the sort key for the events of one schema change, which are sent to drivers in this
+/// order. As in ScyllaDB, a keyspace is created before its tables and other elements, and dropped
+/// after them. So a driver never gets an event for an element of an unknown keyspace.
 const fn rank(event: &SchemaEvent) -> u8 {
     match (event.change, event.target) {
         (SchemaChange::Dropped, SchemaTarget::Table) => 3,

@@ -26,8 +26,9 @@ const SNITCHES: &str = "org.apache.cassandra.locator";
 pub(super) type Named = BTreeMap<&'static str, Value>;
 
 impl Node {
-    /// Answers a statement that changes nothing. A statement that reads only the schema is not run
-    /// here, so that its cost does not delay the node.
+    /// Answers a read-only statement. If the statement reads only the schema, its execution is
+    /// deferred and happens outside this state machine, so that an expensive query does not delay
+    /// the node.
     pub(super) fn answer_client(&self, id: RequestId, request: &ClientRequest) -> Reply {
         let keyspace = request.keyspace.as_deref();
         let answer = match &request.statement {
@@ -128,10 +129,9 @@ impl Node {
         select::select(&system::table_data(table, rows), select, self.moment())
     }
 
-    /// The time for functions such as `now()`, and random bits for the ids that they return. A read
-    /// must not change the random generator of the node, so the bits come from a copy of it. Two
-    /// copies may give the same bits. To make them differ, the bits are combined with the time
-    /// since the start.
+    /// Returns the time and the random bits for CQL functions such as `now()`. A read must not
+    /// advance the node's random generator, so the bits come from a clone of it. Two clones may
+    /// produce the same bits, so the bits are mixed with the time since the process started.
     fn moment(&self) -> Moment {
         let elapsed = u64::try_from(self.now.elapsed.as_nanos()).unwrap_or(u64::MAX);
         Moment::new(self.now.wall, self.random.clone().next() ^ elapsed)

@@ -60,10 +60,9 @@ impl Upgrading {
 }
 
 impl Node {
-    /// Starts the upgrade procedure if three conditions hold: the Raft feature is enabled, this
-    /// node is in the ring, and this node is not in recovery. A node that has completed the upgrade
-    /// but whose stored group id was deleted needs a new group instead: see
-    /// `start_without_group_id`.
+    /// Starts the upgrade procedure if the Raft feature is enabled and this node is in the ring and
+    /// not in recovery. If the node has completed the upgrade but its stored group id was deleted,
+    /// it needs a new group instead: see `start_without_group_id`.
     pub(super) fn procedure_begin(&mut self) {
         if !self.flag().enabled
             || !self.boot.is_completed()
@@ -287,7 +286,7 @@ impl Node {
         if let Some(cause) = self.why_foreign(&reply) {
             tracing::warn!(
                 target: "raft_group0_upgrade", %host, stage = %reply.upgrade_state,
-                "the upgrade state that a host has reported is ignored: {cause}"
+                "ignoring the upgrade state reported by another host: {cause}"
             );
             self.upgrade_event(Event::Unresponsive(host, cause));
         } else {
@@ -295,9 +294,8 @@ impl Node {
         }
     }
 
-    /// Returns why the answer of another host must be ignored. That is so if the host is in a
-    /// different group 0, or in one that a recovery has replaced. Returns `None` if the answer is
-    /// valid.
+    /// Returns the reason to ignore another host's answer: the host is in a different group 0, or
+    /// in one that a recovery has replaced. Returns `None` if the answer is valid.
     pub(super) fn why_foreign(&self, reply: &StateReply) -> Option<String> {
         let ours = self.group0.joining.group();
         match (ours, reply.group) {
@@ -314,9 +312,9 @@ impl Node {
         }
     }
 
-    /// Merges the schema rows of a member that has completed the upgrade into the schema of this
-    /// node, and finds the rows that only this node has. This node then submits those rows to group
-    /// 0 and completes its own upgrade. `sent` is the schema of this node at the time of the request.
+    /// Merges in the schema rows from `host`, a member that has completed the upgrade, and finds
+    /// the rows that only this node has. This node then submits those rows to group 0 and completes
+    /// its own upgrade. `sent` is the schema that this node had when it sent the request.
     pub(super) fn reconcile(&mut self, host: HostId, sent: &Schema, migration: &Migration) {
         let (rows, state) = (&migration.rows, migration.state);
         if state.upgrade_state != UpgradeState::PostRaft || self.why_foreign(&state).is_some() {
@@ -333,7 +331,7 @@ impl Node {
         let missing_rows = !self.upgrade.missing_rows.is_empty();
         tracing::info!(
             target: "raft_group0_upgrade", %host, missing_rows,
-            "merged the schema of a host that has completed the upgrade into that of this node"
+            "merged the schema of an upgraded host into this node's schema"
         );
         self.upgrade_event(Event::Reconciled(missing_rows));
     }

@@ -53,10 +53,9 @@ pub fn admitted(message: &RaftMessage, last_index: u64) -> Option<MessageType> {
     fine.then_some(kind)
 }
 
-/// Whether a heartbeat proves that this member has lost log entries. Each heartbeat contains a
-/// commit index. The leader never sets it higher than the entries that this member has
-/// acknowledged. So if the log of this member ends before the commit index, entries were lost, for
-/// example because a backup was restored.
+/// Whether a heartbeat proves that this member has lost log entries. The commit index in a
+/// heartbeat never exceeds the last index that this member has acknowledged. So if this member's
+/// log ends before that commit index, entries were lost, for example because a backup was restored.
 pub fn shows_loss(message: &RaftMessage, term: u64, last_index: u64) -> bool {
     let is_heartbeat =
         MessageType::from_i32(message.kind.0.into()) == Some(MessageType::MsgHeartbeat);
@@ -78,10 +77,9 @@ fn is_read(message: &RaftMessage) -> bool {
     matches!(message.entries.as_slice(), [entry] if entry.data.len() == READ_CONTEXT_BYTES)
 }
 
-/// Whether the entries of an append message follow its position without a gap, and all terms are
-/// valid. The position is the index and term of the entry before the first one in the message. Its
-/// term is 0 only at index 0, where the log begins. At any other index, term 0 is refused, because
-/// `raft-rs` uses it for entries that it does not have.
+/// Whether the entries of an append message have consecutive indexes and valid terms. They must
+/// directly follow the previous entry, whose index and term the message contains. That term may be
+/// 0 only at index 0, where the log begins, because `raft-rs` uses term 0 to mean "no such entry".
 fn is_contiguous(message: &RaftMessage) -> bool {
     let indexes = message.index.saturating_add(1)..MAX_COUNT;
     let mut follow = message.entries.iter().zip(indexes);

@@ -269,8 +269,8 @@ impl Group {
         })
     }
 
-    /// Whether the leadership target still lacks entries. Once it has the whole log, this member
-    /// tells it to start an election.
+    /// Whether this member is transferring leadership to a voter that still lacks log entries. Once
+    /// that voter has the whole log, this member tells it to start an election.
     pub fn is_handing_over(&self) -> bool {
         let raft = &self.node.raft;
         let target = raft.lead_transferee.and_then(|target| raft.prs().get(target));

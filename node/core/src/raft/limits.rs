@@ -14,9 +14,9 @@ const ELECTION_TICKS: usize = 10;
 /// one is replaced by the next.
 const HEARTBEAT_TICKS: usize = 1;
 
-/// The maximum number of missed ticks that a member makes up for after its process was paused. It
-/// is smaller than the election timeout. So the member reads the messages that wait for it before
-/// it starts an election.
+/// The maximum number of missed ticks that a member replays after its process was paused. The limit
+/// is below the election timeout, so that the member reads its queued messages before it can start
+/// an election.
 pub const MAX_TICKS_AT_ONCE: u32 = 5;
 
 /// The maximum size of the entries that are read from the log for one message.
@@ -40,10 +40,9 @@ pub const MAX_WAITING_CHANGES: usize = super::MAX_MEMBERS;
 /// entry. Further requests are dropped, and their callers repeat them.
 pub const MAX_EARLY_READS: usize = 1_000;
 
-/// The number of ticks after which a leader offers a snapshot again, if the receiver has not
-/// confirmed the first offer. Either the offer or the confirmation was lost. This is twice the
-/// longest election timeout. In this time, a schema of ten thousand tables can be pulled many
-/// times.
+/// The number of ticks after which a leader repeats an unconfirmed snapshot offer, assuming that
+/// the offer or the confirmation was lost. The value is twice the longest election timeout, and
+/// many times as long as it takes to pull a schema of 10,000 tables.
 pub const SNAPSHOT_TICKS: u32 = 40;
 
 /// The size of a read context: the Raft id, the session and the request, 8 bytes each.
@@ -57,8 +56,8 @@ pub fn config(id: u64, applied: u64) -> Config {
         election_tick: ELECTION_TICKS,
         heartbeat_tick: HEARTBEAT_TICKS,
         min_election_tick: ELECTION_TICKS,
-        // `keep_timeout` replaces every timeout that `raft-rs` draws by one of ours. `raft-rs`
-        // panics if ours is not below this maximum.
+        // `keep_timeout` replaces each random election timeout of `raft-rs` with its own value.
+        // `raft-rs` panics unless that value is below this maximum.
         max_election_tick: 2 * ELECTION_TICKS,
         max_size_per_msg: MAX_APPEND_BYTES,
         max_inflight_msgs: MAX_APPENDS_IN_FLIGHT,

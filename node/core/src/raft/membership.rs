@@ -1,6 +1,6 @@
-//! Changes the members of a Raft group. Each requested change has an id, which
-//! [`super::Output::changed`] contains once the change has taken place. That is so when the log
-//! entry with the change is applied, or at once if the members already are as requested.
+//! Changes the members of a Raft group. Each requested change gets an id. The id appears in
+//! [`super::Output::changed`] when the log entry with the change is applied, or at once if the
+//! membership already matches the request.
 //!
 //! The leader combines all waiting changes into one log entry. It must not propose a change while
 //! another one is pending: `raft-rs` would replace the second change by an empty entry, and still
@@ -28,8 +28,8 @@ use std::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ChangeId(pub u64);
 
-/// A membership change, as the context of its log entry stores it. A change without any members
-/// ends a joint configuration.
+/// A membership change, as stored in the `context` field of its log entry. An empty change ends a
+/// joint configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Change {
     /// The requested changes that are combined in this one.
@@ -184,10 +184,10 @@ impl Group {
         }
     }
 
-    /// Proposes all waiting changes as one, and returns whether it proposed anything. Proposes
-    /// nothing while another change is pending or leadership is being transferred. In a joint
-    /// configuration, proposes only to leave it, and keeps the waiting changes. A member that does
-    /// not lead drops them.
+    /// Proposes all waiting changes as one log entry, and returns whether it proposed anything.
+    /// Does nothing while another change is pending or leadership is being transferred. In a joint
+    /// configuration, only proposes to leave that configuration, and the changes keep waiting. If
+    /// this member is not the leader, drops the waiting changes.
     pub(super) fn propose_changes(&mut self) -> bool {
         if self.node.raft.state != StateRole::Leader {
             self.waiting.clear();

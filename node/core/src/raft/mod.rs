@@ -1,9 +1,9 @@
 //! Consensus: a [`Group`] is one member of a Raft group, built on `raft-rs`.
 //!
-//! This module does no I/O. Calls change the group, and [`Group::take`] returns everything that
-//! resulted from the calls as one [`Output`]. Its writes, [`Output::persist`], must be durable
-//! before any of its messages, [`Output::send`], leaves. The writes belong in the same transaction
-//! as the changes from applying [`Output::committed`].
+//! This module does no I/O. The caller invokes methods of the group, and then collects all their
+//! results as one [`Output`] from [`Group::take`]. The writes in [`Output::persist`] must be
+//! durable before any message in [`Output::send`] is sent. They must be in the same transaction as
+//! the changes from applying [`Output::committed`].
 //!
 //! Nothing outside this folder uses `raft-rs` or protobuf, and protobuf never parses bytes from a
 //! peer. Messages are converted field by field (`convert`), and membership changes are read from

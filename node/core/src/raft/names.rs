@@ -4,9 +4,9 @@ use crate::ids::HostId;
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The maximum number of hosts whose Raft ids are remembered, which is ten times the maximum number
-/// of members. Hosts that are not members are remembered only so that this node can answer them.
-/// When there are more than this number of hosts, those that are not members are forgotten.
+/// The maximum number of hosts in the map of Raft ids: ten times the maximum number of members. The
+/// map includes non-members only so that this node can answer them. When it exceeds this limit, the
+/// non-members are dropped.
 const MAX_NAMES: usize = 1_000;
 
 /// The Raft id of a host: the first eight bytes of its digest. Never 0, which means "nobody" in

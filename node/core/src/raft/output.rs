@@ -15,8 +15,9 @@ use std::collections::{BTreeMap, BTreeSet};
 #[must_use]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Output {
-    /// Messages to peers that may leave before `persist` is durable, if the writes of all earlier
-    /// outputs are. The leader sends its log entries and its commit index this way.
+    /// Messages that may be sent to peers before `persist` is durable. The writes of all earlier
+    /// outputs must be durable first. The leader sends its log entries and its commit index this
+    /// way.
     pub ahead: Vec<RaftMessage>,
     /// The writes to the disk, in order. They must be durable before any message in `send` leaves.
     /// The changes that result from applying `committed` belong in the same transaction.
@@ -44,8 +45,9 @@ pub struct Output {
     /// Whether this member has lost leadership since the last output. Commands that it proposed may
     /// then be lost. The field is true even if the member leads again by now.
     pub lost_leadership: bool,
-    /// Whether the leader has shown that this member lost log entries that it had acknowledged. The
-    /// member may also have lost the record of its vote, so it must stop taking part in the group.
+    /// Whether a heartbeat from the leader proves that this member has lost acknowledged log
+    /// entries. The member may also have lost its stored vote, so it must stop taking part in the
+    /// group.
     pub lost_acknowledged: bool,
 }
 

@@ -1,9 +1,9 @@
-//! Processes everything that `raft-rs` has ready.
+//! Processes the `Ready` batches of `raft-rs`: writes, messages and committed entries.
 //!
-//! The driver loop makes all writes durable before it sends the messages of the same turn. This
-//! module can therefore treat every write as durable at once. So a single [`Group::take`] goes as
-//! far as possible: for example, a single voter elects itself and commits within one call. Only the
-//! messages in [`Output::ahead`] leave earlier.
+//! This module treats every write as durable at once. That is safe because the driver loop makes
+//! the writes of an [`Output`] durable before it sends the messages, except for those in
+//! [`Output::ahead`]. So one [`Group::take`] makes all possible progress: for example, a single
+//! voter elects itself and commits within one call.
 
 use super::{
     convert::{entry_out, message_out, snapshot_out},
@@ -43,9 +43,9 @@ impl Group {
         }
     }
 
-    /// Processes everything that `raft-rs` has ready. Each `Ready` is completed before its entries
-    /// are applied, because an applied entry may end the leadership of this member. In an
-    /// incomplete `Ready`, that would make `raft-rs` panic.
+    /// Processes each `Ready` of `raft-rs`. A `Ready` is completed before its entries are applied.
+    /// An applied entry may end this member's leadership, and `raft-rs` panics if that happens
+    /// before the `Ready` is completed.
     fn settle(&mut self) {
         while self.node.has_ready() {
             let mut ready = self.node.ready();
@@ -107,10 +107,10 @@ impl Group {
         }
     }
 
-    /// Whether a message may leave before the writes of this output are durable. That is so for log
-    /// entries and heartbeats of a leader whose term and vote are durable. The commit index in the
-    /// message must not include an entry that this output writes: if this leader is the only voter,
-    /// nobody else has that entry.
+    /// Whether a message may be sent before the writes of this output are durable. Only a leader's
+    /// appends and heartbeats may, and only once its term and vote are durable. Also, the commit
+    /// index in the message must not cover an entry that is not durable yet: if the leader is the
+    /// only voter, no other member has that entry.
     fn may_precede_writes(&self, message: &eraftpb::Message) -> bool {
         let is_of_leader =
             matches!(message.get_msg_type(), MessageType::MsgAppend | MessageType::MsgHeartbeat);
@@ -132,9 +132,9 @@ impl Group {
         }
     }
 
-    /// Applies log entries. For each entry, the applied index is raised last. While a configuration
-    /// change is being applied, `raft-rs` may make a snapshot. This snapshot then has the old
-    /// configuration together with the old index, which is consistent.
+    /// Applies log entries. The applied index advances only after each entry is applied, because
+    /// `raft-rs` may take a snapshot in the middle of a configuration change. That snapshot is then
+    /// consistent: it has both the old configuration and the old index.
     fn apply(&mut self, entries: Vec<Entry>) {
         for entry in entries {
             let (index, term) = (entry.index, entry.term);

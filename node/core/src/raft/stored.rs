@@ -152,7 +152,7 @@ impl Stored {
         } else if !(self.snapshot.index..=self.hard.commit).contains(&self.applied) {
             corrupt("the applied index is outside the committed log")
         } else if self.hard.term < last_term.max(1) {
-            corrupt("the term is older than the log")
+            corrupt("the stored term is lower than the term of the last log entry")
         } else if self.applied > 0 && !self.configuration.is_valid() {
             corrupt("the configuration contradicts itself")
         } else {

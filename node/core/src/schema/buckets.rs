@@ -7,8 +7,9 @@ use super::{RowKey, Rows, Schema};
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
-/// The number of buckets. With 10,000 tables, all digests take about as many bytes as the rows of
-/// one bucket. This number and [`bucket`] are part of the protocol between nodes.
+/// The number of buckets. It is chosen so that, with 10,000 tables, all digests together are about
+/// as large as the rows of one bucket. This number and [`bucket`] are part of the protocol between
+/// nodes.
 const BUCKETS: u16 = 1_024;
 
 /// The digest of each bucket that has rows: see [`Rows::digest`].
@@ -37,14 +38,15 @@ impl Schema {
         &self.digests
     }
 
-    /// The rows of the buckets that differ from those of another schema. Merging them into that
-    /// schema has the same effect as merging all rows.
+    /// Returns the rows of each bucket whose digest differs in `other`, the digests of another
+    /// schema. Merging these rows into that schema has the same effect as merging all rows.
     pub fn rows_differing_from(&self, other: &Digests) -> Rows {
         self.rows_in(|bucket| self.digests.differs(other, bucket))
     }
 
-    /// Returns the rows that a peer lacks. The peer has received the digests of `sent`, an earlier
-    /// state of this schema. It has answered with its own digests and its `differing` rows.
+    /// Returns the rows of this schema that a peer lacks. `sent` is this schema as it was when its
+    /// digests were sent to the peer. The peer answered with its own digests, `peer`, and with its
+    /// rows of the buckets that differed, `differing`.
     pub fn rows_missing_from_peer(&self, sent: &Self, peer: &Digests, differing: &Rows) -> Rows {
         let changed_since = sent.rows_in(|bucket| {
             !sent.digests.differs(peer, bucket) && self.digests.differs(peer, bucket)

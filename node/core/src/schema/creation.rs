@@ -281,8 +281,8 @@ fn column_text(column: &Column) -> String {
     format!("{} {}{suffix}", quote_name(&column.name), column.kind)
 }
 
-/// Returns the name and type of a dropped column. A user type is written as frozen, because it may
-/// have got fields since the drop that are not allowed in an unfrozen type.
+/// Returns the name and type of a dropped column. A user type is written as frozen: since the drop,
+/// it may have gained fields that only a frozen type can have.
 fn dropped_text(column: &DroppedColumn) -> String {
     let name = quote_name(&column.name);
     match &column.kind {

@@ -2,9 +2,10 @@
 //! schema through gossip and takes no part in group 0.
 //!
 //! A person orders a recovery by writing to system tables ([`manual`]). The operator orders it with
-//! a plan, whose steps the node carries out ([`plan`]). The operator makes the plan from the facts
-//! that [`evidence`] provides. In both cases, a recovery begins and ends with a restart of the
-//! node.
+//! A person orders a recovery by writing to system tables ([`manual`]). The operator orders one by
+//! sending a recovery plan, and the node carries out its steps ([`plan`]). The operator bases the
+//! plan on the facts that [`evidence`] provides. In both cases, a recovery begins and ends with a
+//! restart of the node.
 //!
 //! When recovery is ordered, the node stores the upgrade state `recovery`. This ends a running
 //! upgrade at once, and no step of the upgrade overwrites the state. Until its restart, the node
@@ -12,9 +13,10 @@
 //! vote.
 //!
 //! The node also stores which upgrade state it had reached in its group. After the `recovery` state
-//! is cleared and the node has restarted, it continues from there: at `synchronize` if it had
-//! reached that state or a later one, and otherwise at `use_pre_raft_procedures`. If the node has
-//! forgotten its group in the meantime, it always starts again at `use_pre_raft_procedures`.
+//! The node also stores the upgrade state that it had reached in its group. Once `recovery` is
+//! cleared and the node has restarted, it resumes the upgrade. If it had reached `synchronize` or a
+//! later state, it resumes at `synchronize`. If it had not, or if it has forgotten its group in the
+//! meantime, it starts again at `use_pre_raft_procedures`.
 
 mod evidence;
 mod manual;
@@ -55,7 +57,7 @@ pub(super) const RESTART_FIRST: &str = "recovery was requested on this node and 
                                         changes";
 
 impl Node {
-    /// What people must still do after they ordered recovery on this node.
+    /// The next step that a person must take to continue a recovery of this node.
     pub(super) fn recovery_advice(&self) -> Option<&'static str> {
         match (self.recovery.mode, self.is_recovery_stored()) {
             (Mode::No, _) if self.is_group_id_deleted() => Some(
@@ -73,8 +75,8 @@ impl Node {
                  system.scylla_local WHERE key = 'group0_upgrade_state') and restart this node",
             ),
             (_, false) => Some(
-                "the stored recovery state is cleared: restart this node, which then continues \
-                 where it was",
+                "the stored recovery state is cleared: restart this node to leave recovery and \
+                 resume the upgrade from where it was",
             ),
         }
     }
@@ -139,20 +141,20 @@ impl Node {
         if !missed.is_empty() {
             let missed: Vec<_> = missed.iter().map(ToString::to_string).collect();
             return Err(format!(
-                "this node ignores the hosts [{}], because they were permanently removed here. \
-                 Without them, group 0 {group} has no majority, and no host that is up takes part \
-                 in it. To found a new group 0, {forget}. To keep the present group, start its \
-                 other members first",
+                "this node has permanently removed the hosts [{}] and ignores them. Without them, \
+                 group 0 {group} has no majority, and no host that is up takes part in it. To \
+                 found a new group 0, {forget}. To keep the present group, start its other members \
+                 first",
                 missed.join(", ")
             ));
         }
         Ok(())
     }
 
-    /// Returns the permanently removed members of this node's group 0, if the node could not
-    /// continue in the group without them. That is so if the remaining voters are no majority and
-    /// no live host takes part in the group. A live host in the group may have a newer
-    /// configuration, in which the removed hosts no longer count as voters.
+    /// Returns the permanently removed members that keep this node from continuing in its group 0.
+    /// The list is empty if the remaining voters form a majority. It is also empty if a live host
+    /// takes part in the group: that host may have a newer configuration, in which the removed
+    /// hosts are no longer voters.
     fn removed_from_its_group(&self) -> Vec<HostId> {
         let active = self.group0.raft.as_ref().map(|(id, group)| (*id, group.configuration()));
         let dormant =

@@ -33,9 +33,9 @@ impl Plans {
         self.0.as_ref().map(|record| record.stored.clone())
     }
 
-    /// Whether the recovery can no longer be withdrawn, because this node has already deleted its
-    /// group 0 under this plan or an earlier one. After the last step of the recovery,
-    /// `CloseRecovery`, the result is `false` again.
+    /// Whether it is too late to withdraw the recovery plan: this node has already deleted its
+    /// group 0, under this plan or an earlier one. Becomes `false` again after `CloseRecovery`, the
+    /// last step of the recovery.
     pub(super) fn is_forward_only(&self) -> bool {
         self.0.as_ref().is_some_and(|record| record.is_reset)
     }
@@ -127,11 +127,13 @@ impl Node {
         self.watchers.touch();
     }
 
-    /// Applies the entries of the stored log that this node has not applied yet, including those
-    /// that may not be committed. As usual, a client's change takes effect only if it is based on
-    /// the last command that took effect. The stored history does not change. So if the recovery
-    /// plan is withdrawn, the node can continue in its old group 0, and then proposes the schema
-    /// rows that this group lacks.
+    /// Applies the remaining entries of the stored Raft log to the schema, even if they may not be
+    /// committed. As in normal operation, a client's change is skipped unless it is based on the
+    /// last command that took effect.
+    ///
+    /// The stored group 0 history does not change, so that the recovery plan can still be
+    /// withdrawn. The node then returns to its old group 0 and proposes the schema rows that the
+    /// group lacks.
     pub(in crate::node) fn apply_dormant_log(&mut self) {
         let Some((_, stored)) = self.recovery.dormant.clone() else { return };
         let mut history = self.history.clone();
@@ -152,10 +154,9 @@ impl Node {
         for command in unapplied(&stored) {
             tracing::error!(
                 target: "raft_group0", %group, state = %command.state, description = command.description,
-                "this node discards a schema change that it has never applied, from the log of the \
-                 previous group 0. The founder of the new group 0 may have the change. Check the \
-                 schema. If the change is missing and a client was told that it succeeded, repeat \
-                 it"
+                "discarding an unapplied schema change from the log of the previous group 0. The \
+                 founder of the new group 0 may have the change. Check the schema: if the change \
+                 is missing but was acknowledged to a client, run its statement again"
             );
         }
     }

@@ -1,6 +1,6 @@
-//! Tests changes of addresses. Nodes must recognise a host by its id, because its address may
-//! change or pass to another host. So a node must refuse messages that are meant for the host that
-//! had its address before, and late messages of a removed host.
+//! Tests address changes. Nodes must recognise a host by its id, because its address may change or
+//! pass to another host. So a node must refuse messages that are meant for the previous owner of
+//! its address. It must also refuse late messages from a removed host.
 
 use super::{agree, is_final, proceed, report, ring, roll, upgraded, world::World};
 use crate::{
@@ -37,7 +37,7 @@ fn a_host_with_a_new_address_is_found_although_peers_report_the_old_one() {
     world.run(Duration::from_millis(500));
     world.cuts.clear();
     world.cut(1, &[2]);
-    assert!(world.run_until(LIMIT, |world| all_know(world, 2)), "one is told by the other");
+    assert!(world.run_until(LIMIT, |world| all_know(world, 2)), "a peer spreads the new address");
     world.cuts.clear();
     for number in 0..30 {
         world.run(Duration::from_millis(300));

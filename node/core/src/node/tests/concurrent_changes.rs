@@ -18,8 +18,8 @@ use std::{collections::BTreeSet, time::Duration};
 const DEPARTURE_LIMIT: Duration = Duration::from_secs(11);
 /// The time limit for a host that joins, which repeats its request.
 const JOIN_LIMIT: Duration = Duration::from_secs(30);
-/// The time between the two requests, in milliseconds. The second request comes at the same moment
-/// as the first, while the first change is in progress, or when the first change may be complete.
+/// The delays between the two requests, in milliseconds. They cover three cases: both requests
+/// arrive together, the first change is still in progress, or it may already be complete.
 const GAPS: [u64; 4] = [0, 1, 3, 10];
 /// The number of hosts at the start.
 const HOSTS: u8 = 5;
@@ -27,8 +27,8 @@ const HOSTS: u8 = 5;
 /// A membership change, and the hosts that it concerns.
 #[derive(Clone, Copy, Debug)]
 enum Change {
-    /// The first host removes the second one, which is down. If a third host is given, it is down
-    /// as well, and the request names it in `ignore`, because it cannot agree to the removal.
+    /// `Remove(a, b, c)`: host `a` removes host `b`, which is down. Host `c`, if given, is also
+    /// down and cannot agree to the removal, so the request lists it in `ignore`.
     Remove(usize, usize, Option<usize>),
     /// The host leaves.
     Leave(usize),
@@ -106,9 +106,9 @@ fn with_joining_hosts(mut base: World) -> World {
     base
 }
 
-/// Returns a running copy of `base`, in which all hosts know each other. The hosts that `changes`
-/// remove are down, and the others have noticed that. A host that is removed and also leaves by
-/// itself is still up.
+/// Returns a running copy of `base`, in which all hosts know each other. Each host that `changes`
+/// will remove is down, and the other hosts have noticed. The exception is a host that `changes`
+/// also ask to leave by itself: it stays up.
 fn beginning(base: &World, changes: [Change; 2]) -> World {
     let mut world = World::after(base);
     let there = 0..usize::from(HOSTS);

@@ -1,12 +1,12 @@
-//! Tests crashes during an upgrade, a join and a departure. Most tests repeat the same scenario
-//! many times. Each time, one or two hosts crash, in other transactions than before. Clients change
-//! the schema all the time.
+//! Tests crashes during an upgrade, a join and a departure. Most tests repeat one scenario many
+//! times, and crash one or two hosts in different storage transactions each time. Clients change
+//! the schema throughout.
 //!
 //! In the end, all hosts of the cluster must have completed the upgrade. The ring and group 0 must
 //! have the same hosts, all schemas must be equal, and no acknowledged change may be lost.
 //!
-//! The tests try every transaction, not a sample. They contain no fixed number of transactions: a
-//! test continues until the host has no further transaction in which it could crash.
+//! The tests try every transaction, not a sample. The number of transactions is not hard-coded: a
+//! test moves the crash to ever later transactions until the host no longer reaches it.
 
 mod joining;
 mod leaving;
@@ -30,10 +30,9 @@ use std::{
 const DOWNTIME: Duration = Duration::from_millis(300);
 /// How often a test checks for crashed hosts.
 const CHECK_EVERY: Duration = Duration::from_millis(100);
-/// The two values of [`Story::checks_per_change`]. Clients change the schema whenever the test
-/// checks for crashed hosts, or only at each fourth check. Each schema change adds transactions on
-/// every host, in which the host could crash. So tests with very many pairs of crashes use the
-/// second value.
+/// Values for [`Story::checks_per_change`]: clients change the schema at every check for crashed
+/// hosts, or at every fourth check. Each schema change adds transactions, and so more crash points
+/// to test. Tests with very many pairs of crashes therefore use `EACH_FOURTH_CHECK`.
 const EACH_CHECK: usize = 1;
 const EACH_FOURTH_CHECK: usize = 4;
 /// After this time without new schema changes, all hosts have the same schema.
@@ -84,11 +83,10 @@ impl Story {
         }
     }
 
-    /// Begins the planned period, with up to two crashes, one after the other. Each [`Crash`] says
-    /// in which transaction its host crashes. For the first crash, transactions are counted from
-    /// now on; for the second, from the first crash on. Tests use both orders of two hosts, and so
-    /// cover all pairs of transactions, including transactions that only happen because of the
-    /// first crash.
+    /// Schedules up to two crashes, one after the other. Each [`Crash`] names a host and the
+    /// transaction in which it crashes. Transactions are counted from now for the first crash, and
+    /// from the first crash for the second. Tests crash two hosts in both orders, and so cover all
+    /// pairs of transactions, even those that the first crash causes.
     fn plan(&mut self, crashes: &[Crash]) {
         self.crashes = crashes.to_vec();
         self.before = self.world.hosts.iter().map(|host| host.transactions).collect();
@@ -281,12 +279,12 @@ fn survives_each_crash(run: impl Fn(&[Crash]) -> Outcome) {
     }
 }
 
-/// Calls `run` for each pair of transactions on two hosts. One host crashes in its transaction, and
-/// then the other host crashes in a later one. Each crash comes before or after the transaction is
-/// durable, in all four combinations.
+/// Calls `run` for each pair of transactions on two hosts. One host crashes in its transaction of
+/// the pair, and then the other host does. Each crash can come before or after the transaction is
+/// durable, and all four combinations are tested.
 ///
-/// A first call without crashes counts the transactions of both hosts. Four times the product of
-/// these numbers is the minimum number of pairs. Fails if fewer pairs of crashes happen.
+/// Fails if too few pairs were tested. The minimum is 4 × m × n, where m and n are the transaction
+/// counts of the two hosts in a run without crashes.
 fn survives_each_two(one: usize, other: usize, run: impl Fn(&[Crash]) -> Outcome) {
     let never = |host| Crash { host, transaction: usize::MAX, after: false };
     let undisturbed = run(&[never(one), never(other)]).transactions;
@@ -301,8 +299,8 @@ fn survives_each_two(one: usize, other: usize, run: impl Fn(&[Crash]) -> Outcome
     );
 }
 
-/// Calls `run` for each pair of transactions of hosts `first` and `second`. First host `first`
-/// crashes, and then host `second`. Returns the number of calls in which both crashes happened.
+/// Calls `run` for each pair of transactions of two hosts: `first` crashes, and later `second`
+/// does. Returns the number of calls in which both crashes happened.
 fn crashes_after(first: usize, second: usize, run: &impl Fn(&[Crash]) -> Outcome) -> usize {
     let mut pairs = 0;
     for (transaction, after) in
@@ -413,8 +411,8 @@ fn is_in(world: &World, host: usize, step: UpgradeStep) -> bool {
     world.hosts[host].node.as_ref().is_some_and(|node| node.upgrade.machine.step() == Some(step))
 }
 
-/// Runs until the host is in that step. Two of the steps occur only under certain conditions, which
-/// this function creates.
+/// Runs until `host` is in `step`. Two steps occur only under special conditions, which this
+/// function sets up.
 fn run_until_step(story: &mut Story, host: usize, step: UpgradeStep) {
     let others: Vec<_> = (0..3).filter(|other| *other != host).collect();
     match step {

@@ -230,9 +230,9 @@ fn one_is_back_and_seen_by_one() -> (World, HostId) {
     (world, back)
 }
 
-/// Before the upgrade, a host is asked to remove another one. A third host does not agree, because
-/// it sees that the other one is up. The removal must then have no effect on any host. If some
-/// hosts had already recorded the removal, gossip would spread it, and it could not be undone.
+/// Before the upgrade, host A is asked to remove host B. Host C refuses, because it sees B up. The
+/// removal must then have no effect on any host. If some hosts had already recorded it, gossip
+/// would spread it, and it could not be undone.
 #[test]
 fn a_refused_removal_by_gossip_has_no_effect_on_any_host() {
     let (mut world, back) = one_is_back_and_seen_by_one();

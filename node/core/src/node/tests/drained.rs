@@ -67,9 +67,9 @@ fn a_drained_node_shuts_down_at_once() {
     assert_eq!(last_words(&mut world, input), [Apply::Restart]);
 }
 
-/// One caller has asked a node to leave the cluster, and another one waits for a read barrier. Then
-/// the node is drained. Both callers must get an error that says so. So must a caller whose request
-/// arrives after the drain.
+/// A node is drained while one caller waits for its decommission and another for a read barrier.
+/// Both callers must get an error that says that the node is drained. A request that arrives after
+/// the drain must get such an error, too.
 #[test]
 fn callers_that_wait_for_a_drained_node_get_an_error() {
     let mut world = upgraded(3);

@@ -55,9 +55,9 @@ fn host(world: &World, number: usize) -> HostId {
     world.node(number).host
 }
 
-/// Returns schema rows that no host of the tested cluster has. They come from another simulated
-/// cluster, which has these tables in the same keyspace. Each table has a comment of `comment`
-/// bytes.
+/// Returns schema rows that no host of the tested cluster has. They are made by creating `tables`
+/// in a separate simulated cluster, in a keyspace of the same name. Each table has a CQL comment
+/// that is `comment` bytes long.
 pub(super) fn rows_of_elsewhere(tables: &[&str], comment: usize) -> Rows {
     let mut elsewhere = with_keyspace(1);
     for table in tables {

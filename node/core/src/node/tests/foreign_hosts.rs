@@ -48,9 +48,9 @@ impl Sender {
         }
     }
 
-    /// Returns the request that follows `request` in a list of all kinds of requests, or `None` at
-    /// the end. The `match` names every kind. So if a new kind is added to [`PeerRequest`], this
-    /// function does not compile until the list contains it.
+    /// Enumerates all kinds of [`PeerRequest`]: returns a request of the next kind after `request`,
+    /// or `None` after the last kind. The `match` is exhaustive, so a new kind causes a compile
+    /// error until it is added here.
     fn after(&self, request: &PeerRequest) -> Option<PeerRequest> {
         let me = Member { host: self.endpoint.host, address: self.endpoint.address };
         let peer = DiscoveryPeer {
@@ -258,9 +258,9 @@ fn a_removed_host_is_refused_in_every_request_and_in_gossip() {
     }
 }
 
-/// Returns three hosts in two different groups 0. The first host has founded a new group alone,
-/// because its setting `recovery_leader` demands that. The other two hosts were down, and return as
-/// members of the former group. No host has removed them.
+/// Returns three hosts that are split between an old and a new group 0. The first host was named as
+/// `recovery_leader` and has founded the new group alone. The other two hosts were down, and return
+/// as members of the old group. No host has removed them.
 fn two_of_a_former_group() -> World {
     let mut world = upgraded(3);
     world.crash(1);
@@ -306,8 +306,8 @@ const fn expected(request: &PeerRequest) -> Expected {
     }
 }
 
-/// Whether the reply tells `sender` that `node` is in another group 0. One reply is accepted
-/// although it names no group: the refusal to replace a host that is alive.
+/// Whether the reply shows `sender` that `node` is in another group 0. As an exception, also true
+/// for a refusal to replace a live host, although that reply names no group.
 fn names_the_group_of(node: &Node, sender: &Node, reply: &PeerReply) -> bool {
     let ours = (node.group0.joining.group(), node.local.incarnation());
     let why_foreign = |state: &StateReply| {
@@ -333,9 +333,9 @@ fn requests_from_a_host_of_an_earlier_group_change_nothing() {
     let sender = Sender::new(&world, 1, 0, 2);
     let (former, present) = (sender.group, world.node(0).group0.joining.group());
     assert_ne!(Some(former), present);
-    // A discovery request makes the receiver store what it has learned of the ring since the last
-    // such request. Send one before `before` is saved. Otherwise, the first discovery request of
-    // the loop would change the state.
+    // A discovery request makes the receiver store any new information about the ring. Send one
+    // now, before the state is saved in `before`. Otherwise, the first discovery request in the
+    // loop would change the state.
     world.ask(
         0,
         sender.header.clone(),
@@ -370,9 +370,9 @@ fn requests_from_a_host_of_an_earlier_group_change_nothing() {
     }
 }
 
-/// One cluster has two groups 0, a former one and a newer one. The hosts of the former group were
-/// not removed, so gossip accepts them. They must learn by gossip that there is a newer group. No
-/// schema change may pass between the two groups.
+/// One cluster has both an old and a new group 0. The hosts of the old group were not removed, so
+/// gossip accepts them. They must learn by gossip that there is a newer group. No schema change may
+/// pass between the two groups.
 #[test]
 fn a_host_of_an_earlier_group_learns_of_the_new_one_by_gossip() {
     let mut world = two_of_a_former_group();

@@ -145,9 +145,9 @@ fn a_joining_host_with_the_smallest_id_founds_no_second_group() {
     }
 }
 
-/// A new host gets permission to join from a host of the ring, but no gossip arrives. The new host
-/// must wait until gossip shows that the other host is in the ring. Otherwise, the new host would
-/// consider itself the only host of the ring (seed 71797 of the simulator).
+/// A member of the ring approves the join of a new host, but no gossip arrives. The new host must
+/// wait until gossip shows that member in the ring. Otherwise, the new host would consider itself
+/// the only host of the ring (seed 71797 of the simulator).
 #[test]
 fn an_approved_host_waits_until_gossip_shows_another_host_in_the_ring() {
     let mut world = World::new(2);

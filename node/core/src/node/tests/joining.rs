@@ -195,8 +195,8 @@ fn a_joining_host_ignores_schema_rows_that_others_push() {
         world.start(3);
         world.run(Duration::from_secs(5));
         let joining_host = world.hosts[3].node.as_mut().unwrap();
-        // Either the rows arrive while the host waits, or the host merged them earlier, when it was
-        // about to join through gossip.
+        // Two cases: the rows arrive while the host waits to join, or the host has already merged
+        // them during an earlier attempt to join through gossip.
         if merges {
             joining_host.merge_rows(&foreign_rows());
         } else {
@@ -272,9 +272,9 @@ fn a_host_whose_flag_is_false_exits_in_an_upgraded_cluster() {
     world.run(LIMIT);
 }
 
-/// A new host is joining a group 0 and restarts. Then another host offers it a different group,
-/// which is not newer. This can happen if the new host sees only hosts that did not take part in
-/// the last recovery. The new host must refuse the offer and join the first group.
+/// A new host restarts while it is joining a group 0. Another host then offers it a different
+/// group, which is not newer than the first. This can happen if all hosts that the new host sees
+/// have missed the last recovery. The new host must refuse the offer and join the first group.
 #[test]
 fn a_joining_host_refuses_a_group_that_is_not_newer() {
     let mut world = three_final(&three_and_a_fourth());
@@ -491,9 +491,9 @@ fn the_upgrade_waits_for_a_host_that_died_while_joining_and_names_it() {
     ends_with_four(&mut world, &[]);
 }
 
-/// A host dies while it joins through gossip. The other hosts then enable the Raft feature. When
-/// the dead host returns, it does not advertise that feature. It must not complete its join,
-/// because it would be in the ring but never in group 0, and all others would wait for it.
+/// A host dies while it joins through gossip, and the other hosts then enable the Raft feature. The
+/// host returns without advertising that feature, and must not complete its join. Otherwise, it
+/// would be in the ring but never in group 0, and all other hosts would wait for it.
 #[test]
 fn a_host_without_the_raft_feature_cannot_complete_its_join_once_it_is_enabled() {
     for (flag, hold) in [(Some(false), false), (None, false), (Some(true), true)] {

@@ -6,8 +6,9 @@ use std::time::Duration;
 
 const TABLE: &str = "CREATE TABLE ks.t (a int PRIMARY KEY)";
 
-/// Starts host 2, which lacks a table, while no schema can be copied. Returns what each host
-/// reports after that time.
+/// Starts host 2, which lacks a table, while the network drops all requests to copy a schema. Runs
+/// for `after`, and returns the `is_behind` flag of each host, or `None` if the host reports no
+/// lag.
 fn returns_in_vain(world: &mut World, after: Duration) -> [Option<bool>; 3] {
     world.loses.insert("MigrationRequest");
     world.start(2);
@@ -40,8 +41,9 @@ fn a_member_that_cannot_copy_a_snapshot_says_that_it_is_behind() {
     recovers(&mut world);
 }
 
-/// The other two nodes cannot copy the schema of the returned node, either. But they have exchanged
-/// schemas with each other, so they are not certainly behind.
+/// Before the upgrade, a node restarts while no schema can be copied in either direction, so all
+/// three nodes report a lag. Only the restarted node reports `is_behind`. The other two have
+/// exchanged schemas with each other, so they may be up to date.
 #[test]
 fn before_the_upgrade_only_the_returned_node_is_certainly_behind() {
     let mut world = ring(3);

@@ -1,5 +1,5 @@
-//! Tests limits: how much of a long statement the history stores, how large the log of group 0
-//! grows, and how large the schema.
+//! Tests three limits: the length of a statement in the group 0 history, the size of the group 0
+//! log, and the size of the schema.
 
 use super::{has_table, upgraded, with_keyspace, world::World};
 use crate::{

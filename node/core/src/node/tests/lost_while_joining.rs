@@ -1,5 +1,5 @@
-//! Tests each moment of the join of a new host. The tests check what clients of the new host see,
-//! and what remains in the cluster if the host is permanently lost at that moment.
+//! Tests a new host at every point of its join: what its clients see, and what it leaves behind in
+//! the cluster if it is permanently lost at that point.
 
 use super::{
     agree, has_table, is_final,
@@ -66,9 +66,9 @@ fn a_joining_host_refuses_schema_changes_until_it_has_joined() {
     ends_with_four(&mut world, &["during_1_0"]);
 }
 
-/// A node needs the schema of another node, but the network loses every request for a schema. The
-/// status of the waiting node must say that the schema does not arrive, because there is no other
-/// hint.
+/// A node needs the schema of another node, but the network drops every schema request. The status
+/// of the waiting node must say that the schema does not arrive, because nothing else would show an
+/// administrator why the node waits.
 #[test]
 fn the_status_says_that_a_schema_does_not_arrive() {
     let mut world = three_held(&three_and_a_fourth());
@@ -165,7 +165,7 @@ fn a_joining_host_gets_changes_made_in_recovery_after_its_snapshot() {
     }
 }
 
-/// What another host knows of a host that was lost while it was joining.
+/// The stage of a lost host's join, as another host has recorded it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Known {
     Unknown,
@@ -243,10 +243,10 @@ fn started(base: &World) -> World {
     world
 }
 
-/// Lets a fourth host join again and again, and permanently stops it at another moment each time.
-/// The moments are right before and right after each transaction of the host is durable, and after
-/// each input that the host has processed. Each time, removes the lost host and then calls `go_on`.
-/// Returns what the other hosts knew of the lost host right before each removal.
+/// Repeats the join of a fourth host, and permanently stops the host at a different point each
+/// time. The points are right before and right after each of its transactions is durable, and after
+/// each input that it processes. Each run then removes the lost host and calls `go_on`. Returns
+/// what the other hosts knew of the lost host right before each removal.
 fn is_lost_at_each_moment(
     base: &World,
     mut go_on: impl FnMut(&mut World, &str),

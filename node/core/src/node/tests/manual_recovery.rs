@@ -128,10 +128,10 @@ fn two_of_five_hosts_form_a_new_group_after_a_manual_recovery() {
     assert!(["before", "after"].iter().all(|table| has_table(&world, 2, table)));
 }
 
-/// Three of five hosts are lost, and a person recovers the others with the setting
-/// `recovery_leader`. The survivor that this setting names must found a new group 0. The other
-/// survivor must join that group and take over its schema, which is newer. Until the other survivor
-/// has restarted, it remains in the old group. See scenario 47 in `docs/contributing/scenarios.md`.
+/// Three of five hosts are lost, and a person names one survivor as `recovery_leader`. That
+/// survivor must found a new group 0. The other survivor stays in the old group until it restarts.
+/// It must then join the new group and adopt the founder's newer schema. See scenario 47 in
+/// `docs/contributing/scenarios.md`.
 #[test]
 fn the_recovery_leader_founds_a_group_and_the_others_join_it() {
     let mut world = upgraded(5);
@@ -226,9 +226,9 @@ fn a_host_whose_group_id_was_deleted_does_not_rejoin_that_group() {
     assert!(world.node(0).group0.raft.is_none(), "host 1 is in the former group still");
 }
 
-/// A host was in two groups 0, one after the other. Each time, a person has deleted the stored
-/// group id of the host. The host must not rejoin the first group, although it remembers only the
-/// id of the second one.
+/// A host has been in two successive groups, and a person has deleted its stored group id both
+/// times. The host must not rejoin the first group 0, although it remembers only the id of the
+/// second.
 #[test]
 fn a_host_rejoins_neither_of_two_groups_that_it_has_forgotten() {
     let mut world = upgraded(3);
@@ -325,9 +325,9 @@ fn a_host_with_a_truncated_history_does_not_return_to_its_group() {
     agree(&mut world);
 }
 
-/// A node in recovery asks the other hosts to agree to the removal of a dead host. The other hosts
-/// are members of group 0, so the removal must go through the group. They must refuse, and name a
-/// member to which the request can be sent.
+/// A node in recovery asks the other hosts to agree to the removal of a dead host. These hosts are
+/// members of group 0, so the removal must go through the group. They must refuse, and the refusal
+/// must name a member that can carry out the removal.
 #[test]
 fn a_refused_removal_names_the_member_that_can_carry_it_out() {
     let mut world = upgraded(4);

@@ -180,10 +180,10 @@ fn a_cluster_of_one_or_two_nodes_upgrades() {
     }
 }
 
-/// One host receives `Proceed` before the others, so the hosts do not start the upgrade at exactly
-/// the same moment. A host may then ask the founder of group 0 for the group before the group
-/// exists. The founder must answer as soon as it has founded the group. So the upgrade must
-/// complete within a second after the last `Proceed`.
+/// One host receives `Proceed` before the others, so the hosts start the upgrade at different
+/// times. A host may then send a discovery request to the future founder before group 0 exists. The
+/// founder must answer as soon as it has founded the group. To check that, the test requires the
+/// upgrade to complete within a second of the last `Proceed`.
 #[test]
 fn the_founder_answers_earlier_discovery_requests_at_once() {
     for (hosts, early) in [(2, 0), (2, 1), (3, 0), (3, 1), (3, 2)] {
@@ -296,7 +296,7 @@ fn a_new_node_joins_through_an_upgraded_member() {
     let incarnation = world.node(0).local.incarnation();
     assert!(
         world.all(|node| node.local.incarnation() == incarnation),
-        "the word of whoever has an older one does not count"
+        "a report of an older incarnation must be ignored"
     );
     world.execute(3, "CREATE TABLE ks.t (a int PRIMARY KEY)");
     world.run(Duration::from_secs(2));

@@ -128,8 +128,8 @@ impl Plan {
         self.restart_each(world);
     }
 
-    /// Returns the donor: the survivor whose schema the others copy. Its log ends at the highest
-    /// position. If several logs end there, the survivor with the largest host id is the donor.
+    /// Returns the donor: the survivor whose schema the others copy. It is the survivor with the
+    /// most up-to-date Raft log. In a tie, the largest host id wins.
     fn donor(&self, world: &mut World) -> usize {
         self.revive(world);
         let by = |number: &&usize| (evidence(world, **number).last, host(world, **number));
@@ -394,10 +394,9 @@ fn a_new_plan_completes_the_recovery_after_a_survivor_is_lost() {
     }
 }
 
-/// At the end of a planned recovery, the founder of the new group 0 is lost before any other host
-/// learns of this group. The next plan leads to a third group. The incarnation, a number that grows
-/// with each recovery, must be higher for the third group than for the one that was lost with its
-/// founder.
+/// A planned recovery creates a second group 0, but its founder is lost before any other host
+/// learns of the group. The next plan creates a third group. Its incarnation, a number that grows
+/// with each recovery, must be higher than that of the lost second group.
 #[test]
 fn a_new_group_exceeds_the_incarnation_of_a_lost_founder() {
     let mut world = upgraded(5);

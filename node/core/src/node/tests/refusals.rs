@@ -77,9 +77,9 @@ fn a_read_barrier_needs_a_group_and_a_majority() {
     assert!(why.contains('3') && world.now < Duration::from_mins(2), "{why}");
 }
 
-/// A caller waits for a read barrier on a node that knows the read index but never receives the
-/// missing log entries. The wait must end within its time limit, with an error that says how far
-/// the node has applied the log.
+/// A caller waits for a read barrier. The node knows the read index, but never receives the log
+/// entries up to that index. The wait must end within its time limit, with an error that says how
+/// far the node has applied the log.
 #[test]
 fn a_read_barrier_without_the_log_entries_times_out() {
     let mut world = upgraded(3);

@@ -87,11 +87,10 @@ fn a_lost_first_seed_can_be_replaced() {
     completes_replacement(&mut world, lost);
 }
 
-/// The first configured seed has lost its data and starts again, without the setting
-/// `replace_node_first_boot`. It has no other seed to contact, but the members of the existing ring
-/// still contact its address. It must not found a second ring. After the upgrade, it joins the ring
-/// as a new host. Before the upgrade, the members refuse it. The refusal says that it must replace
-/// the lost host, and names the id of that host.
+/// The first configured seed has lost its data and starts again without `replace_node_first_boot`.
+/// It has no other seed to contact, but the members of the existing ring still contact its address.
+/// It must not found a second ring. If the cluster is upgraded, the seed joins as a new host. If
+/// not, the members refuse it, and the refusal names the lost host that it must replace.
 #[test]
 fn a_lost_first_seed_founds_no_second_ring() {
     let mut world = upgraded(3);

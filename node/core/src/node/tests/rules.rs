@@ -1,6 +1,6 @@
-//! Tests single rules of a node. A test of a whole upgrade would seldom notice if a node broke one
-//! of them. `tests/mutants` breaks some of these rules on purpose, and a test of this module must
-//! then fail.
+//! Tests individual rules of a node's behaviour, whose violation a test of a whole upgrade would
+//! seldom notice. The patches in `tests/mutants` break some of these rules on purpose, and a test
+//! of this module must then fail.
 
 use super::{KEYSPACE, has_table, is_final, report, ring, upgrade, upgraded, world::World};
 use crate::{
@@ -349,8 +349,8 @@ fn one_host_without_a_ring_does_not_let_the_first_seed_found_another() {
     world.cut(2, &[0, 1]);
     world.start(0);
     world.run(Duration::from_secs(1));
-    // The first host learns through gossip of the member that is in a ring. Then this member does
-    // not answer for longer than the first host waits before it founds a ring.
+    // Gossip shows the first host that a member is already in a ring. That member then stays
+    // unreachable for longer than the first host would normally wait before founding a ring.
     world.cuts.remove(&(0, 2));
     assert!(
         world.run_until(LIMIT, |world| world.node(0).cluster.endpoints().contains_key(&member))

@@ -32,9 +32,9 @@ pub struct Host {
     pub node: Option<Node>,
     pub store: BTreeMap<(Table, Vec<u8>), Vec<u8>>,
     life: u32,
-    /// Every call that peers have made to this host since its last crash: the calling host and the
-    /// call. All these calls fail when the host crashes. A caller that already has its answer
-    /// ignores that.
+    /// The calls that peers have made to this host since its last crash, as (caller, call id). When
+    /// this host crashes, all of them fail. A caller that already has its answer ignores the
+    /// failure.
     asked_by: Vec<(usize, CallId)>,
     wake_at: Duration,
     pub ready: Result<(), String>,
@@ -64,9 +64,8 @@ pub struct Host {
 
 pub struct World {
     pub hosts: Vec<Host>,
-    /// The second of two planned crashes: the number of the host, and a value for its `crash_in`.
-    /// The value is set once the first crash has happened, so transactions are counted from that
-    /// moment on.
+    /// The second of two planned crashes, as (host number, value for its `crash_in`). The first
+    /// crash copies the value to `crash_in`, so transactions are counted from that crash on.
     pub crash_next: Option<(usize, (usize, bool))>,
     pub now: Duration,
     queue: BTreeMap<(Duration, u64), (usize, u32, Input)>,
@@ -82,8 +81,8 @@ pub struct World {
     pub loses: BTreeSet<&'static str>,
     /// Whether the network loses gossip.
     pub loses_gossip: bool,
-    /// Whether the host name of the first host, which is the usual seed, can be resolved. If not, a
-    /// host that resolves this name finds only its own address.
+    /// Whether the seed's DNS name resolves. The seed is usually the first host. If `false`, a host
+    /// that looks up the name gets only its own address.
     pub has_names: bool,
     /// Pairs of hosts that cannot reach each other, the smaller number first.
     pub cuts: BTreeSet<(usize, usize)>,
@@ -188,8 +187,8 @@ impl World {
         }
     }
 
-    /// Makes a copy of another world at the same time: the same hosts with the same settings and
-    /// stored data. None of the hosts runs.
+    /// Copies another world: the same simulated time, and the same hosts with their settings and
+    /// stored data. All hosts of the copy are stopped.
     pub fn after(other: &Self) -> Self {
         let mut world = Self {
             now: other.now,

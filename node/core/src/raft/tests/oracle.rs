@@ -25,7 +25,7 @@ impl Machine {
     }
 }
 
-/// What the members have shown so far.
+/// The commands, leaders, snapshots and reads that the test has observed on all members so far.
 #[derive(Default)]
 pub struct Oracle {
     decided: BTreeMap<u64, ((u64, Bytes), Machine)>,

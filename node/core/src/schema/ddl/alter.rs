@@ -1,5 +1,5 @@
-//! ALTER TABLE. Each change is made to the columns of the table and of its views, and then the
-//! columns that differ are written.
+//! `ALTER TABLE`. Applies each change to the column lists of the table and its views, and then
+//! writes the columns that have changed.
 
 use super::{
     Draft, Outcome, compatible::Comparison, features, invalid, misconfigured, option_values,
@@ -210,8 +210,9 @@ fn drop(
     Ok(())
 }
 
-/// Refuses to drop a column that an index or a view needs. A view whose key has only key columns of
-/// the base table needs all regular columns, because they decide whether a row of the view exists.
+/// Refuses to drop a column that an index or a view needs. If a view's key consists only of key
+/// columns of the base table, the view needs every regular column, because these decide whether a
+/// view row exists.
 fn check_unused(draft: &Draft, table: &Table, column: &Column) -> Result<(), CqlError> {
     let name = &column.name;
     let is_key = |name: &str| table.column(name).is_some_and(|column| column.role.is_key());

@@ -59,8 +59,8 @@ const TIME_WINDOW: Options = &[
     ("unsafe_aggressive_sstable_expiration", Shape::Flag),
 ];
 
-/// The strategies with their own sub-options. With `None`, the sub-options are not checked, because
-/// ScyllaDB 6 does not have the strategy.
+/// The compaction strategies, each with its specific sub-options. `None` marks a strategy that
+/// ScyllaDB 6 does not have; its sub-options are not checked.
 const STRATEGIES: [(&str, Option<[Options; 2]>); 7] = [
     ("SizeTieredCompactionStrategy", Some([SIZE_TIERED, &[]])),
     ("LeveledCompactionStrategy", Some([SIZE_TIERED, LEVELED])),

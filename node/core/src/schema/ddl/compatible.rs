@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 pub(super) struct Comparison<'a> {
     schema: &'a Schema,
     keyspace: &'a str,
-    /// The comparisons that have begun, so that none is repeated. User types can contain each
-    /// other, and the same type can occur very often in them.
+    /// The pairs of types that were already visited. Each pair is compared only once, because
+    /// nested user types can contain the same type very many times.
     seen: BTreeSet<(CqlType, CqlType, bool)>,
 }
 

@@ -50,7 +50,7 @@ fn check_cdc(draft: &Draft, table: &Table) -> Result<(), CqlError> {
     } else if draft.schema.rows().value(&key, "initial_tablets").is_some() {
         "its keyspace uses tablets"
     } else if draft.schema.table(keyspace, &format!("{name}{LOG_SUFFIX}")).is_some() {
-        "a table with the name of the log already exists"
+        "another table already has the name of the CDC log table"
     } else {
         return Ok(());
     };

@@ -195,9 +195,9 @@ fn replication(
     Ok(given)
 }
 
-/// Replaces `replication_factor` by one factor for each data center that the statement does not
-/// list. A data center that already has a factor keeps it. If the statement contains no factor at
-/// all, the `replication_factor` that the keyspace already has applies.
+/// Expands `replication_factor` into a factor for each data center that the statement does not
+/// list. A data center that already has a factor keeps it. If the statement gives no factor at all,
+/// uses the keyspace's existing `replication_factor`.
 fn expand(given: &mut Given, former: &Keyspace, data_centers: &[String]) -> Result<(), CqlError> {
     given.values().try_for_each(|factor| check_factor(factor))?;
     if data_centers.is_empty() {

@@ -1,4 +1,4 @@
-//! Schema changes: turns a statement into the rows that carry it out.
+//! Schema changes: turns a DDL statement into the schema rows to write.
 //!
 //! [`prepare`] has no side effects. It validates a statement against a schema and returns the
 //! change. The caller chooses the write timestamp, which must be later than everything in the

@@ -28,7 +28,7 @@ pub(super) fn check_count(of: &str, count: usize) -> Result<(), CqlError> {
         return Ok(());
     }
     invalid(format!(
-        "{count} columns or fields of {of} are too many: at most {COLUMNS_MAX} are allowed"
+        "Too many columns or fields in {of}: got {count}, at most {COLUMNS_MAX} are allowed"
     ))
 }
 

@@ -128,12 +128,12 @@ pub(super) fn drop(mut draft: Draft, drop: &Drop) -> Outcome {
     Ok(Some(draft.done(SchemaChange::Dropped, SchemaTarget::Type, &keyspace, name)))
 }
 
-/// The maximum length of a type in which tuples replace dropped user types. A longer one becomes
-/// `blob`, which can read every value.
+/// The maximum length in bytes of a dropped column's type name, after its dropped user types are
+/// replaced by tuples. A longer type is stored as `blob`, which accepts every value.
 const DROPPED_TYPE_MAX: usize = 10_000;
 
-/// Replaces the user type `name`, which is being dropped, by a tuple in the types of all dropped
-/// columns. The schema keeps these types, and they must stay readable.
+/// Replaces the user type `name` by a tuple wherever the type of a dropped column mentions it. The
+/// schema keeps the types of dropped columns, and they must stay readable after `name` is dropped.
 fn replace_in_dropped_columns(draft: &mut Draft, keyspace: &str, name: &str) {
     let tables = draft.schema.names(SchemaTable::Tables, keyspace);
     for table in tables {
@@ -198,9 +198,9 @@ fn check_keys(
     Ok(())
 }
 
-/// Checks the type `kind` of a field that is added to the user type `name`. Returns an error if
-/// `kind` is an unfrozen collection and a column has the user type without `frozen<…>`.
-/// `CREATE TABLE` refuses such columns, so the output of `DESCRIBE` could not recreate the table.
+/// Refuses to add a field of type `kind` to the user type `name` if `kind` is an unfrozen
+/// collection and some column uses the user type unfrozen. `CREATE TABLE` refuses such a column, so
+/// the output of `DESCRIBE` could no longer recreate the table.
 fn check_unfrozen(
     draft: &Draft,
     keyspace: &str,
@@ -340,8 +340,8 @@ pub(super) fn resolve(draft: &Draft, keyspace: &str, kind: &CqlType) -> Result<C
             invalid(format!("Unknown type {keyspace}.{name}"))
         }
         CqlType::UserTypeOf { keyspace: other, name } if other != keyspace => invalid(format!(
-            "User type {other}.{name} cannot be used in keyspace {keyspace}: only types of the \
-             keyspace itself can"
+            "User type {other}.{name} cannot be used in keyspace {keyspace}: a user type can only \
+             be used in its own keyspace"
         )),
         CqlType::UserTypeOf { name, .. } => resolve(&CqlType::UserType(name.clone())),
         CqlType::Frozen(inner) => frozen(&resolve(inner)?),

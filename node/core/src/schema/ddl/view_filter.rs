@@ -1,5 +1,5 @@
-//! Checks the `WHERE` clause of a materialized view. It must exclude rows without a value for a key
-//! column of the view, and may restrict these columns further.
+//! Checks the `WHERE` clause of a materialized view. The clause must exclude rows in which a key
+//! column of the view is null. It may restrict the key columns further.
 
 use super::{Draft, invalid, types};
 use crate::{
@@ -123,7 +123,7 @@ fn check_values(column: &Column, relation: &Relation) -> Result<(), CqlError> {
     let is_element =
         matches!(relation.terms.as_slice(), [Term::Call(call, _)] if call == "element");
     if is_element && !matches!(column.kind.without_frozen(), CqlType::Map(..) | CqlType::List(_)) {
-        return invalid(format!("Column {name} is no map or list, so it cannot be subscripted"));
+        return invalid(format!("Column {name} cannot be subscripted: not a map or list"));
     }
     let kind = match (relation.operator, column.kind.without_frozen()) {
         (

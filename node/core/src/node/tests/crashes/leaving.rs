@@ -42,9 +42,9 @@ impl Departure {
         (0..=self.staying.len()).filter(runs).collect()
     }
 
-    /// Returns the next request, and the host that gets it. A host that leaves by itself is asked
-    /// to leave. If it has already left but crashed before the others recorded that, another host
-    /// is asked to remove it.
+    /// Returns the next request, and the host to send it to. For a decommission, the leaving host
+    /// is asked to leave. If it has already left, but crashed before the other hosts recorded that,
+    /// another host is asked to remove it.
     fn order(&self, world: &World) -> (usize, AdminRequest) {
         if self.is_by_itself() && world.hosts[self.leaver].started {
             (self.leaver, AdminRequest::Decommission { order: None })
@@ -134,8 +134,8 @@ fn a_crash_in_any_transaction_of_a_decommission_by_gossip_is_survived() {
     }
 }
 
-/// Returns each pair of the first three hosts, in both orders. So each test covers the leader of
-/// group 0 as the first host of a pair, as the second one, and outside the pair.
+/// Returns all ordered pairs of the first three hosts. So whichever host leads group 0, a test sees
+/// the leader first in a pair, second in a pair, and outside the pair.
 fn each_two() -> impl Iterator<Item = (usize, usize)> {
     (0..3).flat_map(|one| (0..3).filter(move |other| *other != one).map(move |other| (one, other)))
 }
