@@ -1,6 +1,6 @@
-//! Defines the actions of the operator. Each action is idempotent. An action that could do harm if
-//! it took place late names the version, the UID or the generation of its object. It fails if that
-//! value has changed since the action was planned.
+//! Defines the actions of the operator. Each action is idempotent. If a delayed action could do
+//! harm, it carries the version, UID or generation of its object as a precondition. It fails if
+//! that value has changed since the action was planned.
 
 use super::DatabaseTask;
 use crate::{
@@ -154,15 +154,15 @@ impl Action {
         }
     }
 
-    /// Returns how old the observation of the cluster may be when this action begins, or `None` if
+    /// Returns the maximum age of the cluster observation at the start of this action, or `None` if
     /// there is no limit. Only the request to move the topology to Raft has a limit, because it
     /// needs recent proof that every member is alive.
     pub fn begin_within(&self) -> Option<SignedDuration> {
         matches!(self, Self::UpgradeTopology { .. }).then_some(SignedDuration::from_secs(3))
     }
 
-    /// Returns the action without the values in which repeated attempts may differ, such as the
-    /// version of an object. In this form, repeated attempts at the same action are equal.
+    /// Returns the action without the values that may change between attempts, such as the version
+    /// of an object. Two attempts at the same action then compare as equal.
     #[must_use]
     pub fn request(&self) -> Self {
         let mut request = self.clone();

@@ -16,11 +16,11 @@ pub struct UnresponsiveHost {
     /// The pod in which it ran, if known.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pod: Option<PodName>,
-    /// Since when no peer has seen the host up. `None` while a peer sees the host up. A peer may
-    /// still do so for some time after the host was lost.
+    /// The time since which no peer has seen the host up. `None` while any peer sees it up, which
+    /// can continue for some time after the host was lost.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since: Option<Timestamp>,
-    /// What proves that it cannot come back.
+    /// The proof that the host cannot come back.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub evidence: Option<LossEvidence>,
     /// Whether its claims and pod were deleted, so that a new host starts there.
@@ -32,7 +32,7 @@ pub struct UnresponsiveHost {
 #[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, Hash)]
 #[serde(rename_all = "camelCase")]
 pub struct LossEvidence {
-    /// What was lost.
+    /// The resource that was lost.
     pub loss: Loss,
     /// The UID of the pod that showed it.
     #[serde(rename = "podUID")]
@@ -41,11 +41,11 @@ pub struct LossEvidence {
     pub at: Timestamp,
 }
 
-/// What a host lost.
+/// The resource that a host has lost.
 #[derive(Serialize, Deserialize, Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Loss {
-    /// Its Kubernetes node is out of service, as a taint on the Node object declares. If the host
-    /// had a volume of its own, no other Kubernetes node can use that volume.
+    /// The host's Kubernetes node has the `out-of-service` taint, and the host has no volume that
+    /// another Kubernetes node could use.
     Machine,
     /// Its volume is gone, and its pod with it.
     Volume,

@@ -80,7 +80,7 @@ pub struct Journal {
     /// The last restart, until its effect is observed. Until then, no other node is restarted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_restart: Option<Intent>,
-    /// What is known of each node.
+    /// The journal's record of each node.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub nodes: BTreeMap<PodName, KnownNode>,
     /// The newest version of each StatefulSet that was observed. A cache with an older version is
@@ -139,7 +139,7 @@ pub struct FailedAction {
     pub error: String,
 }
 
-/// What is known of one node.
+/// The journal's record of one node.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq, Hash)]
 #[serde(rename_all = "camelCase", default)]
 pub struct KnownNode {
@@ -170,7 +170,7 @@ pub struct KnownNode {
 pub struct Halt {
     /// The node that did not become ready with the Raft flag.
     pub node: PodName,
-    /// What was wrong with it.
+    /// The reason why the node did not become ready.
     pub why: String,
     /// The generation of spec when the restarts were halted. They begin again once spec has
     /// changed.
@@ -230,9 +230,9 @@ impl Journal {
         }
     }
 
-    /// Corrects the timers after the clock was set back. A timer that seems to begin after `now`
-    /// begins at `now` instead. Otherwise it would not end before the clock reaches the old time
-    /// again. Times of past events stay as they are.
+    /// Corrects the timers after the clock was set back. Moves each start time that is later than
+    /// `now` back to `now`. Otherwise that timer would stand still until the clock has caught up.
+    /// Times of past events stay as they are.
     pub fn begin_timers_by(&mut self, now: Timestamp) {
         self.unresponsive
             .values_mut()
@@ -252,7 +252,7 @@ impl Journal {
         }
     }
 
-    /// What is known of this node.
+    /// Returns the record of this node, or an empty record if there is none.
     pub fn node(&self, name: &PodName) -> KnownNode {
         self.nodes.get(name).cloned().unwrap_or_default()
     }
@@ -277,9 +277,9 @@ impl Journal {
         self.database_recovery.as_ref().filter(|recovery| recovery.ended_at.is_none())
     }
 
-    /// Returns the journal without values that change although nothing was decided, such as the
-    /// versions of observed objects. If a journal differs from the stored one only in such values,
-    /// it need not be stored at once.
+    /// Returns the journal without the values that change even if the operator decides nothing,
+    /// such as the versions of observed objects. If a journal differs from the stored one only in
+    /// such values, it need not be stored at once.
     #[must_use]
     pub fn without_measurements(&self) -> Self {
         let mut journal = self.clone();

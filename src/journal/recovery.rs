@@ -11,8 +11,8 @@ use std::{
     fmt::Write as _,
 };
 
-/// The most bytes of a plan's text that a node stores. The text for a hundred hosts needs less than
-/// a tenth of this.
+/// The maximum size of a plan's text that a node stores, in bytes. The text for a hundred hosts
+/// needs less than a tenth of this.
 pub const MAX_PLAN_BYTES: usize = 64 << 10;
 /// The rule that chooses the survivor whose log is kept (the donor). The choice is made in recovery
 /// mode, when no survivor's log can grow any more. The rule is part of the recovery plan's text,
@@ -41,8 +41,8 @@ pub struct Recovery {
     pub lost_at: Timestamp,
     /// When the last of the excluded hosts counted as lost.
     pub proven_at: Timestamp,
-    /// Whether a person must approve the recovery plan even in mode `Automatic`. This is so if the
-    /// survivor whose log was to be kept was lost while an earlier plan was carried out.
+    /// Whether a person must approve the recovery plan even in mode `Automatic`. Set if an earlier
+    /// plan lost its donor (the survivor whose log it would have kept) before it finished.
     #[serde(default)]
     pub needs_human: bool,
     /// Whether an earlier plan had passed its point of no return. The present plan can then not be
@@ -115,13 +115,13 @@ pub fn approval_hash(text: &str) -> String {
 #[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, Hash)]
 #[serde(rename_all = "camelCase")]
 pub struct ReplanReason {
-    /// What happened.
+    /// The event that made a new plan necessary.
     pub event: ReplanEvent,
-    /// What happened, as a sentence for people.
+    /// A description of the event, for people.
     pub text: String,
 }
 
-/// What makes a plan impossible to finish.
+/// An event that makes a plan impossible to finish.
 #[derive(Serialize, Deserialize, Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ReplanEvent {
     /// A survivor was lost.
@@ -132,7 +132,7 @@ pub enum ReplanEvent {
     Returned,
 }
 
-/// Whose log is kept.
+/// The survivor whose Raft log the recovery keeps.
 #[derive(Serialize, Deserialize, Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Donor {
     /// No survivor has a log: nothing was ever committed to the group.
@@ -141,10 +141,9 @@ pub enum Donor {
     Host(HostId),
 }
 
-/// Lists the steps of a recovery in their order. Each row has the name of a step and a function in
-/// `plan/recovery/steps.rs`. This function returns what is still missing before the step is done.
-/// To add a step, add its row and write that function. `$apply` is the macro that receives all
-/// rows.
+/// Lists the steps of a recovery in their order. Each row names a step and its function in
+/// `plan/recovery/steps.rs`, which returns the remaining work of that step. To add a step, add its
+/// row and write that function. `$apply` is the macro that receives all rows.
 macro_rules! for_each_step {
     ($apply:ident) => {
         $apply! {

@@ -41,7 +41,7 @@ stall_classes! {
     NoLeader,
     /// Schema changes are refused, all nodes answer, and their schemas stay different.
     SchemaDisagreement,
-    /// A node stays in the first step of the upgrade, because another host does not answer or is
+    /// A node is stuck in the first step of the upgrade, because another host does not answer or is
     /// not a member of the ring.
     StepRefused,
     /// None of the causes above was found.

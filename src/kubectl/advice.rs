@@ -1,5 +1,5 @@
-//! Advises a person what to do about an upgrade. The same decisions that carry out the commands of
-//! the plugin decide which commands make sense now, and only these are offered.
+//! Advises a person what to do about an upgrade. Suggests a command only if the plugin would accept
+//! it now, according to the same checks that the command itself runs.
 
 use super::change::{self, Request, command, decide};
 use crate::{
@@ -40,7 +40,7 @@ pub fn of(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
     let guard = change::refusing(reason).filter(|guard| change::guards().contains(guard));
     advice.extend(guard.map(|guard| {
         let arguments = command(object, &format!("override {guard}"));
-        let text = "repair this, or let the upgrade continue for some time";
+        let text = "fix the cause, or override the guard for a limited time";
         offer(text, format!("{arguments} --for 1h --reason \"…\""))
     }));
     let is_behind = status.observed_generation < object.metadata.generation.unwrap_or_default();
@@ -67,7 +67,7 @@ fn ends(reason: &str) -> Option<Ends> {
 fn wait(ends: Ends) -> Advice {
     let text = match ends {
         Ends::ByDecision | Ends::ByRepair => "a person has to act: do what the reason says",
-        Ends::AsSpecified => "nothing: the wait ends as spec says",
+        Ends::AsSpecified => "nothing: this wait is intended",
         Ends::ByItself => "nothing, unless the reason asks for it: the wait usually ends by itself",
     };
     Advice { text: text.into(), command: None }
@@ -76,8 +76,9 @@ fn wait(ends: Ends) -> Advice {
 /// The most hosts that are offered as lost. The table of nodes has the others.
 const MAX_LOST: usize = 3;
 
-/// Offers to declare hosts lost. Without that, the operator waits for a host until Kubernetes proves
-/// its loss. A host that was unresponsive for less than `recovery.deadAfter` may just restart.
+/// Suggests `confirm-dead` for unresponsive hosts, because the operator otherwise waits until
+/// Kubernetes proves their loss. Skips hosts that have been unresponsive for less than
+/// `recovery.deadAfter`, because they may only be restarting.
 fn losses(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
     let hosts = object.status.iter().flat_map(|status| &status.silent);
     let dead_after = Duration::from(object.spec.recovery.dead_after);
@@ -94,7 +95,7 @@ fn losses(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
     let declare = |host: &UnresponsiveHostStatus| {
         let is_known = !host.pod_name.is_empty();
         let name = if is_known { &host.pod_name } else { &host.host_id };
-        let text = format!("start {name} again, or if it can never return");
+        let text = format!("start {name} again, or declare it lost if it can never return");
         let command = command(object, &format!("confirm-dead {name}"));
         offer(&text, format!("{command} --reason \"…\""))
     };

@@ -23,7 +23,7 @@ pub struct Plugin {
     /// Where the upgrade is.
     #[command(flatten)]
     pub place: Place,
-    /// What to do.
+    /// The subcommand to run.
     #[command(subcommand)]
     pub command: PluginCommand,
 }

@@ -1,6 +1,6 @@
-//! `kubectl group0 check`: whether a cluster is ready. For clusters of `group0-node` these are the
-//! guards, as the operator has evaluated them. For ScyllaDB it is the same as `group0-operator
-//! check`.
+//! `kubectl group0 check`: reports whether a cluster is ready for the upgrade. For clusters of
+//! `group0-node` it shows the operator's results of the safety checks (guards). For ScyllaDB it
+//! does the same as `group0-operator check`.
 
 use super::{
     advice,

@@ -1,8 +1,9 @@
 //! Completes commands and names of objects while a person types.
 //!
 //! kubectl runs the program `kubectl_complete-group0` with the words that were typed, the last of
-//! which may be empty. It expects one candidate a line, and after them a directive of the library
-//! Cobra. Shells that complete `kubectl-group0` or `group0-operator` ask these programs themselves.
+//! which may be empty. kubectl expects one candidate per line, followed by a Cobra completion
+//! directive. To complete `kubectl-group0` or `group0-operator`, the shell calls that program
+//! directly.
 
 use super::{
     COMPLETER, PROGRAM,
@@ -125,8 +126,8 @@ fn objects() -> Vec<Group0Upgrade> {
     })
 }
 
-/// Asks the API server. Returns nothing if there is no answer in time: a person who types must not
-/// be disturbed by an error.
+/// Queries the API server for completions. Returns an empty list if there is no answer in time,
+/// because an error message would disturb the person who is typing.
 fn ask<T>(question: impl AsyncFnOnce(Cluster) -> Result<Vec<T>, kube::Error>) -> Vec<T> {
     let answer = async {
         let cluster = Cluster::connect(&typed()).await.ok()?;

@@ -1,9 +1,9 @@
 //! `kubectl group0`, the plugin by which people follow and steer upgrades. kubectl finds the program
 //! by the name `kubectl-group0`; `group0-operator kubectl` does the same.
 //!
-//! Decisions are pure: [`change`] decides whether a command makes sense now and what it changes,
-//! [`view`] and [`advice`] what a person should know and do, and [`screen`] how that looks. The
-//! other modules talk to the API server ([`place`]), and carry a command out.
+//! Four modules do no I/O. [`change`] checks a command and computes its change to `spec`. [`view`]
+//! summarizes an upgrade, [`advice`] suggests next steps, and [`screen`] formats both as text. The
+//! other modules talk to the API server ([`place`]) and run the commands.
 
 pub mod advice;
 pub mod args;

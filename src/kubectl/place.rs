@@ -58,8 +58,8 @@ impl Cluster {
         })
     }
 
-    /// Returns the only upgrade of the namespace, if there is one. Several are a mistake of the
-    /// user, who has to choose.
+    /// Returns the only upgrade of the namespace, if there is one. If there are several, returns an
+    /// error that asks the user to name one.
     async fn only(&self) -> Result<Option<Group0Upgrade>, Error> {
         let found = self.upgrades().list(&ListParams::default()).await;
         self.choose(found.map_err(|error| self.failure(&error))?.items)

@@ -142,8 +142,8 @@ fn field(label: &str, text: &str, look: Look) -> String {
     wrapped(text, &format!("{label:LABEL$}"), &rest, look.width)
 }
 
-/// Formats an advice. The command is on the same line if there is room. It is never broken into
-/// lines, because people copy it.
+/// Formats one piece of advice, with its command on the same line if there is room. The command is
+/// never wrapped, because people copy it.
 fn offered(label: &str, advice: &Advice, look: Look) -> String {
     let Some(command) = &advice.command else { return field(label, &advice.text, look) };
     let text = field(label, &format!("{}:", advice.text), look);

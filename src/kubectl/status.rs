@@ -64,8 +64,8 @@ fn data(value: &impl Serialize, format: Format) -> Result<String, Error> {
     text.map_err(|error| Error::failure(format!("the status cannot be written: {error}")))
 }
 
-/// Shows each change until the upgrade is deleted. On a terminal the screen is drawn again in place.
-/// Elsewhere each change follows the former ones.
+/// Shows each change until the upgrade is deleted. Redraws the screen in place if the output is a
+/// terminal. Otherwise appends each change to the output.
 async fn watch(cluster: &Cluster, mut object: Group0Upgrade, format: Format) -> Result<(), Error> {
     let (name, uid) = (object.name_any(), object.uid());
     let is_live = io::stdout().is_terminal() && format == Format::Text;

@@ -1,5 +1,5 @@
-//! Carries out a change that [`super::change`] has decided on: shows it, asks if that is necessary,
-//! and writes it only if the upgrade is still as the person saw it.
+//! Applies a change that [`super::change`] has computed. Shows the change, asks for confirmation if
+//! needed, and writes it only if it is still the change that the person saw.
 
 use super::{
     PROGRAM,
@@ -89,8 +89,8 @@ pub fn announcement(object: &Group0Upgrade, change: &Change, width: usize) -> St
     text
 }
 
-/// Asks the person if that is necessary. Returns why the change is not confirmed, or `None` if it
-/// is. Never waits for an answer that is not typed.
+/// Asks for confirmation if the change needs it. Returns why the change is not confirmed, or `None`
+/// if it is. Prompts only if standard input is a terminal.
 fn objection(object: &Group0Upgrade, change: &Change, consent: &Consent) -> Option<String> {
     let name = object.name_any();
     let is_name = |answer: &str| answer.trim() == name;
@@ -103,8 +103,8 @@ fn objection(object: &Group0Upgrade, change: &Change, consent: &Consent) -> Opti
     }
     if !io::stdin().is_terminal() {
         return Some(format!(
-            "nobody can be asked, because standard input is no terminal: add --confirm {name}, or \
-             --yes"
+            "cannot ask for confirmation, because standard input is not a terminal: add --confirm \
+             {name}, or --yes"
         ));
     }
     terminal::write(&format!("\nTo confirm, type the name of the upgrade ({name}): "));
@@ -113,8 +113,9 @@ fn objection(object: &Group0Upgrade, change: &Change, consent: &Consent) -> Opti
     (!is_read || !is_name(&answer)).then(|| "the name was not confirmed".into())
 }
 
-/// Writes the change to the version of the object that the person saw. If the object has changed
-/// meanwhile, decides again, and stops if the person would agree to something else.
+/// Writes the change, with the object version that the person saw as a precondition. On a conflict,
+/// computes the change again and retries. Stops if the new change differs from the confirmed one,
+/// for example in the hash of a plan.
 async fn write(
     cluster: &Cluster,
     mut object: Group0Upgrade,
@@ -143,7 +144,7 @@ async fn write(
                 terminal::write(&format!(
                     "\nThe upgrade has changed meanwhile. Now it is:\n\n{new}"
                 ));
-                eprintln!("nothing was changed: read this, then repeat the command");
+                eprintln!("nothing was changed: review the above, then repeat the command");
                 return Ok(REFUSED);
             }
             Err(refusal) => {
@@ -158,8 +159,8 @@ async fn write(
     )))
 }
 
-/// Writes a later patch of the same change. It applies to what the first one wrote, so the version of
-/// the object does not matter.
+/// Writes one of the patches that follow the first patch of a change. It builds on the first patch,
+/// so it needs no precondition on the version of the object.
 async fn follow_up(cluster: &Cluster, object: &Group0Upgrade, spec: &Value) -> Result<(), Error> {
     let mut failure = None;
     for _ in 0..3 {
@@ -170,7 +171,7 @@ async fn follow_up(cluster: &Cluster, object: &Group0Upgrade, spec: &Value) -> R
     }
     let why = failure.map_or_else(String::new, |error| error.to_string());
     Err(Error::failure(format!(
-        "only a part of the change was written, and this is missing in spec: {spec}; {why}"
+        "only a part of the change was written; apply this remaining patch to spec: {spec}; {why}"
     )))
 }
 

@@ -43,7 +43,7 @@ fn parts(file: &[u8]) -> Result<Vec<&[u8]>, String> {
     let parts: Vec<_> = file.chunks(PART_BYTES).collect();
     if parts.len() > PARTS_MAX {
         return Err(format!(
-            "its schema has {} bytes compressed, which is more than {PARTS_MAX} ConfigMaps can \
+            "its compressed schema has {} bytes, which is more than {PARTS_MAX} ConfigMaps can \
              hold: save it with cqlsh -e 'DESCRIBE SCHEMA WITH INTERNALS', then set \
              spec.backup.enabled to false",
             file.len()

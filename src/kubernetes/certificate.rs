@@ -1,5 +1,5 @@
-//! Reads the certificate with which the operator connects to the Admin services of one cluster's
-//! nodes. `spec.clusterRef.tlsSecretRef` names the Secret that has the certificate.
+//! Reads the operator's client certificate for the Admin service of the nodes in one cluster.
+//! `spec.clusterRef.tlsSecretRef` names the Secret that has the certificate.
 
 use group0_api::tls::{Client, Pem};
 use k8s_openapi::api::core::v1::Secret;
@@ -56,8 +56,8 @@ impl Certificate {
     }
 
     /// Returns the client for TLS connections to the nodes. Returns `None` if spec names no Secret
-    /// with a certificate. Returns an error if spec names a Secret from which no certificate could
-    /// be read yet.
+    /// with a certificate. Returns an error if spec names a Secret, but no read of its certificate
+    /// has succeeded yet.
     pub fn client(&self, name: Option<&str>) -> Result<Option<Client>, String> {
         match (name, &self.client) {
             (None, _) => Ok(None),

@@ -41,8 +41,9 @@ pub fn login(data: &Data) -> Result<Login, String> {
     Ok(Login { user: part("username")?, password: part("password")? })
 }
 
-/// The authority in `ca.crt`, and the certificate in `tls.crt` and `tls.key` if there is one. The
-/// optional key `serverName` has the name that the certificates of all nodes must have.
+/// Builds the TLS settings from a Secret: the CA from `ca.crt`, and an optional client certificate
+/// from `tls.crt` and `tls.key`. If the key `serverName` is set, the certificate of every node must
+/// have that name.
 pub fn tls(data: &Data) -> Result<Tls, String> {
     let ca = data
         .get("ca.crt")

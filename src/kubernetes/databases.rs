@@ -60,8 +60,8 @@ pub struct Databases {
     secret_data: Option<(Secrets, Instant)>,
     /// The ports and the time limit from which `access` was made.
     settings: (ScyllaAccess, Duration),
-    /// The StatefulSets whose nodes scylla-operator may replace by itself, each with what a person
-    /// must do to prevent that. Also the time at which this information was read.
+    /// For each StatefulSet in which scylla-operator may replace nodes by itself, instructions for
+    /// turning that off. The second element is the time at which this was read.
     remedies: (BTreeMap<String, String>, Option<Instant>),
     followed: BTreeMap<PodName, (String, Route, Follow)>,
     changed: Arc<Notify>,

@@ -39,7 +39,7 @@ type GuardedUpgrade = DeserializeGuard<Group0Upgrade>;
 /// Namespace and name.
 type Name = (String, String);
 
-/// What the leader needs.
+/// The clients and settings that the elected leader works with.
 pub struct Leader {
     /// The API server.
     pub client: Client,
@@ -207,8 +207,8 @@ impl Tasks<'_> {
         }
     }
 
-    /// Ends the tasks of all `Group0Upgrade` objects that a watch no longer lists. `listed` has the
-    /// objects that exist. `namespace` is the namespace of that watch, or `None` if it covers all
+    /// Ends the task of each `Group0Upgrade` that no longer exists. `listed` has all objects that
+    /// one watch has listed. `namespace` is the namespace of that watch, or `None` if it covers all
     /// namespaces.
     fn keep(&mut self, namespace: Option<&String>, listed: &BTreeSet<Name>) {
         let belongs_to_watch =

@@ -1,6 +1,6 @@
 //! Elects a leader among the operator processes by a Lease. A candidate becomes the leader when it
-//! creates the Lease. It also becomes the leader when it replaces an expired or released Lease
-//! before any other process changes that Lease.
+//! creates the Lease. If the Lease has expired or was released, the first candidate to update it
+//! becomes the leader.
 //!
 //! The Lease counts as expired if it has not changed for its whole duration. Each candidate
 //! measures this time by its own clock, so the clocks of the processes may differ.
@@ -76,7 +76,7 @@ impl Candidate {
                     tracing::warn!(
                         lease = self.name,
                         error = super::api_error_text(&error),
-                        "the lease could not be taken or renewed; the next attempt follows"
+                        "the lease could not be taken or renewed; the operator tries again"
                     );
                 }
                 Err(_) => tracing::warn!(lease = self.name, "the API server does not answer"),

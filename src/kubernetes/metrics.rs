@@ -38,8 +38,8 @@ pub struct Metrics {
     nodes: Family<ValueLabels, Gauge>,
     stalled: Family<ValueLabels, Gauge>,
     blocked: Family<ValueLabels, Gauge>,
-    /// The values of the metric `stalled` that are not a class of stalls. Each is the reason of a
-    /// wait that only a person can end.
+    /// The label values of the metric `stalled` other than the stall classes. Each names the reason
+    /// for a wait that only a person can end.
     stall_reasons: CurrentValues,
     /// The values of the metric `blocked`: the safety checks that forbid a recovery now.
     refusals: CurrentValues,

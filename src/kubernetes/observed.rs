@@ -24,7 +24,7 @@ use std::{
 /// The label by which a pod names the revision that it was made from.
 const REVISION: &str = "controller-revision-hash";
 
-/// What the caches have for one cluster.
+/// The cached Kubernetes objects of one cluster.
 #[derive(Debug, PartialEq)]
 pub struct Cached {
     /// The StatefulSets, in the order of spec.
@@ -66,8 +66,8 @@ impl Reader {
     }
 
     /// Returns the names of all pods that this StatefulSet should have or still has. If the
-    /// StatefulSet has more replicas than one upgrade may have, returns only one more than the
-    /// maximum. That is enough to show that there are too many.
+    /// StatefulSet has more replicas than an upgrade supports, the list stops at that limit plus
+    /// one. That is enough to detect that there are too many.
     fn members(&self, rack: usize, set: &StatefulSet) -> BTreeSet<PodName> {
         let name = set.name_any();
         let spec = set.spec.as_ref();
@@ -167,9 +167,9 @@ impl Reader {
         }
     }
 
-    /// Returns the hash of the template from which this pod was created. A ControllerRevision has
-    /// that template. Returns an error if the cache lacks this ControllerRevision, because the
-    /// cache may be older than the pod.
+    /// Returns the hash of the template from which this pod was created, as stored in the pod's
+    /// ControllerRevision. Returns an error if that ControllerRevision is not in the cache, which
+    /// can lag behind the pod.
     fn template_of(&self, pod: &ApiPod) -> Result<String, String> {
         let name =
             pod.labels().get(REVISION).ok_or_else(|| format!("its pod has no label {REVISION}"))?;
@@ -238,7 +238,7 @@ fn address(pod: &ApiPod, port: u16) -> Option<SocketAddr> {
     Some(SocketAddr::new(ip, port))
 }
 
-/// Returns a cached value as an observation of this moment. That is correct, because a cache
+/// Wraps a cached value as an observation of age zero. The value is current, because a cache
 /// returns an error instead of a value while its watch is broken.
 const fn known<T>(value: T) -> Part<T> {
     Part::Known { value, age: SignedDuration::ZERO }

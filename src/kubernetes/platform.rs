@@ -54,7 +54,7 @@ pub struct KubernetesPlatform {
     databases: Databases,
     /// The object as it was last read.
     object: Option<Group0Upgrade>,
-    /// What the last reconcile found in the caches.
+    /// The cached objects that the last reconcile read.
     cached: Option<Cached>,
 }
 
@@ -122,8 +122,8 @@ impl KubernetesPlatform {
     }
 
     /// Returns the UIDs of existing `Group0Upgrade` objects, to check whether the owner of a
-    /// StatefulSet still exists. Lists the objects of the namespace only if a StatefulSet names
-    /// another owner than this upgrade.
+    /// StatefulSet still exists. Lists the objects of the namespace only if a StatefulSet names an
+    /// owner other than this upgrade.
     async fn existing_upgrades(&self, spec: &Group0UpgradeSpec) -> BTreeSet<String> {
         let own = self.uid();
         let sets: Vec<_> =
@@ -146,8 +146,8 @@ impl KubernetesPlatform {
         existing
     }
 
-    /// Waits until the caches show another state of this cluster than the last reconcile has read.
-    /// `changed` counts all changes of the caches, also those that concern other clusters.
+    /// Waits until the cached objects of this cluster differ from those that the last reconcile
+    /// read. `changed` counts all changes of the caches, including those of other clusters.
     pub async fn changed(&self, changed: &mut watch::Receiver<u64>) {
         let Some(object) = &self.object else { return };
         loop {
@@ -240,8 +240,8 @@ impl Platform for KubernetesPlatform {
         }))
     }
 
-    /// Stores the status of the object. Before the first write of a journal, a dry run shows
-    /// whether the API server would keep the journal.
+    /// Stores the status of the object. Before the first write of a journal, checks with a dry run
+    /// that the API server would not drop `status.journal`, as it does with an older CRD.
     async fn write(
         &mut self,
         version: &str,

@@ -159,9 +159,9 @@ pub fn own_claims(pod: &ApiPod) -> impl Iterator<Item = &str> {
 /// Returns whether the Kubernetes node of a pod exists, was deleted or is out of service. Returns
 /// `Exists` if the pod has no Kubernetes node yet.
 ///
-/// If the pod has volume claims of its own (`has_claims`), the result is `Exists` even if the
-/// Kubernetes node is out of service, because another Kubernetes node may use the volumes.
-/// [`super::volume`] finds the volumes that no other Kubernetes node can use.
+/// For a pod with volume claims of its own (`has_claims`), an out-of-service Kubernetes node also
+/// counts as `Exists`: the data may survive, because the volumes can move to another Kubernetes
+/// node. [`super::volume`] finds the volumes that no other Kubernetes node can use.
 pub fn kubernetes_node(
     node_name: Option<&str>,
     node: Option<&Node>,

@@ -14,8 +14,8 @@ use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
 /// The number of hexadecimal digits in the hash of a pod template. Seven digits are enough to
-/// distinguish the templates of one StatefulSet. They keep the journal small, which has one hash
-/// for each StatefulSet (at most 16).
+/// distinguish the templates of one StatefulSet. A short hash keeps the journal small: it stores
+/// one hash for each of up to 16 StatefulSets.
 const DIGITS: usize = 7;
 
 /// Whether this variable is `true` in this container.

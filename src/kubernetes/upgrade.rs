@@ -29,7 +29,7 @@ const FIRST_PAUSE: Duration = Duration::from_millis(200);
 /// The longest pause after a failed reconcile.
 const LONGEST_PAUSE: Duration = Duration::from_secs(10);
 
-/// What the task receives from the rest of the process.
+/// The handles that the task shares with the rest of the process.
 #[derive(Clone, Debug)]
 pub struct TaskContext {
     /// Counts the changes of caches.
@@ -110,8 +110,8 @@ async fn wait(platform: &KubernetesPlatform, plan: &Plan, context: &mut TaskCont
 }
 
 /// Waits until the lease confirms that this process is still the leader. This is needed when the
-/// object shows another epoch than the one that this process has claimed. The reason is either that
-/// another leader has taken over, or that the object was recreated.
+/// epoch in the object differs from the one that this process has claimed: either another leader
+/// has taken over, or the object was recreated.
 async fn confirm_leadership(leads: &mut Leadership) {
     let now = Instant::now();
     // The sender lives as long as the process, so this cannot fail.

@@ -9,9 +9,9 @@ use std::sync::Arc;
 const HOSTNAME: &str = "kubernetes.io/hostname";
 
 /// Whether every Kubernetes node that can use this volume is out of service. The volume is then
-/// lost. This can happen only if the volume names these Kubernetes nodes, as a local volume does. A
-/// volume that a whole zone can use never counts as lost, because it may still be in use on a
-/// machine whose Node object was deleted.
+/// lost. This applies only to a volume whose node affinity lists Kubernetes nodes by name, such as
+/// a local volume. A volume that a whole zone can use never counts as lost, because it may still be
+/// in use on a machine whose Node object was deleted.
 pub fn is_out_of_service(volume: &PersistentVolume, nodes: &[Arc<Node>]) -> bool {
     let affinity =
         volume.spec.as_ref().and_then(|spec| spec.node_affinity.as_ref()?.required.as_ref());

@@ -28,7 +28,8 @@ pub fn set(arguments: &SetArguments) -> Result<(), Error> {
     let value = if is_text { &format!("{:?}", arguments.value) } else { &arguments.value };
     if !FIELDS.contains(&field) {
         return Err(Error::mistake(format!(
-            "{field}: `local set` does not change this field, only {}; edit the file instead",
+            "{field}: `local set` cannot change this field; it changes only {}; edit the file \
+             instead",
             FIELDS.join(", ")
         )));
     }
@@ -108,8 +109,8 @@ fn value_in(rest: &str) -> Range<usize> {
     start..start + closing.unwrap_or(plain)
 }
 
-/// Returns the end of a block: the first line from `from` on that is not indented further than
-/// `indent`, or `to` if there is none.
+/// Returns the end of a block: the index of the first line in `from..to` whose indentation is at
+/// most `indent`, or `to` if there is no such line.
 fn end_of_block(lines: &[String], from: usize, to: usize, indent: &str) -> usize {
     let ends = |at: &usize| is_content(&lines[*at]) && indent_of(&lines[*at]).len() <= indent.len();
     (from..to).find(ends).unwrap_or(to)

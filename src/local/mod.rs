@@ -5,11 +5,11 @@
 //! progress until the upgrade is complete. Meanwhile the user may edit the file with the
 //! `Group0Upgrade`, as one edits an object in Kubernetes.
 //!
-//! At the end the program stops the nodes that it has started. It also stops nodes that an earlier
-//! invocation of `local` in the same folder has started, if that invocation was killed before it
-//! could stop them. Two kinds of nodes keep running: nodes that an earlier invocation has left
-//! running because of `--keep-running`, and nodes that another program has started. With
-//! `--keep-running` the program stops no nodes, unless it ends with an error.
+//! At the end the program stops the nodes that it has started. It also stops nodes that were left
+//! behind in the same folder by an invocation of `local` that was killed. Two kinds of nodes keep
+//! running: nodes that an earlier invocation has left running because of `--keep-running`, and
+//! nodes that another program has started. With `--keep-running` the program stops no nodes, unless
+//! it ends with an error.
 
 mod edit;
 mod folder;
@@ -57,8 +57,9 @@ use tokio::{
 /// The number of nodes of a new cluster without `--nodes`.
 const DEFAULT_NODES: u32 = 3;
 
-/// How long to wait after a change in the cluster, so that one reconcile handles all changes of
-/// this time. Nodes report each schema change, and each reconcile takes processor time from them.
+/// How long to wait after a change in the cluster, so that one reconcile handles a burst of
+/// changes. Nodes report every schema change, and a reconcile for each would take CPU time from the
+/// nodes on this machine.
 const COLLECT_CHANGES_FOR: Duration = Duration::from_millis(5);
 
 /// How often the file is checked for edits.
@@ -150,8 +151,8 @@ fn has_ended(plan: &Plan, is_dry_run: bool) -> bool {
 }
 
 /// Waits until the time that the plan has set for the next reconcile. If the plan had no actions, a
-/// change in the cluster ends the wait early. One reconcile handles all changes that follow closely
-/// on each other. Does not wait after a plan that begins a run or an epoch.
+/// change in the cluster ends the wait early. A burst of changes causes only one reconcile. Returns
+/// at once if the plan begins a new run or a new operator epoch.
 async fn wait(changed: &Notify, plan: &Plan, platform: &LocalPlatform) {
     let until =
         Duration::try_from(plan.reconcile_at.duration_since(platform.now())).unwrap_or_default();

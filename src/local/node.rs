@@ -1,5 +1,5 @@
-//! Manages one node of a local cluster: its files, its process, and its template, which stands for
-//! a pod template.
+//! Manages one node of a local cluster: its files, its process, and its template (the local
+//! equivalent of a pod template).
 
 use super::{
     folder,
@@ -32,7 +32,7 @@ const DATA: &str = "data";
 /// `--keep-running`.
 const KEPT: &str = "kept";
 
-/// What all nodes of a cluster share.
+/// The settings that all nodes of a cluster share.
 #[derive(Clone, Debug)]
 pub struct Cluster {
     /// The name of the cluster, `cluster_name` in the configuration.
@@ -202,7 +202,7 @@ impl Node {
             Follow::start(self.admin(), self.cluster.limit, None, self.cluster.changed.clone());
     }
 
-    /// What is observed of the node, and of the pod that it stands for.
+    /// Returns the observed state of the node and of its simulated pod.
     pub fn view(&self) -> NodeView {
         let identity = self.process.identity();
         let environment = identity.has_in_environment(FLAG).zip(identity.has_in_environment(HOLD));
@@ -321,11 +321,11 @@ impl Node {
 
     /// Restarts the node's process if it has ended by itself, as a kubelet does.
     ///
-    /// Returns an error if this program has started the process and the process has never answered,
-    /// because a new process would fail for the same reason. This does not apply to a process that
-    /// an earlier invocation of `local` has started, because that invocation may have ended the
-    /// process itself. Also returns an error if the process has ended too often ([`Restarts`]). A
-    /// node without its data is not restarted, like a pod without its volume.
+    /// Returns an error if this program started the process and it ended without ever answering,
+    /// because a new process would fail in the same way. A process from an earlier invocation of
+    /// `local` is restarted even then, because that invocation may have stopped it. Also returns an
+    /// error if the process has ended too often ([`Restarts`]). A node without its data is not
+    /// restarted, like a pod without its volume.
     pub fn restart_ended(&mut self) -> Result<(), Error> {
         let Some(how) = self.process.ended().filter(|_| !self.has_lost_its_data()) else {
             return Ok(());
@@ -336,7 +336,7 @@ impl Node {
         {
             return Err(self.never_ran_error(&how));
         }
-        tracing::warn!(node = %self.name, how, "the node's process has ended and is started again");
+        tracing::warn!(node = %self.name, how, "the node's process has ended; starting it again");
         self.restart()
     }
 
@@ -379,9 +379,9 @@ impl Node {
 }
 
 /// Returns the first version number for a pod that has no recorded version. The number is the
-/// present time, so that it is higher than all earlier versions. This matters if only the record
-/// was lost: the journal then still has an earlier version, and the operator ignores a pod with a
-/// lower one.
+/// present time, so that it is higher than all earlier versions. This matters if the node's
+/// `version` file was lost but the journal was not: the operator ignores a pod whose version is
+/// lower than the one in the journal.
 fn initial_version() -> u64 {
     Timestamp::now().as_millisecond().unsigned_abs()
 }

@@ -72,8 +72,8 @@ impl LocalObject {
         &self.object
     }
 
-    /// Writes the status if the record still has this version, and returns the new version. Waits
-    /// for the disk only if `durably` is set.
+    /// Writes the status if the stored object still has this version, and returns the new version.
+    /// Waits for the disk only if `durably` is set.
     pub fn write(
         &mut self,
         version: &str,
@@ -139,8 +139,8 @@ pub fn read(path: &Path) -> Result<Group0Upgrade, Error> {
                    `group0-operator run`, or `group0-operator check` to see what to do";
         return Err(mistake(why.into()));
     }
-    // A file from `kubectl get -o yaml` contains the status of the object in Kubernetes. The API
-    // server ignores such a status, too.
+    // A file from `kubectl get -o yaml` contains the status of the object in Kubernetes. Ignore
+    // that status, as the API server does when the file is applied.
     object.status = None;
     match object.spec.cluster_ref.stateful_sets.as_slice() {
         [_] => Ok(object),
@@ -162,7 +162,7 @@ pub fn text(path: &Path) -> Result<(String, Encoding), Error> {
         .map_err(|error| mistake(format!("cannot be read: {error}")))?;
     if u64::try_from(bytes.len()).unwrap_or(u64::MAX) > validate::MAX_FILE_BYTES {
         return Err(mistake(format!(
-            "is longer than {} bytes: this is no Group0Upgrade",
+            "is longer than {} bytes: this cannot be a Group0Upgrade",
             validate::MAX_FILE_BYTES
         )));
     }
@@ -170,7 +170,7 @@ pub fn text(path: &Path) -> Result<(String, Encoding), Error> {
 }
 
 /// Returns the `Group0Upgrade` that is stored in the folder, if there is one. Returns an error if
-/// the folder belongs to another `Group0Upgrade` than `object`.
+/// the folder belongs to a `Group0Upgrade` other than `object`.
 fn recorded(folder: &Folder, object: &Group0Upgrade) -> Result<Option<Group0Upgrade>, Error> {
     let path = folder.status();
     let Some(text) = folder::read(&path)? else { return Ok(None) };
@@ -187,7 +187,7 @@ fn recorded(folder: &Folder, object: &Group0Upgrade) -> Result<Option<Group0Upgr
     );
     if theirs != ours {
         let dir = folder.path().display();
-        let remedy = "name another folder, or the file of that Group0Upgrade";
+        let remedy = "name another folder, or pass the file of the Group0Upgrade that owns it";
         return Err(Error::mistake(format!(
             "--dir {dir}: the file describes the Group0Upgrade {ours}, but the folder belongs to \
              {theirs}; {remedy}"

@@ -1,7 +1,7 @@
 //! Starts, finds and ends the process of a node.
 //!
-//! A process is identified by its pid and its start time. So if its pid now belongs to another
-//! process, that process gets no signal.
+//! A process is identified by its pid and its start time. This prevents signals to an unrelated
+//! process that has reused the pid.
 
 use crate::error::Error;
 use rustix::process::{Pid, Signal, kill_process};

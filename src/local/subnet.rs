@@ -51,7 +51,7 @@ impl FromStr for Subnet {
         match bytes.as_deref() {
             Some([127, a, b]) => Ok(Self(*a, *b)),
             _ => Err(format!(
-                "'{text}' is no subnet of this machine: write 127.a.b with a and b from 0 to 255"
+                "'{text}' is not a loopback subnet: write 127.a.b with a and b from 0 to 255"
             )),
         }
     }
@@ -59,8 +59,8 @@ impl FromStr for Subnet {
 
 /// Returns the subnet for the cluster in this folder: the recorded subnet if there is one,
 /// otherwise `requested`, otherwise a free subnet. Returns an error if `requested` is not the
-/// recorded subnet. Also returns an error if another program uses a port of a node in `stopped`.
-/// These nodes do not run yet and need their ports.
+/// recorded subnet. `stopped` lists the nodes that have yet to start. It is also an error if
+/// another program uses one of their ports.
 pub fn choose(
     folder: &Folder,
     requested: Option<Subnet>,

@@ -63,7 +63,8 @@ pub struct HeartbeatPair {
 
 impl HeartbeatPair {
     /// Whether this host was alive for at least half of the time between the two readings, and did
-    /// not restart. A living host increases the version of its heartbeat about once a second.
+    /// not restart. The growth of its heartbeat version measures that time, because a live host
+    /// increases the version about once a second.
     pub fn is_alive(&self, host: HostId) -> bool {
         let both = self.before.get(&host).zip(self.after.get(&host));
         let least = u64::try_from(self.between.as_secs() / 2).unwrap_or_default().max(1);
@@ -80,9 +81,8 @@ impl HeartbeatPair {
 pub struct HeartbeatLog(VecDeque<(Duration, Heartbeats)>);
 
 impl HeartbeatLog {
-    /// Adds the heartbeats that were read at the time `at`, and returns them together with earlier
-    /// heartbeats for a comparison. The earlier heartbeats are the newest ones that were read at
-    /// least [`MIN_READING_DISTANCE`] before `at`. Returns `None` if no heartbeats are that old
+    /// Records a reading of heartbeats taken at time `at`. Returns it paired with the newest
+    /// reading that is at least [`MIN_READING_DISTANCE`] older, or `None` if no reading is that old
     /// yet. `at` is the time since a fixed moment, which the caller chooses.
     pub fn add(&mut self, at: Duration, after: Heartbeats) -> Option<HeartbeatPair> {
         let age = |read: Duration| SignedDuration::try_from(at.saturating_sub(read));

@@ -151,7 +151,7 @@ impl Follower {
             let status = tokio::select! {
                 message = stream.message() => match message {
                     Ok(Some(status)) => status,
-                    Ok(None) => return Err("it ended the stream of its status".into()),
+                    Ok(None) => return Err("the node closed its status stream".into()),
                     Err(status) => return Err(status.message().to_owned()),
                 },
                 _ = ask.tick() => admin.status().await?,

@@ -1,5 +1,5 @@
 //! Describes the observed state of a cluster in one plain value, the [`Observation`]. The planner
-//! uses no other information about the cluster. To observe a cluster changes nothing in it.
+//! uses no other information about the cluster. Observing a cluster does not change it.
 //!
 //! Each part of the observation is [`Part::Known`] with its age, or [`Part::Unknown`] with the
 //! reason. The planner treats an unknown part as unsafe. [`follow`] and [`admin`] read the status

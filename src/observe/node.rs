@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Pod {
     /// The UID. A recreated pod has another one.
     pub uid: String,
-    /// Grows with every change of the pod, whoever makes it.
+    /// Grows with every change of the pod, by any client.
     pub version: u64,
     /// Whether it runs.
     pub state: PodState,
@@ -161,8 +161,8 @@ pub struct Peer {
     pub status: String,
     /// The generation of the peer's process, as far as this node knows it.
     pub generation: u64,
-    /// The generation of the peer's process from which this node has last pulled the schema. 0 if
-    /// this node has not pulled the schema from the peer since its own start.
+    /// The generation that the peer's process had when this node last pulled the peer's schema. 0
+    /// if this node has not pulled that schema since this node started.
     pub pulled_from_generation: u64,
 }
 

@@ -5,7 +5,7 @@
 pub struct Set {
     /// Its name.
     pub name: String,
-    /// Grows with every change of the StatefulSet, whoever makes it.
+    /// Grows with every change of the StatefulSet, by any client.
     pub version: u64,
     /// The number of pods that it should have.
     pub replicas: u32,
@@ -13,14 +13,13 @@ pub struct Set {
     pub flag: bool,
     /// Whether its template has the setting that holds the upgrade back.
     pub hold: bool,
-    /// Whether somebody other than the operator has set the Raft flag in the template, or the
-    /// setting that holds the upgrade back. The operator removes only settings that it has made
-    /// itself.
+    /// Whether the template has a Raft flag or a hold (the setting that holds the upgrade back)
+    /// that the operator did not set. The operator removes only settings that it has made itself.
     pub kept: bool,
     /// The hash of its template, without the operator's variables.
     pub template_hash: String,
-    /// What a person must do so that the owner of the StatefulSet, such as scylla-operator, does
-    /// not replace nodes by itself. `None` if the owner does not replace nodes.
+    /// Instructions for stopping the owner of the StatefulSet, such as scylla-operator, from
+    /// replacing nodes by itself. `None` if the owner does not replace nodes.
     pub replaces_nodes: Option<String>,
     /// Whether its update strategy is `OnDelete`: pods are recreated only when they are deleted.
     pub on_delete: bool,

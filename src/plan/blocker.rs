@@ -1,5 +1,5 @@
-//! Defines the reasons for which the operator waits. Each reason has one row, which status,
-//! conditions, events, metrics and the manual all use.
+//! Defines the reasons for which the operator waits. Each reason is one row of the table below. The
+//! status, conditions, events, metrics and the manual are all derived from that table.
 //!
 //! To add a reason, add its row below and run `UPDATE=1 cargo test --workspace --test plan`, which
 //! writes it into `docs/reference/reasons.md`.
@@ -13,13 +13,13 @@ use crate::{
 use k8s_openapi::jiff::Timestamp;
 use std::fmt;
 
-/// Who or what ends a wait.
+/// The way in which a wait ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Ends {
     /// A person decides when the wait ends. The wait is intended and never becomes a stall.
     ByDecision,
-    /// The wait ends with time, or with a change of spec that nobody has to make. It is intended
-    /// and never becomes a stall.
+    /// The wait is intended, needs no action and never becomes a stall. It ends by itself, or lasts
+    /// as long as spec asks for it, as with `dryRun`.
     AsSpecified,
     /// A person has to repair something.
     ByRepair,
@@ -68,9 +68,10 @@ impl<'a> Row<'a> {
     }
 }
 
-/// Each row has a comment, a name, fields, who ends the wait, and the text of the message. Never
-/// change the name of a released reason, because alerts and scripts of users may contain it. The
-/// comment is for the manual and must have a sentence that begins with "Ends".
+/// Defines [`Blocker`] from a table. Each row has a comment, a name, fields, a variant of [`Ends`],
+/// and the text of the message. Never change the name of a released reason, because alerts and
+/// scripts of users may contain it. The comment is for the manual and must have a sentence that
+/// begins with "Ends".
 macro_rules! blockers {
     ($($(#[doc = $doc:literal])+ $name:ident $({ $($field:ident: $type:ty),+ $(,)? })?: $ends:ident => $row:expr,)+) => {
         /// One reason for which the operator waits.
@@ -87,7 +88,7 @@ macro_rules! blockers {
                 match self { $(Self::$name { .. } => stringify!($name),)+ }
             }
 
-            /// Who or what ends the wait.
+            /// The way in which the wait ends.
             pub const fn ends(&self) -> Ends {
                 match self { $(Self::$name { .. } => Ends::$ends,)+ }
             }
@@ -147,8 +148,8 @@ blockers! {
     /// The run is cancelled. Ends when `spec.cancel` is unset: a new run begins.
     Cancelled: ByDecision => row("the upgrade was cancelled: unset spec.cancel to begin it again"),
 
-    /// Something must be fixed before the topology of this ScyllaDB cluster can move to Raft;
-    /// `group0-operator check` reports the same. Ends when it is fixed.
+    /// A problem prevents the topology of this ScyllaDB cluster from moving to Raft;
+    /// `group0-operator check` reports the same problem. Ends when the problem is fixed.
     ClusterNotReady { finding: Finding }: ByItself => row(if finding.nodes.is_empty() {
         finding.message.clone()
     } else {
@@ -174,8 +175,7 @@ blockers! {
     /// the topology needs this proof that every member is alive. Ends by itself if these members
     /// are alive.
     NoProofOfLife { hosts: Vec<HostId> }: ByItself => row(format!(
-        "waiting for heartbeats which show that these hosts are alive: {}; start those that are \
-         down",
+        "waiting for heartbeats to prove that these hosts are alive: {}; start those that are down",
         hosts.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
     )),
     /// A node was asked to move the topology to Raft, and no node reports the move yet. Ends by
@@ -198,8 +198,8 @@ blockers! {
          {until}"
     )),
 
-    /// A ScyllaDB cluster has permanently lost the majority of its voters, and something forbids its
-    /// recovery or interrupts it. Ends when the problem in the message is repaired.
+    /// A ScyllaDB cluster has permanently lost the majority of its voters, and the problem in the
+    /// message prevents or interrupts its recovery. Ends when that problem is fixed.
     RecoveryRefused { nodes: Vec<String>, why: String }: ByRepair => row(if nodes.is_empty() {
         why.clone()
     } else {
@@ -218,8 +218,9 @@ blockers! {
         "the recovery of group 0 waits for the end of this step, which may take hours: {step}"
     )).how_to("troubleshooting/scylladb-quorum-lost"),
 
-    /// A node obeys another operator with a newer epoch, so this operator has stopped acting. Ends
-    /// by itself: the next operator that acts claims an even newer epoch.
+    /// A node reports that another operator process with a newer epoch has taken over, so this
+    /// process has stopped acting. Ends by itself, when the next operator process to act claims an
+    /// even newer epoch.
     NewerOperator { node: PodName, epoch: u64 }: AsSpecified => row(format!(
         "another operator process has taken over, as {node} reports (epoch {epoch}): this process \
          has stopped acting"
@@ -273,9 +274,9 @@ blockers! {
     /// A StatefulSet starts its pods one after the other. Ends when it is recreated with
     /// `podManagementPolicy: Parallel`.
     OrderedReady { set: String }: ByRepair => row(format!(
-        "the StatefulSet {set} starts its pods one after the other, so that a pod which waits for \
-         others never becomes ready: delete it with --cascade=orphan and recreate it with \
-         podManagementPolicy: Parallel"
+        "the StatefulSet {set} starts its pods one after the other, so a pod that waits for later \
+         pods never becomes ready: delete the StatefulSet with --cascade=orphan and recreate it \
+         with podManagementPolicy: Parallel"
     )),
     /// Somebody else has set `GROUP0_CONSISTENT_CLUSTER_MANAGEMENT` or
     /// `GROUP0_CONSISTENT_CLUSTER_MANAGEMENT_HOLD` in a pod template that must have neither
@@ -303,7 +304,7 @@ blockers! {
     /// is right.
     Scaling { set: String, pods: usize, replicas: u32 }: ByItself => row(format!(
         "the StatefulSet {set} has {pods} pods and should have {replicas}: the upgrade continues \
-         when it has that number"
+         when the two numbers match"
     )),
     /// The PodDisruptionBudgets cannot be read. Ends when they are read.
     BudgetsUnknown { why: String }: ByItself => row(format!(
@@ -359,12 +360,13 @@ blockers! {
     /// check](../troubleshooting/wrong-config.md).
     FlagNotTaken { node: PodName }: ByItself => row(format!(
         "{node} runs without consistent_cluster_management, although its pod has this setting: \
-         check that the container passes its environment on, then restart the node"
+         check that the container passes its environment to the node's process, then restart the \
+         node"
     )).of(node),
     /// A pod has `consistent_cluster_management` without the setting that holds the upgrade back,
     /// so that its node could begin the upgrade by itself. This operator always sets both settings,
-    /// so the setting of this pod comes from another source. Ends when a cancelled run has removed
-    /// `consistent_cluster_management`.
+    /// so the setting of this pod comes from another source. Ends when a person cancels the run,
+    /// which removes `consistent_cluster_management`.
     LeftoverRun { node: PodName }: ByRepair => row(format!(
         "{node} has consistent_cluster_management without consistent_cluster_management_hold, so \
          it could begin the upgrade by itself: set spec.cancel, wait for phase Cancelled, then \
@@ -379,10 +381,10 @@ blockers! {
     PeerKnowsEarlierStart { by: PodName, of: PodName }: ByItself => row(format!(
         "{by} has not noticed the last restart of {of} yet"
     )).of(of),
-    /// A node has not compared its schema with another node since both started. Ends by itself,
-    /// when the two schemas have been compared.
+    /// A node has not compared its schema with that of another node since one of them last started.
+    /// Ends by itself, when the two schemas have been compared.
     SchemaNotExchanged { by: PodName, from: PodName }: ByItself => row(format!(
-        "{by} has not compared its schema with that of {from} since both started"
+        "{by} has not compared its schema with that of {from} since one of them last started"
     )).of(by),
     /// The clock of a node is off by more than a second. Ends when the clock is synchronized.
     ClockOff { node: PodName, millis: i64 }: ByRepair => row(format!(
@@ -440,8 +442,8 @@ blockers! {
         "the upgrade of {node} has failed: {cause}; the operator retries the upgrade; if it keeps \
          failing, fix the cause and restart the node"
     )).of(node),
-    /// A node is not a voter in the Raft configuration of a node that has completed the upgrade.
-    /// Ends by itself, when it is a voter there.
+    /// A node that has completed the upgrade does not list another node as a voter of group 0 yet.
+    /// Ends by itself, when its Raft configuration has that voter.
     NotVoter { node: PodName, of: PodName }: ByItself => row(format!(
         "{node} is not a voter of group 0 yet, as {of} reports"
     )).of(node),
@@ -532,13 +534,13 @@ blockers! {
             "the plan of this Group0Upgrade can no longer be withdrawn"
         }
     )).of(node).refuses_recovery("Fence"),
-    /// A survivor was lost while a recovery plan was carried out, and another plan follows. Ends
+    /// A survivor was lost during a recovery, so a new recovery plan replaces the current one. Ends
     /// when the new plan is approved.
     SurvivorLost { text: String }: ByItself => row(text).page("Approve"),
-    /// The recovery was to keep the Raft log of one survivor, and this survivor was lost. Only
-    /// another plan may choose another log. Ends when the new plan is approved.
+    /// The recovery had chosen the Raft log of one survivor to keep, and that survivor was lost.
+    /// Choosing another log needs a new plan. Ends when the new plan is approved.
     DonorLost { text: String }: ByItself => row(text).page("Approve"),
-    /// A host that a recovery plan excludes is alive, and the next plan counts it as a survivor.
+    /// A host is alive although a recovery plan excludes it. The next plan counts it as a survivor.
     /// Ends when the next plan is approved.
     Returned { text: String }: ByItself => row(text).page("Approve"),
     /// The longest remaining Raft log lacks entries that are known to be committed. Ends when a
@@ -575,15 +577,15 @@ blockers! {
     } else {
         format!("{node} is still in recovery mode, which ends with its next start: restart it")
     }).of(node).page("StrayRecovery"),
-    /// A host that was permanently removed answers, and its peers ignore it. Ends when the volume
-    /// and the pod of this host are deleted.
+    /// A permanently removed host is running, but its peers ignore it. Ends when the volume and the
+    /// pod of this host are deleted.
     ExcludedAlive { node: PodName, host: HostId }: ByRepair => row(format!(
         "{node} runs host {host}, which was permanently removed from the cluster, so the other \
          nodes ignore it: delete its volume claim and its pod, and a new node starts there"
     )).of(node).page("Replace"),
 }
 
-/// What a person has to approve.
+/// The step or plan that a person has to approve.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Approval {
     /// The request that moves the topology of a ScyllaDB cluster.
@@ -662,7 +664,7 @@ impl fmt::Display for Approval {
     }
 }
 
-/// Who removes lost hosts from the ring.
+/// The actor that removes lost hosts from the ring.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Remover {
     /// The operator, because `recovery.mode` is `Automatic`.
@@ -677,8 +679,8 @@ impl fmt::Display for Remover {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Operator => {
-                "the operator removes each lost node from the cluster if its loss is proven, once \
-                 no other node is in recovery mode or still upgrading"
+                "the operator removes each node whose loss is proven, as soon as no other node is \
+                 in recovery mode or still upgrading"
             }
             Self::HumanOrOperator => {
                 "remove the lost nodes from the cluster by hand, or set spec.recovery.mode to \
@@ -698,8 +700,8 @@ impl Blocker {
         self.row().node
     }
 
-    /// Returns the name of the recovery step or stall class whose page in the manual explains the
-    /// reason. Only reasons that are part of a recovery have one.
+    /// Returns the page of the manual that explains this reason, as the name of a recovery step or
+    /// a stall class. Returns `None` for reasons that are not part of a recovery.
     pub fn page(&self) -> Option<&'static str> {
         self.row().page
     }

@@ -2,8 +2,9 @@
 //! [`crate::quorum_loss`] makes the plan from the answers of the survivors. This module decides
 //! whether the operator may carry the plan out, and chooses the next task.
 //!
-//! The operator carries out only the procedure with the state `recovery`, and only if `spec` asks
-//! for it and a person has approved the plan. Otherwise it shows the plan, and people follow it.
+//! The operator automates only one of ScyllaDB's recovery procedures: the one that puts the nodes
+//! into the upgrade state `recovery`. It does so only if `spec` asks for it and a person has
+//! approved the plan. Otherwise it shows the plan, and people carry it out by hand.
 
 use super::{
     Action, Approval, Blocker, DatabaseRecovery, DatabaseTask, Journal, LastTask, approval_hash,
@@ -29,22 +30,22 @@ use uuid::Uuid;
 
 /// If a task shows no effect, it is repeated after this time. Each task may be carried out twice.
 const REPEAT_AFTER: SignedDuration = SignedDuration::from_secs(30);
-/// The same for the removal of a host, which may take hours. Meanwhile, the node refuses each
-/// repetition, and writes it into its log.
+/// The time after which a request to remove a host is repeated. It is long because a removal may
+/// take hours, during which the node refuses and logs each repeated request.
 const REPEAT_REMOVAL_AFTER: SignedDuration = SignedDuration::from_mins(5);
 /// A survivor that has not started after this time is reported like any other node that does not
 /// answer.
 const START_MAX: SignedDuration = SignedDuration::from_hours(1);
 const DIFFERENT_PROCEDURE: &str = "the operator does not carry out this plan, because its \
                                    procedure was never tested with a real cluster";
-const BEGUN_BY_HAND: &str = "the operator cannot carry out this plan, because the survivors \
-                             have already deleted the id of that group 0";
+const BEGUN_BY_HAND: &str = "the operator cannot carry out this plan, because the survivors have \
+                             already deleted the id of the old group 0";
 const SCHEMA_MOVES: &str =
     "the operator cannot carry out this plan, because the schema is still moving to Raft";
 const NOT_ORDERED: &str =
     "or set spec.recovery.carryOut to true, so that the operator carries out this plan";
 
-/// What a reconcile does about the recovery.
+/// The decision of one reconcile about the recovery.
 pub(super) enum Course {
     /// The recovery decides what happens.
     Recover(Plan),
@@ -171,9 +172,10 @@ fn obstacles(input: &PlanInput<'_>, lost: &BTreeSet<Uuid>) -> Vec<Refusal> {
     found
 }
 
-/// Reports why there is no plan now. During a recovery, the usual reason is that the operator has
-/// just restarted a survivor. Until this survivor answers, only its restart is reported, for at
-/// most [`START_MAX`]. If its pod cannot run, all reasons are reported at once.
+/// Reports why no recovery plan can be made now. During a recovery, the usual reason is that the
+/// operator has just restarted a survivor. In that case, reports only the restart until the
+/// survivor answers or [`START_MAX`] has passed. If the survivor's pod cannot run, reports all
+/// reasons without waiting.
 fn refused(input: &PlanInput<'_>, refusals: Vec<Refusal>) -> Course {
     let active = input.journal.active_database_recovery();
     let restarting = active
@@ -226,9 +228,9 @@ fn follow(input: &PlanInput<'_>, situation: &Situation, plan: &quorum_loss::Plan
             Some(report),
         );
     }
-    // While the schema moves to Raft, a recovery is allowed even if a majority of the voters is
-    // left. The first write of the recovery would overwrite the stored state of this move. The next
-    // reconcile would then refuse to continue.
+    // While the schema moves to Raft, people must recover by hand. A recovery is then allowed even
+    // with a majority of the voters left, but only because of the stored state of the move. The
+    // recovery's first write overwrites that state, so the next reconcile would refuse to continue.
     let answers = situation.nodes.iter().filter_map(|node| node.answer.as_ref().ok());
     if answers.into_iter().any(|facts| matches!(facts.schema, Progress::Moving(_))) {
         return by_hand(SCHEMA_MOVES);
@@ -327,9 +329,9 @@ fn carry_out(
     planned
 }
 
-/// Returns the hash by which a person approves a plan: SHA-256 of the id of the group 0 that has
-/// lost its majority and of the ids of the lost hosts, in hexadecimal digits. So the hash stays the
-/// same while the plan is carried out.
+/// Returns the hash by which a person approves a plan, as hexadecimal SHA-256. It covers only the
+/// id of the old group 0 and the ids of the lost hosts, so it stays the same while the plan is
+/// carried out.
 fn hash(group: GroupId, lost: &BTreeSet<HostId>) -> String {
     let lost: Vec<_> = lost.iter().map(ToString::to_string).collect();
     let text = format!("group {} without {}", group.0, lost.join(" "));

@@ -1,5 +1,5 @@
-//! Finds out why the upgrade makes no progress. Checks the classes of stalls in a fixed order, each
-//! by its evidence.
+//! Finds out why the upgrade makes no progress. Looks for evidence of each stall class, in a fixed
+//! order.
 
 use super::{
     Blocker, StallClass,
@@ -47,8 +47,8 @@ pub(super) fn find(input: &PlanInput<'_>, plan: &Plan) -> Option<(StallClass, St
 
 /// Whether only a recovery can remove a lost host. This function is called while no node that
 /// answers is in group 0. Once the nodes have enabled `SUPPORTS_RAFT_CLUSTER_MANAGEMENT`, they
-/// remove a host only through group 0, and the lost host may be the only member of group 0. The
-/// exception is a host that never finished joining.
+/// remove hosts only through group 0. They may be unable to join it, because the lost host may be
+/// its only member. A host that never finished joining the ring needs no recovery.
 ///
 /// Returns `false` while a node is in recovery mode, because a person may be at work on that node.
 pub(super) fn needs_a_lost_host_without_a_group(input: &PlanInput<'_>) -> bool {
@@ -66,7 +66,7 @@ pub(super) fn needs_a_lost_host_without_a_group(input: &PlanInput<'_>) -> bool {
         && input.cluster.dead.iter().any(|dead| is_in_ring(dead.host))
 }
 
-/// Returns the class of the stall that permanently lost nodes cause, with the evidence. Until the
+/// Returns the stall class and its evidence if permanently lost nodes cause the stall. Until the
 /// first node has completed the upgrade, the upgrade needs all nodes. From then on, a majority of
 /// the voters is enough.
 fn losses(input: &PlanInput<'_>, plan: &Plan) -> Option<(StallClass, String)> {
@@ -244,8 +244,9 @@ fn partitioned(input: &PlanInput<'_>) -> Option<(StallClass, String)> {
     evidence.or_else(receives_nothing).map(|evidence| (StallClass::Partitioned, evidence))
 }
 
-/// Returns for how long `node` has received nothing directly from `other`, if that is too long. A
-/// short time is normal, because failure detection probes the members in turn.
+/// Describes how long `node` has gone without a direct message from `other`, or returns `None` if
+/// that time is within the limit. A short gap is normal, because failure detection probes the
+/// members in turn.
 ///
 /// This check finds a broken connection between two nodes. Gossip does not show it: if `other`
 /// reaches some of its peers, they pass its heartbeats on, and all nodes see `other` up.
@@ -256,9 +257,9 @@ fn silent_for(input: &PlanInput<'_>, node: &ObservedNode, other: &ObservedNode) 
         return (signed(*ago) > limit).then(|| format!("for {} s", ago.as_secs()));
     }
     // `node` has received nothing from `other` since the last start of `node`. A restart counts as
-    // progress, so this silence is at least as long as the time since the last progress. If `node`
-    // has received nothing from any peer, it sees all of them down. [`partitioned`] has reported
-    // that before this check, so this check ignores it.
+    // progress, so this silence is at least as long as the time since the last progress. Skip a
+    // `node` that has received nothing from any peer: it sees all peers down, which [`partitioned`]
+    // has already reported.
     let since = input.journal.progress.as_ref().map_or(input.now, |progress| progress.since);
     let is_late = input.now.duration_since(since) >= limit;
     (is_late && !node.evidence.heard.is_empty()).then(|| "since its own start".to_owned())

@@ -1,7 +1,7 @@
 //! Checks the health of the cluster before each restart (the gate). The node that restarts next may
-//! be down. All other nodes must be healthy, and must see each other up in their present start.
-//! Each node must also have compared its schema with every node that it sees up, since both
-//! started.
+//! be down. All other nodes must be healthy, must see each other up, and must have noticed each
+//! other's latest restart. Each node must also have compared its schema with that of every peer
+//! that it sees up, after the latest start of either.
 //!
 //! It is not enough that a restarted node reports itself ready. Its peers must have noticed the
 //! restart, and no schema change may exist only on the node that is restarted next.
@@ -58,8 +58,8 @@ fn sees_up(a: &Member<'_>, b: &Member<'_>) -> bool {
     a.node.peers.get(&b.node.host).is_some_and(|peer| peer.up)
 }
 
-/// Returns a blocker if `a` does not see the present start of `b` up, or has not received the
-/// schema of `b` since that start.
+/// Returns a blocker if `a` sees `b` down, has not noticed the latest restart of `b`, or has not
+/// received the schema of `b` since that restart.
 fn disconnected(a: &Member<'_>, b: &Member<'_>) -> Option<Blocker> {
     let (by, of) = (a.name.clone(), b.name.clone());
     match a.node.peers.get(&b.node.host) {

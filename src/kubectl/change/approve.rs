@@ -17,8 +17,8 @@ pub(super) fn approve(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
     }
 }
 
-/// Returns the recovery that waits for approval, if there is one. The status also shows the last
-/// recovery, and one that people carry out by themselves.
+/// Returns the recovery that waits for approval, if there is one. Ignores a recovery in the status
+/// that needs no approval, such as a finished one or one that people carry out by hand.
 fn recovery<'a>(upgrade: &'a Upgrade<'_>) -> Option<&'a RecoveryStatus> {
     let recovery = upgrade.status.recovery.as_ref().filter(|it| !it.plan_hash.is_empty())?;
     let spec = &upgrade.object.spec;
@@ -35,11 +35,12 @@ fn plan(upgrade: &Upgrade<'_>, recovery: &RecoveryStatus) -> Result<Change, Refu
     if upgrade.object.spec.recovery.approved_plan_hash.as_ref() == Some(hash) {
         return Err(already(upgrade, "the plan of the recovery"));
     }
-    let first = "Cut the lost nodes off before you approve, as the first step of the plan says.";
+    let first = "Cut the lost nodes off from the network before you approve: see the first step of \
+                 the plan.";
     let is_database = upgrade.object.spec.cluster_ref.moves_on_request();
     let follows = [
         "The operator removes the lost hosts permanently: none of them can ever return. Schema \
-         changes that only they have are lost.",
+         changes that exist only on these hosts are lost.",
         "Each survivor is restarted, one at a time. Schema changes may fail until the recovery \
          ends.",
     ];
@@ -72,7 +73,7 @@ fn run(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
     };
     Ok(Change {
         subject: run_id.clone(),
-        summary: format!("approve that run {run_id} passes its point of no return"),
+        summary: format!("allow run {run_id} to pass its point of no return"),
         shown: upgrade.status.plan.clone(),
         follows: vec![follows.into()],
         patches: vec![json!({"approvedRunID": run_id})],

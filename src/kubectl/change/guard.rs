@@ -50,7 +50,8 @@ pub(super) fn set_aside(
         expires_at: Time(until),
     });
     let mut follows = vec![format!(
-        "The upgrade may continue until {until:.0} although {guard} refuses. The history of the run records the reason."
+        "Until {until:.0}, the upgrade may continue even if the guard {guard} fails. The history \
+         of the run records your reason."
     )];
     let waits_for = &upgrade.status.blocked_by;
     if refusing(waits_for).as_ref() != Some(&guard) {

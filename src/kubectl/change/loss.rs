@@ -27,14 +27,14 @@ pub(super) fn confirm_dead(
     }
     let Some(since) = lost.since.as_ref().map(|since| since.0) else {
         return Err(Refusal::NotNow(format!(
-            "other nodes still see {name} up, so it is not lost. If its machine is off for good, \
-             wait until they have noticed"
+            "other nodes still see {name} up, so it is not lost. If its machine is permanently \
+             off, wait until they see it down"
         )));
     };
     if spec.confirm_dead.len() >= MAX_DECLARED {
         return Err(Refusal::NotNow(format!(
-            "spec.recovery.confirmDead has {MAX_DECLARED} hosts already: remove those that were \
-             recovered"
+            "spec.recovery.confirmDead has {MAX_DECLARED} hosts already: remove the hosts whose \
+             recovery is finished"
         )));
     }
     let declared = ConfirmedDead { host_id: id.clone(), reason: reason.into() };
@@ -45,7 +45,8 @@ pub(super) fn confirm_dead(
         "It counts as permanently lost now.".to_owned()
     } else {
         format!(
-            "It counts as permanently lost from {counts_at:.0} on, unless it shows a sign of life."
+            "It counts as permanently lost at {counts_at:.0}, unless it shows a sign of life \
+             before then."
         )
     };
     Ok(Change {

@@ -1,5 +1,5 @@
-//! Decides whether a command makes sense for an upgrade as it is now, what it changes in `spec`, and
-//! what follows. These decisions are pure: [`super::write`] carries them out.
+//! Checks whether a command is valid in the current state of an upgrade, and computes its change to
+//! `spec` and the consequences. This module does no I/O: [`super::write`] applies the change.
 
 mod approve;
 mod guard;
@@ -48,8 +48,8 @@ pub enum Request {
 /// A change of `spec` that makes sense now.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Change {
-    /// Identifies what the person agrees to, such as the hash of a plan. If it has changed before
-    /// the change is written, the person has to decide again.
+    /// Identifies what the person agrees to, such as the hash of a plan. If this value is different
+    /// by the time of the write, the person has to confirm again.
     pub subject: String,
     /// The effect of the change, as a sentence without its subject.
     pub summary: String,
@@ -109,7 +109,7 @@ pub fn decide(
     }?;
     if object.spec.paused && !matches!(request, Request::Resume | Request::Retry) {
         change.follows.push(format!(
-            "The upgrade is paused, so the operator acts on this only after: {}",
+            "The upgrade is paused, so the operator acts on this only after you run: {}",
             command(object, "resume")
         ));
     }
@@ -136,8 +136,9 @@ impl<'a> Upgrade<'a> {
         Self { object, name: object.name_any(), phase: status.phase, status }
     }
 
-    /// Whether the run has passed its point of no return. A journal has no such time if the
-    /// operator found the upgrade in progress, so the phase counts as well.
+    /// Whether the run has passed its point of no return. Also checks the phase, because
+    /// `point_of_no_return_at` is not set if the upgrade was already in progress when the operator
+    /// first saw it.
     fn only_goes_forward(&self) -> bool {
         self.status.point_of_no_return_at.is_some()
             || matches!(self.phase, Phase::Forming | Phase::Synchronizing | Phase::Complete)
@@ -159,8 +160,8 @@ impl<'a> Upgrade<'a> {
     }
 }
 
-/// Asks whether the known name is meant that this text most resembles. Returns nothing if none does.
-/// The question follows another sentence.
+/// Returns " Did you mean NAME?" with the known name that is most similar to `text`, or an empty
+/// string if no name is similar. The leading space lets the caller append it to a sentence.
 pub fn meant(text: &str, known: impl IntoIterator<Item = String>) -> String {
     near(text, known).map_or_else(String::new, |name| format!(" Did you mean {name}?"))
 }

@@ -16,14 +16,14 @@ pub(super) fn pause(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
     let begun = if nodes_go_on {
         "The nodes finish the upgrade by themselves: a pause does not stop them."
     } else {
-        "What has begun ends by itself, such as the restart of a pod."
+        "An action that is in progress, such as the restart of a pod, still finishes."
     };
     Ok(change(
         upgrade,
         "pause the upgrade",
         vec![
-            "The operator begins no action any more. It goes on watching, but detects no stall and \
-             plans no recovery."
+            "The operator starts no new action. It keeps watching, but detects no stall and plans \
+             no recovery."
                 .into(),
             begun.into(),
             format!("To continue: {}", command(upgrade.object, "resume")),
@@ -95,7 +95,7 @@ pub(super) fn retry(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
     let halted = upgrade.status.halted.as_ref().filter(|it| Some(it.generation) == generation);
     let Some(halt) = halted else {
         return Err(Refusal::NotNow(format!(
-            "there is nothing to retry for {}: the operator repeats by itself what has failed, and \
+            "there is nothing to retry for {}: the operator retries failed actions by itself, and \
              {}",
             upgrade.name,
             upgrade.situation()
@@ -103,7 +103,7 @@ pub(super) fn retry(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
     };
     if spec.paused {
         return Err(Refusal::NotNow(format!(
-            "{} is paused, and the operator tries again when it continues: {}",
+            "{} is paused; the operator tries again when you resume it: {}",
             upgrade.name,
             command(upgrade.object, "resume")
         )));
@@ -114,8 +114,8 @@ pub(super) fn retry(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
         &format!("restart {} with the Raft flag again", halt.pod_name),
         vec![
             format!("The last attempt failed: {}. Fix the cause first.", halt.why),
-            "The operator begins again with the first pod. If that fails again, it rolls the pod \
-             back again."
+            "The operator begins again with the first pod. If that pod fails again, the operator \
+             rolls it back."
                 .into(),
         ],
         vec![json!({"paused": true}), json!({"paused": false})],
@@ -125,8 +125,8 @@ pub(super) fn retry(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
 fn retry_cancelled(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
     let patches = vec![json!({"cancel": false})];
     if upgrade.only_goes_forward() {
-        let follows = "The upgrade continues, as it did before: it had passed its point of no \
-                       return when it was cancelled.";
+        let follows = "The upgrade continues. The cancellation had no effect, because it came \
+                       after the point of no return.";
         return Ok(change(upgrade, "withdraw the cancellation", vec![follows.into()], patches));
     }
     if upgrade.phase != Phase::Cancelled {

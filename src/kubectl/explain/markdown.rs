@@ -1,5 +1,5 @@
-//! Shows Markdown as text for a terminal, as far as the manual uses it: headings, paragraphs, lists,
-//! tables and code.
+//! Renders Markdown as text for a terminal. Supports only the elements that the manual uses:
+//! headings, paragraphs, lists, tables and code.
 
 use crate::{
     check::report::aligned,

@@ -1,5 +1,5 @@
-//! `kubectl group0 explain`: what a reason, a guard, a class of stalls or a step of a recovery means,
-//! with the page of the manual about it.
+//! `kubectl group0 explain`: explains a reason, a guard, a stall class or a recovery step, and
+//! shows its page of the manual.
 
 mod markdown;
 mod pages;
@@ -71,9 +71,9 @@ fn reason(name: &str) -> Option<String> {
     let (_, ends, meaning) = Blocker::REFERENCE.iter().find(|(code, ..)| *code == name)?;
     let ends = match ends {
         Ends::ByDecision => "A person decides when this wait ends.",
-        Ends::AsSpecified => "This wait ends by itself, as `spec` says.",
+        Ends::AsSpecified => "This wait is intended and never counts as a stall.",
         Ends::ByRepair => "A person has to repair something.",
-        Ends::ByItself => "This wait usually ends by itself. If nothing moves, the upgrade stalls.",
+        Ends::ByItself => "This wait usually ends by itself. If it does not, the upgrade stalls.",
     };
     Some(format!("\n{}\n\n{ends}\n", meaning.trim()))
 }
@@ -82,7 +82,7 @@ fn reason(name: &str) -> Option<String> {
 fn guard(name: &str) -> Option<String> {
     let guard = Guard::refusing_with(name)?;
     let can = if guard.may_be_overridden() {
-        format!("To let an upgrade continue for some time: `{NAME} override {}`.", guard.name())
+        format!("To override it for a limited time: `{NAME} override {}`.", guard.name())
     } else {
         "It cannot be overridden.".into()
     };
@@ -90,8 +90,9 @@ fn guard(name: &str) -> Option<String> {
     Some(format!("\nThe guard `{guard}` demands this: {meaning}. {can}\n"))
 }
 
-/// Returns the page about a topic: its own page, or else the first one to which the description of
-/// the reason leads, or that mentions the topic.
+/// Returns the page of the manual about a topic. Tries in this order: the topic's own page, the
+/// first page that its description links to, the page on overrides (for a guard that can be
+/// overridden), and the first page that mentions the topic.
 fn page_about(name: &str) -> Option<(&'static str, &'static str)> {
     let is_own = |path: &&(&str, &str)| path.0 == runbook(name);
     let linked = Blocker::REFERENCE.iter().find(|(code, ..)| *code == name);

@@ -70,10 +70,10 @@ impl Audit<'_> {
             .then(|| "to recover the cluster without approval".into())
     }
 
-    /// Returns a violation if a majority of the voters answers. A recovery beside this majority
-    /// would split the cluster. There are two exceptions. If a member is lost while the schema or
-    /// the topology moves to Raft, only a recovery can end the move. And once a survivor has
-    /// forgotten the former group 0, the recovery must be finished.
+    /// Returns a violation if a majority of the voters answers. A recovery would then create a
+    /// second group 0 and split the cluster. There are two exceptions. If a member is lost while
+    /// the schema or the topology moves to Raft, only a recovery can end the move. And once a
+    /// survivor has deleted its state of the former group 0, the recovery must run to its end.
     fn without_majority(&self) -> Option<String> {
         let is_moving = |progress: &Progress| matches!(progress, Progress::Moving(_));
         let is_stuck =
@@ -85,8 +85,9 @@ impl Audit<'_> {
             .then(|| "to recover the cluster although a majority of its voters answers".into())
     }
 
-    /// Returns a violation if a host that is declared lost answers. Once a survivor has forgotten
-    /// the former group 0, the recovery must be finished, and such an answer no longer matters.
+    /// Returns a violation if a host answers although it is declared lost. Such an answer is
+    /// ignored once a survivor has deleted its state of the former group 0, because the recovery
+    /// must then run to its end.
     fn lost_are_silent(&self) -> Option<String> {
         let mut answering = self.observed.nodes.values().filter_map(|view| match &view.node {
             Part::Known { value, age } if age.unsigned_abs() <= ALIVE => Some(value.host),

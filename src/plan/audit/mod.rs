@@ -128,9 +128,9 @@ impl Audit<'_> {
         is_inside && goes_on
     }
 
-    /// Whether the next restart of this node ends its recovery mode, because the recovery plan that
-    /// ordered this mode was withdrawn. The node then rejoins its group. The group may have no
-    /// majority without the node, so the restart is allowed even if other nodes do not serve.
+    /// Whether this node is in recovery mode for a withdrawn recovery plan, and leaves that mode
+    /// with its next restart. The node then rejoins its group. The group may have no majority
+    /// without the node, so the restart is allowed even if other nodes do not serve.
     fn leaves_recovery(&self, restarted: &PodName) -> bool {
         let node = self.observed.nodes.get(restarted).and_then(|view| view.node.known());
         node.is_some_and(|node| {
@@ -182,7 +182,7 @@ impl Audit<'_> {
         })
     }
 
-    /// Returns a violation if the plan recreates a pod without need after the point of no return. A
+    /// Returns a violation if the plan needlessly recreates a pod after the point of no return. A
     /// pod needs to be recreated if it runs without the Raft flag
     /// (`consistent_cluster_management`). It also needs to be recreated if it cannot run and its
     /// template has changed since the pod was created.
@@ -339,8 +339,8 @@ impl Audit<'_> {
         !is_in_ring && !votes && groups().any(|group| group.learners.contains(&host))
     }
 
-    /// Returns a member of the cluster that answers in none of the observed pods, if there is one.
-    /// Members are the hosts that other members report. Hosts that were removed or that a recovery
+    /// Returns a cluster member that does not answer from any observed pod, if there is one. A host
+    /// counts as a member if another member reports it. Hosts that were removed or that a recovery
     /// plan excludes do not count.
     fn member_away(&self) -> Option<HostId> {
         let members = self.nodes().filter(|node| !self.is_removed(node.host));
@@ -423,9 +423,9 @@ impl Audit<'_> {
         record.is_some_and(|record| record.evidence.is_some() || is_declared())
     }
 
-    /// Returns a violation if the plan deletes or changes the recorded point of no return, the id
-    /// or the start of the run, or the epoch. It is also a violation if the plan changes a pod
-    /// template, or restarts or replaces a node, while another `Group0Upgrade` owns a StatefulSet.
+    /// Returns a violation if the plan deletes or changes one of these recorded values: the point
+    /// of no return, the run's id, its start time, or the epoch. While another `Group0Upgrade` owns
+    /// a StatefulSet, the plan also must not change a pod template, or restart or replace a node.
     fn recorded_facts_stay(&self) -> Option<String> {
         let (before, after) = (self.before, &self.plan.journal);
         let kept =

@@ -50,8 +50,8 @@ pub(super) fn is_of_recovery(observed: &Observation, plan: &Plan, node: &PodName
     })
 }
 
-/// Returns a violation if the choices of a frozen recovery plan change. Only a plan with a higher
-/// number may replace it.
+/// Returns a violation if a recorded recovery plan, or a decision made for it (such as its donor),
+/// changes. Only a plan with a higher number may replace the recorded plan.
 fn plan_is_unchanged(before: &Journal, plan: &Plan) -> Option<String> {
     let former = before.recovery.as_ref()?;
     let Some(next) = plan.journal.recovery.as_ref() else {
@@ -173,7 +173,7 @@ impl Audit<'_> {
             .any(|(_, node)| node.host == host || node.peers.get(&host).is_some_and(|peer| peer.up))
     }
 
-    /// Returns a violation if a recovery continues although a host that it excludes is alive. The
+    /// Returns a violation if a recovery continues although one of its excluded hosts is alive. The
     /// operator must withdraw such a recovery, unless it has passed its point of no return.
     /// Excluded hosts that a node has already removed permanently are ignored.
     fn excluded_hosts_are_dead(&self) -> Option<String> {

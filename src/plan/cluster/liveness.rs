@@ -92,13 +92,12 @@ fn update_evidence(
     };
 }
 
-/// Returns what the pod of this host proves to be lost: the volume, the Kubernetes node, or
-/// neither.
+/// Returns the loss that this host's pod proves: that of the volume, that of the Kubernetes node,
+/// or none.
 ///
-/// If another host has answered in the pod since, the pod proves nothing about this host. If the
-/// pod was recreated since the host last answered, it may run on another Kubernetes node than the
-/// host did. The loss of that Kubernetes node then proves nothing, but the loss of the volume is
-/// still proof.
+/// If another host now runs in the pod, the pod proves nothing about this host. If the pod was
+/// recreated since the host last answered, it may have moved to a different Kubernetes node. The
+/// loss of that Kubernetes node then proves nothing, but the loss of the volume is still proof.
 fn loss_of(journal: &Journal, host: HostId, name: Option<&PodName>, pod: &Pod) -> Option<Loss> {
     let last = journal.node(name?);
     let is_its_pod = last.host_pod.as_ref() == Some(&pod.uid);
@@ -267,9 +266,10 @@ impl<'a> Liveness<'a> {
         })
     }
 
-    /// Whether it is certain that this host has no pod. If the journal knows the pod in which the
-    /// host ran, another host must have answered in that pod since. Otherwise every pod must belong
-    /// to another host: a pod in which no host has ever answered could belong to this host.
+    /// Whether it is certain that this host has no pod. If the journal knows the host's last pod,
+    /// this is certain once another host has answered in that pod. Otherwise it is certain only if
+    /// every pod is known to belong to another host. A pod that has never answered could still be
+    /// this host's.
     fn has_no_pod(&self, host: HostId, record: &UnresponsiveHost) -> bool {
         match &record.pod {
             Some(pod) => self.journal.node(pod).host != Some(host),
@@ -298,7 +298,7 @@ impl<'a> Liveness<'a> {
         if record.evidence.is_some() || self.is_declared(host) {
             return format!(
                 "it has been unresponsive for {} s, and spec.recovery.deadAfter requires {} s; \
-                 wait for that time, or start this host again",
+                 wait until then, or start this host again",
                 self.now.duration_since(since).as_secs(),
                 self.dead_after().as_secs()
             );

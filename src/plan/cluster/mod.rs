@@ -27,9 +27,8 @@ pub(super) struct Cluster {
     pub dead: Vec<DeadHost>,
     /// Learners that were lost while they joined. They have no data yet.
     pub orphaned_learners: Vec<DeadHost>,
-    /// Members that run in no pod: they do not answer, and no peer sees them up, although a node
-    /// answers in every pod. Empty while a pod does not answer, because any of these members could
-    /// run there.
+    /// Members that have no pod: every pod answers, but none as one of these members, and no peer
+    /// sees them up. Empty while any pod does not answer, because such a member could run there.
     pub missing: BTreeSet<HostId>,
     /// Members that have been unresponsive for `recovery.deadAfter`, and whose loss is neither
     /// proven nor declared by a person.
@@ -101,9 +100,9 @@ pub(super) fn names<'a>(lost: impl Iterator<Item = &'a DeadHost>) -> Vec<String>
     names
 }
 
-/// Returns the hosts that nodes report as permanently removed. The report of a node is ignored if
-/// the node was itself removed by a later recovery. Each recovery increases the number of the group
-/// (`incarnation`), which shows which of two nodes has the later information.
+/// Returns the hosts that nodes report as permanently removed. Ignores the report of a node that a
+/// later recovery has removed. Each recovery increases the group's `incarnation`, so the node with
+/// the higher value has the newer information.
 pub(crate) fn removed(observed: &Observation) -> BTreeSet<HostId> {
     let nodes = || observed.nodes.values().filter_map(|view| view.node.known());
     let is_later = |other: &ObservedNode, node: &ObservedNode| {
