@@ -31,8 +31,8 @@ pub fn wrapped(text: &str, first: &str, rest: &str, width: usize) -> String {
     lines + &line + "\n"
 }
 
-/// The width for text on standard output: that of the terminal up to [`WIDTH`], or [`WIDTH`] if
-/// standard output is no terminal.
+/// Returns the width for text on standard output: the terminal's width, but at most [`WIDTH`].
+/// Returns [`WIDTH`] if standard output is not a terminal.
 pub fn text_width() -> usize {
     if io::stdout().is_terminal() { size().0.clamp(WIDTH_MIN, WIDTH) } else { WIDTH }
 }
@@ -115,9 +115,9 @@ pub fn write(text: &str) {
     let _ = out.write_all(text.as_bytes()).and_then(|()| out.flush());
 }
 
-/// Cuts each line to the width of the terminal, because a wrapped line would take more rows than
-/// the next text clears. Keeps one row less than the terminal has, for the cursor. Colours take no
-/// columns.
+/// Cuts each line to the width of the terminal, because the next redraw would not clear the extra
+/// rows of a wrapped line. Drops the lines that do not fit, and leaves one row free for the cursor.
+/// Colour codes do not count towards the width.
 fn fitted(text: &str, columns: usize, rows: usize) -> String {
     text.lines().take(rows.saturating_sub(1).max(1)).map(|line| cut(line, columns) + "\n").collect()
 }

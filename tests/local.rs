@@ -1,7 +1,7 @@
 //! Tests `group0-operator local`: its error messages for mistakes of the user and for machines on
 //! which it cannot run, and the files that it leaves in its folder.
 
-#![expect(clippy::unwrap_used, reason = "in tests a panic is how a failure is told")]
+#![expect(clippy::unwrap_used, reason = "in tests a panic reports a failure")]
 
 use std::{
     fs,

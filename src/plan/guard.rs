@@ -15,12 +15,12 @@ const MAX_CLOCK_OFFSET: SignedDuration = SignedDuration::from_secs(1);
 /// below this.
 const MIN_DISK_FREE: u64 = 64 << 20;
 
-/// The maximum number of characters that are recorded of an overridden guard and its reason. The
-/// limit is needed because the history keeps the records of ten runs.
+/// The maximum length, in characters, of the record of an override: the guard's name and the reason
+/// given for it. The limit is needed because the history keeps the records of ten runs.
 const MAX_OVERRIDE_CHARS: usize = 300;
 
-/// The name of the safety check that forbids a recovery if no surviving log has all entries that
-/// are known to be committed.
+/// The name of the safety check that forbids a recovery if every survivor's log lacks some entry
+/// that is known to be committed.
 pub const DONOR_BEHIND: &str = "DonorBehindKnownCommit";
 
 /// When a guard is evaluated.
@@ -34,11 +34,12 @@ pub enum GuardTiming {
     Start,
 }
 
-/// The guards, one in each row. A row has the condition as the manual shows it, the name in
+/// Defines the guards, one per row. A row lists: the condition as the manual shows it, the name in
 /// `spec.overrides`, when the guard is evaluated, whether a person may override it, and the
-/// function that returns why it refuses. The names in brackets are the reasons that a refusal
-/// shows; without brackets, the reason is the guard's name. A guard that reads the StatefulSets can
-/// also show `SetUnknown`. To add a guard, add its row and write that function.
+/// function that returns its blockers. Names in parentheses in the condition are the reason codes
+/// that the guard reports when it fails. If there are none, the reason code is the guard's name. A
+/// guard that reads the StatefulSets can also report `SetUnknown`. To add a guard, add its row and
+/// write its function.
 macro_rules! guards {
     ($($(#[doc = $doc:literal])+ $name:ident: $timing:ident, $may_be_overridden:literal => $refuse:expr,)+) => {
         /// One condition that must hold.
@@ -49,7 +50,7 @@ macro_rules! guards {
             /// All guards, in the order in which they are evaluated.
             pub const ALL: &[Self] = &[$(Self::$name),+];
 
-            /// What must hold, for the manual.
+            /// Returns the condition that the guard checks, as the manual shows it.
             pub const fn meaning(self) -> &'static str {
                 match self { $(Self::$name => concat!($($doc),+),)+ }
             }
@@ -59,9 +60,9 @@ macro_rules! guards {
                 match self { $(Self::$name => GuardTiming::$timing,)+ }
             }
 
-            /// Whether a person may override it. Two kinds of guards cannot be overridden. The
-            /// first prevents two operators from acting at once. The second requires that every
-            /// node answers and is in the state in which the upgrade begins.
+            /// Whether a person may override this guard. Two kinds of guards cannot be overridden:
+            /// those that prevent two operators from acting at once, and those that require every
+            /// node to answer and to be in the initial upgrade state.
             pub const fn may_be_overridden(self) -> bool {
                 match self { $(Self::$name => $may_be_overridden,)+ }
             }
@@ -109,14 +110,14 @@ guards! {
 }
 
 impl Guard {
-    /// Returns the name of the guard in `spec.overrides`, in `status.plan` and in the history. The
-    /// reasons for a refusal have names of their own, [`Blocker::code`].
+    /// Returns the name of the guard in `spec.overrides`, in `status.plan` and in the history. It
+    /// may differ from the reason code ([`Blocker::code`]) that the guard reports when it fails.
     pub fn name(self) -> String {
         format!("{self:?}")
     }
 
-    /// Returns the guard whose refusal shows this reason, a [`Blocker::code`]. Returns `None` if
-    /// several guards show it, or none.
+    /// Returns the guard that reports this reason code ([`Blocker::code`]) when it fails. Returns
+    /// `None` unless exactly one guard reports the code.
     pub fn refusing_with(reason: &str) -> Option<Self> {
         let of_other_name = match reason {
             "NotOnDelete" => Some(Self::OnDelete),
@@ -132,8 +133,8 @@ impl Guard {
     }
 }
 
-/// Returns the names of the guards that a person may override: those of the rolling restart and the
-/// one of a recovery.
+/// Returns the names of the guards that a person may override, both for the rolling restart and for
+/// a recovery.
 pub fn overridable() -> Vec<String> {
     let of_a_roll =
         Guard::ALL.iter().filter(|guard| guard.may_be_overridden()).map(|guard| guard.name());
@@ -253,8 +254,8 @@ fn scaling(input: &PlanInput<'_>) -> Vec<Blocker> {
     })
 }
 
-/// Passes if there are no pods, because no budget can select any. The guard `NodesReachable`
-/// reports missing pods.
+/// Checks the PodDisruptionBudget. The check passes if there are no pods, because a budget then has
+/// nothing to select. The guard `NodesReachable` reports missing pods.
 fn budget(input: &PlanInput<'_>) -> Vec<Blocker> {
     if input.observed.nodes.is_empty() {
         return Vec::new();
@@ -305,10 +306,10 @@ fn state(member: &Member<'_>) -> Option<Blocker> {
     }
 }
 
-/// Refuses a pod that has `consistent_cluster_management` without the setting that holds the
-/// upgrade back. Its node would begin the upgrade by itself as soon as all nodes have
-/// `consistent_cluster_management`. This operator always sets both settings, so the
-/// setting of this pod comes from another source.
+/// Returns a blocker if the pod has `consistent_cluster_management` without the hold, the setting
+/// that keeps a node from starting the upgrade. The node would begin the upgrade by itself as soon
+/// as all nodes have `consistent_cluster_management`. This operator always sets both settings, so
+/// somebody else configured this pod.
 fn leftover(member: &Member<'_>) -> Option<Blocker> {
     let left = member.pod.flag && !member.pod.hold;
     left.then(|| Blocker::LeftoverRun { node: member.name.clone() })
@@ -339,8 +340,8 @@ fn disk(member: &Member<'_>) -> Option<Blocker> {
     Some(Blocker::DiskFull { node: member.name.clone(), free })
 }
 
-/// Passes while a node is unhealthy. The host of such a node is not among `members`, so it would
-/// look like a foreign one.
+/// Checks for foreign hosts in the cluster. The check passes while any node is unhealthy: that
+/// node's host is missing from `members`, so it would be mistaken for a foreign host.
 fn foreign_members(input: &PlanInput<'_>) -> Vec<Blocker> {
     let members = members(input);
     if members.len() != input.observed.nodes.len() {

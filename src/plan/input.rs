@@ -26,7 +26,7 @@ pub(super) struct PlanInput<'a> {
     pub cluster: &'a Cluster,
 }
 
-/// What to do, what to remember and what to report.
+/// The result of planning: the actions to carry out, the journal to store and the status to report.
 #[derive(Clone, Debug, PartialEq)]
 #[must_use]
 pub struct Plan {
@@ -34,7 +34,7 @@ pub struct Plan {
     pub actions: Vec<Action>,
     /// The journal, which is stored before the first action.
     pub journal: Journal,
-    /// What to report, and the reasons for a wait.
+    /// The status to report, with the reasons for a wait.
     pub report: Report,
     /// When to reconcile again, unless something changes earlier.
     pub reconcile_at: Timestamp,
@@ -49,7 +49,7 @@ pub struct Plan {
 pub struct Report {
     /// The phase.
     pub phase: Phase,
-    /// What it waits for, the most important first.
+    /// The reasons why the upgrade waits, the most important first.
     pub blockers: Vec<Blocker>,
     /// Why the upgrade makes no progress, once this counts as a stall.
     pub stall: Option<Stall>,
@@ -80,7 +80,7 @@ pub struct DatabaseRecoveryReport {
 pub struct Stall {
     /// Its class.
     pub class: StallClass,
-    /// What was observed.
+    /// The observations that show the stall, as text.
     pub evidence: String,
     /// Since when the upgrade has made no progress.
     pub since: Timestamp,
@@ -124,9 +124,9 @@ impl Plan {
         self
     }
 
-    /// Returns the path of the manual's page about the present situation. If a blocker has a page
-    /// of its own, returns that page. Otherwise returns the page on the recovery's present step. If
-    /// no recovery is in progress, returns the page on the stall.
+    /// Returns the path of the manual page for the current situation. This is the page of a
+    /// blocker, if any blocker has one. Otherwise it is the page on the current recovery step or,
+    /// if no recovery is in progress, the page on the stall.
     pub fn runbook(&self) -> Option<String> {
         let of_blocker = self.report.blockers.iter().find_map(Blocker::page).map(str::to_owned);
         let recovery =

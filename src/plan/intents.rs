@@ -17,9 +17,9 @@ pub(super) fn newer_operator(input: &PlanInput<'_>) -> Option<Blocker> {
     input.observed.nodes.iter().find_map(newer)
 }
 
-/// Delays the plan's own actions if others must come first. These record the owner of the
-/// StatefulSets, claim the epoch, or prevent an earlier action from taking effect late. The plan's
-/// own actions also wait while the outcome of an earlier action is open.
+/// Delays the plan's actions while preparatory actions are needed. Preparatory actions record the
+/// owner of the StatefulSets, claim the epoch, or prevent an earlier action from taking effect
+/// late. The plan's actions also wait while the outcome of an earlier action is unknown.
 pub(super) fn settle(input: &PlanInput<'_>, plan: Plan) -> Plan {
     let open = open(input, &plan);
     let first: Vec<Action> = owning(input).into_iter().chain(claiming(input)).collect();
@@ -88,10 +88,10 @@ pub(super) fn matters(input: &PlanInput<'_>, plan: &Plan, intent: &Intent) -> bo
     intent.action.pod().is_none_or(is_survivor)
 }
 
-/// Called when no earlier action is open. Returns the plan with its actions, which begin now. There
-/// is one exception: if the plan orders the same restart as the last time, it waits until
-/// `RECONCILE_EVERY` has passed since that order. The restart may have happened without being
-/// visible yet.
+/// Returns the plan with its actions, so that they begin now. Call this only if the plan need not
+/// wait for an earlier action. There is one exception: a plan that repeats the last restart waits
+/// until `RECONCILE_EVERY` has passed since that restart was ordered, because the restart may have
+/// happened without being visible yet.
 fn at_last(input: &PlanInput<'_>, mut plan: Plan) -> Plan {
     if let Some(restart) =
         input.journal.last_restart.as_ref().filter(|restart| plan.actions.contains(&restart.action))
@@ -123,12 +123,14 @@ fn waiting_for(input: &PlanInput<'_>, mut plan: Plan, action: &Action) -> Plan {
     Plan { actions: Vec::new(), journal: input.journal.clone(), new_run: false, ..plan }
 }
 
-/// Whether this action has taken effect or can no longer do so. For a recreation, a restart or a
-/// change of a template, this is proven by a newer version of the object, a newer start or epoch of
-/// the node, or the removal of the pod. Every other action counts as over at once.
+/// Whether this action has taken effect or can no longer do so. Recreating a pod or changing a
+/// template is over once the object has a newer version. A restart is over once the node reports a
+/// newer generation or epoch. An action on a pod is also over once the pod is no longer part of the
+/// cluster. Every other action counts as over at once.
 ///
-/// Returns `false` for a placeholder ([`Action::is_lost`]). The journal drops the placeholder once
-/// the operator has given the pod or the StatefulSet a newer version.
+/// Returns `false` for a placeholder, which stands for an action that another operator may have
+/// begun ([`Action::is_lost`]). The journal drops the placeholder once this operator has given the
+/// pod or the StatefulSet a newer version.
 pub(super) fn is_over(seen: &Observation, intent: &Intent) -> bool {
     let is_gone = |name: &PodName| !seen.nodes.contains_key(name);
     let known =

@@ -63,7 +63,7 @@ use database_recovery::Course;
 use input::PlanInput;
 use k8s_openapi::jiff::Timestamp;
 
-/// What to do about this cluster now.
+/// Returns the plan for this reconcile of the cluster.
 pub fn plan(
     spec: &Group0UpgradeSpec,
     observed: &Observation,

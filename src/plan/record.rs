@@ -38,18 +38,18 @@ pub(super) fn update(liveness: &Liveness<'_>) -> Journal {
     journal
 }
 
-/// Records since when the upgrade has made no progress. This time starts again when the state of a
-/// node, a pod or a pod template changes. It also starts again when the planned actions change, or
-/// when an intended wait, such as a pause, begins or ends.
+/// Records the time of the upgrade's last progress. A change in the state of a node, a pod or a pod
+/// template counts as progress. So does a change of the planned actions, and the beginning or the
+/// end of an intended wait, such as a pause.
 pub(super) fn progress(input: &PlanInput<'_>, plan: &mut Plan) {
     let hash = hash(input.observed, plan);
     let before = input.journal.progress.clone().filter(|progress| progress.marker == hash);
     plan.journal.progress = Some(before.unwrap_or(Progress { marker: hash, since: input.now }));
 }
 
-/// Returns the highest log index that is known to be committed in the present group 0. `before` is
-/// the index that the journal has recorded so far. Its group still counts as the present group 0 if
-/// a member reports that group, or if no member reports any group.
+/// Returns the highest log index that is known to be committed in the current group 0. `before` is
+/// the group and the index that the journal has recorded so far. That group still counts as current
+/// if a member reports it, or if no member reports any group.
 fn commit(
     observed: &Observation,
     removed: &BTreeSet<HostId>,
@@ -74,8 +74,8 @@ fn commit(
     }
 }
 
-/// Updates the journal's record of the node in this pod. If another host answers in the pod than
-/// before, returns the former host.
+/// Updates the journal's record of the node in this pod. If the pod now answers with a different
+/// host id, returns the previous one.
 fn update_node(journal: &mut Journal, name: &PodName, view: &NodeView) -> Option<HostId> {
     let node = journal.nodes.entry(name.clone()).or_default();
     let pod = view.pod.known();

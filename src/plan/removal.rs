@@ -21,9 +21,9 @@ use crate::{
 /// by one.
 pub(super) fn remove(input: &PlanInput<'_>, plan: &mut Plan) {
     let mut proven = input.cluster.removable().filter(|dead| dead.is_proven);
-    // Nothing is removed in two cases. If a node is in recovery mode, a person may be at work on
-    // it. If group 0 exists and a node has not completed the upgrade yet, that node may still do so
-    // without the lost hosts.
+    // Remove nothing while a node is in recovery mode, because a person may be working on it. Also
+    // remove nothing while group 0 exists and a node has not completed the upgrade, because that
+    // node may still complete it without the lost hosts.
     let is_at_work =
         |node: &ObservedNode| node.evidence.in_recovery || node.evidence.recovery_stored;
     let is_under_way = |node: &ObservedNode| {
@@ -46,7 +46,7 @@ pub(super) fn remove(input: &PlanInput<'_>, plan: &mut Plan) {
     }
 }
 
-/// Who has to remove the lost hosts.
+/// Returns whether the operator or a person has to remove the lost hosts.
 pub(super) fn remover(input: &PlanInput<'_>) -> Remover {
     let is_automatic = input.spec.recovery.mode == RecoveryMode::Automatic;
     match input.cluster.removable().any(|dead| dead.is_proven) {
@@ -84,8 +84,8 @@ fn free_places<'a>(input: &PlanInput<'a>) -> Vec<&'a PodName> {
     .collect()
 }
 
-/// Whether this pod is left over from a lost host. This is certain in three cases: the pod is still
-/// the one in which the host last answered, its volume or Kubernetes node is lost, or it does not
+/// Whether this pod is left over from a lost host. This is certain if the host last answered in
+/// this very pod (same UID), if the pod's volume or Kubernetes node is lost, or if the pod does not
 /// run. Any other pod may belong to a new member that has not answered yet.
 pub(super) fn is_left_behind(input: &PlanInput<'_>, name: &PodName) -> bool {
     let is_same = |pod: &Pod| input.journal.node(name).host_pod.as_ref() == Some(&pod.uid);

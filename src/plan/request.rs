@@ -133,8 +133,8 @@ fn not_ready(verdict: &Verdict) -> Vec<Blocker> {
     others.map(|finding| Blocker::ClusterNotReady { finding: finding.clone() }).collect()
 }
 
-/// Returns the plan that requests the move of the topology. If something prevents the move, returns
-/// a plan that waits for it.
+/// Returns the plan that asks a node to move the topology to Raft. If something prevents the move,
+/// returns a plan that waits and reports the blockers.
 fn ask(input: &PlanInput<'_>, verdict: &Verdict) -> Plan {
     let mut waiting = not_ready(verdict);
     waiting.extend(input.scaled_to_zero());
@@ -195,7 +195,8 @@ fn request(input: &PlanInput<'_>, node: &PodName) -> Plan {
 }
 
 /// Returns a blocker for each StatefulSet that has not yet recreated all its pods from the current
-/// template. Its pods may restart at any time, and must not restart while the topology moves.
+/// template. Such pods may restart at any time, but no pod may restart while the topology moves to
+/// Raft.
 fn rolls(input: &PlanInput<'_>) -> Vec<Blocker> {
     let racks = 0..input.spec.cluster_ref.stateful_sets.len();
     let judge = |rack| match input.set_of(rack) {

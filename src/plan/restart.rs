@@ -45,8 +45,8 @@ pub(super) fn next_pod<'a>(
     candidates.min_by_key(|(name, view)| order(name, view))
 }
 
-/// Returns the reason why this node is unhealthy, unless the node needs a restart. Usually the node
-/// has just been started.
+/// Returns the reason why this node is unhealthy, which is usually that it is still starting.
+/// Returns `None` if the node is healthy or needs a restart.
 pub(super) fn still_starting(
     input: &PlanInput<'_>,
     name: &PodName,
@@ -112,8 +112,8 @@ pub(super) fn paced(input: &PlanInput<'_>, phase: Phase, between_nodes: bool) ->
 }
 
 /// Returns the actions that update the pod templates before pods are recreated. `flag` says whether
-/// the templates get the Raft flag (`consistent_cluster_management`) or lose it. If somebody else
-/// has set the flag in a template, it is not removed.
+/// the templates get the Raft flag (`consistent_cluster_management`) or lose it. The operator does
+/// not remove a flag that somebody else has set in a template.
 pub(super) fn templates(input: &PlanInput<'_>, flag: bool) -> Vec<Action> {
     let is_other = |set: &&Set| {
         if flag { !(set.flag && set.hold) } else { (set.flag || set.hold) && !set.kept }

@@ -78,8 +78,8 @@ fn halted(input: &PlanInput<'_>) -> Option<Plan> {
     let (view, pod) = (input.observed.nodes.get(canary)?, input.pod(canary)?);
     let is_only_one = restart::flagged(input).count() == 1;
     let why = input.healthy(canary, view).err()?;
-    // Kubernetes measures the start of the pod by another clock, which may be behind. So
-    // `deadlines.podReady` must also have passed since the operator restarted the pod.
+    // The pod's start time comes from a Kubernetes clock, which may be behind the operator's clock.
+    // So `deadlines.podReady` must also have passed since the operator restarted the pod.
     let had_time = |at| after(at, input.spec.deadlines.pod_ready.into()) <= input.now;
     let has_failed = (input.had_time(pod) && journal.last_restart_at.is_none_or(had_time))
         || matches!(pod.state, PodState::Broken(_));

@@ -56,10 +56,10 @@ pub(super) fn answer(input: &PlanInput<'_>, plan: &mut Plan) {
         return;
     }
     // A permanent loss is reported at once, because the operator has already waited for
-    // `recovery.deadAfter`. The loss of a minority is an exception during the upgrade. The other
-    // nodes may still finish the upgrade then, so this loss is reported only after
-    // `deadlines.noProgress`. An unknown node state is reported at once, because a person has to
-    // upgrade the operator.
+    // `recovery.deadAfter`. The exception is the loss of a minority during the upgrade. It is
+    // reported only after `deadlines.noProgress`, because the other nodes may still finish the
+    // upgrade. An unknown node state is reported at once, because a person has to upgrade the
+    // operator.
     let is_at_once = match found {
         Some((StallClass::UnknownNodeState | StallClass::NodeLost | StallClass::QuorumLost, _)) => {
             true
@@ -108,8 +108,8 @@ fn unclassified(plan: &Plan) -> String {
     blocker.map(|blocker| blocker.to_string()).or(planned).unwrap_or_default()
 }
 
-/// Adds the actions that this class of stalls allows. After the upgrade, the operator restarts a
-/// node only to end its recovery mode, or in a recovery.
+/// Adds the actions that this stall class allows. Once the upgrade is complete, the operator
+/// restarts a node only to take it out of recovery mode or as part of a recovery plan.
 fn act_on(input: &PlanInput<'_>, plan: &mut Plan, class: StallClass, is_complete: bool) {
     if let Some(stray) = diagnosis::stray(input) {
         end_stray_recovery(input, plan, stray);
@@ -199,8 +199,8 @@ fn recover(input: &PlanInput<'_>, plan: &mut Plan, class: StallClass) {
 }
 
 /// Restarts one of these nodes in place, to end a stall. Chooses the first node that this run has
-/// not restarted for a stall yet. All nodes must serve, `spec.window` must be open, and no earlier
-/// action may still take effect.
+/// not yet restarted for a stall. Does nothing unless all nodes serve clients, `spec.window` is
+/// open, and no earlier action can still take effect.
 fn restart_once(input: &PlanInput<'_>, plan: &mut Plan, candidates: Vec<PodName>) {
     let all_serve =
         input.observed.nodes.iter().all(|(name, view)| input.healthy(name, view).is_ok());

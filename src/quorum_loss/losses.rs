@@ -63,7 +63,7 @@ impl Level {
     }
 }
 
-/// The replicas of some keyspaces in one data centre that are lost. The number is the worst case:
+/// The number of lost replicas for some keyspaces in one data centre. The number is the worst case:
 /// no row can have lost more.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -113,7 +113,7 @@ pub fn of(
     losses
 }
 
-/// Returns the largest number of replicas that one row may have lost, and how many it then has
+/// Returns the worst case for a single row: how many replicas it has lost, and how many it has
 /// left.
 ///
 /// `NetworkTopologyStrategy` uses as many racks as possible. If there are at least as many racks as

@@ -1,7 +1,7 @@
-//! Plans how people recover group 0 of a ScyllaDB cluster that has permanently lost the majority of
-//! its voters. The plan follows from the answers of the nodes and from the hosts that a person has
-//! declared lost. Making a plan changes nothing. In the procedure with the state `recovery`, a plan
-//! that is made again later marks the steps that are done.
+//! Plans the manual recovery of group 0 in a ScyllaDB cluster that has permanently lost the
+//! majority of its voters. The plan is computed from the answers of the nodes and from the hosts
+//! that a person has declared lost. Making a plan changes nothing. If the procedure uses recovery
+//! mode, the plan can be made again at any time, and then marks the steps that are done.
 //!
 //! The *former group 0* is the one that has lost its majority. A survivor *forgets* it by deleting
 //! its id and the data that belongs to it. Only then can the survivor join the new group 0.
@@ -74,7 +74,7 @@ pub struct Plan {
     pub losses: Vec<Loss>,
     /// The steps, in their order.
     pub steps: Vec<Step>,
-    /// What is left to do when all steps are done.
+    /// The work that remains after the last step.
     pub afterwards: Vec<String>,
 }
 
@@ -84,7 +84,7 @@ pub fn plan(situation: &Situation) -> Result<Plan, Vec<Refusal>> {
     let Some(first) = survivors.first() else {
         let names = situation.nodes.iter().map(|node| node.name.clone()).collect();
         let message = format!(
-            "No node can be read: {}. Start at least one node, or remove this cause.",
+            "No node can be read: {}. Start at least one node, or fix this error.",
             reasons(situation)
         );
         return Err(vec![Refusal::new(Code::NoSurvivor, names, message)]);
@@ -116,8 +116,8 @@ pub fn plan(situation: &Situation) -> Result<Plan, Vec<Refusal>> {
     })
 }
 
-/// Returns why nodes cannot be read, each reason once. Without a majority, a login may fail although
-/// the node is up.
+/// Returns the distinct reasons why nodes cannot be read. The reason matters because, without a
+/// majority, a login may fail even on a node that is up.
 fn reasons(situation: &Situation) -> String {
     let failed = situation.nodes.iter().filter_map(|node| node.answer.as_ref().err());
     let reasons: BTreeSet<_> = failed.map(ToString::to_string).collect();
@@ -130,9 +130,9 @@ pub fn is_over(situation: &Situation) -> bool {
     !survivors.is_empty() && survivors.iter().all(|node| node.reached == Reached::Joined)
 }
 
-/// Returns the work that is left for people once [`is_over`] holds. For pods of `namespace`, the
-/// last lines are the commands that replace one lost node. They appear only while every member
-/// answers, because a pod that does not answer could otherwise be a survivor or a joining node.
+/// Returns the manual work that remains once [`is_over`] is true. If `namespace` is given, the last
+/// lines are the commands that replace one lost pod in it. The commands appear only while every
+/// member answers. Otherwise the unresponsive pod could be a survivor or a joining node.
 pub fn remaining_work(situation: &Situation, namespace: Option<&str>) -> Vec<String> {
     let survivors = survivors::of(situation);
     let is_on_raft = survivors.iter().all(|node| node.facts.stored_topology == Progress::Raft);
@@ -148,8 +148,8 @@ pub fn remaining_work(situation: &Situation, namespace: Option<&str>) -> Vec<Str
     if let (true, Some(namespace), Some(Node { name, .. })) = (is_complete, namespace, lost) {
         lines.push(format!(
             "Replace {name} next, unless its new node is starting already. If another operator \
-             owns the StatefulSet, follow its procedure. Otherwise these commands delete the data \
-             of the lost node, if the claim template has the name data:"
+             owns the StatefulSet, follow its procedure. Otherwise run these commands. They delete \
+             the data of the lost node, and assume that the volume claim template is named 'data':"
         ));
         lines.extend(pods::replacement(namespace, name));
     }
@@ -161,9 +161,9 @@ pub fn is_irreversible(situation: &Situation) -> bool {
     survivors::of(situation).iter().any(|node| node.reached >= Reached::Forgot)
 }
 
-/// Returns a name for each lost host, for people: the name of its node, if that is known. Otherwise
-/// it is the name of a node that does not answer and whose host id is unknown. If there is no such
-/// node, it is the address of the host.
+/// Returns a display name for each lost host: the name of its node, if that is known. The first
+/// fallback is the name of an unresponsive node whose host id is unknown. The second is the address
+/// of the host.
 fn names_of_the_lost(situation: &Situation, lost: &BTreeMap<Uuid, String>) -> Vec<String> {
     let silent = || situation.nodes.iter().filter(|node| node.answer.is_err());
     let mut unnamed = silent().filter(|node| node.host_id.is_none()).map(|node| node.name.clone());

@@ -5,7 +5,7 @@ use super::{
     steps::{Order, Request, Step, Task},
 };
 
-/// What comes next.
+/// The operator's next move in the recovery: a task or a wait.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Next<'a> {
     /// Carry out this task of the step on this node.
@@ -21,9 +21,10 @@ pub enum Next<'a> {
     Wait(&'a Step),
 }
 
-/// Returns what comes next, or `None` if every step is done. Skips the step that cuts off the lost
-/// nodes, because a person does that before approving the plan. `has_restarted` says whether a node
-/// has restarted since its state `recovery` was deleted. The answer of the node does not show that.
+/// Returns the next task or wait, or `None` if every step is done. Skips the step that isolates the
+/// lost nodes, because a person does that before approving the plan. `has_restarted` says whether a
+/// node has restarted since its stored `recovery` state was deleted, which the node itself does not
+/// report.
 pub fn next(plan: &Plan, has_restarted: impl Fn(&str) -> bool) -> Option<Next<'_>> {
     let is_isolation =
         |step: &Step| step.orders.iter().all(|order| order.request == Request::Isolate);

@@ -10,9 +10,9 @@ pub fn is_pod(name: &str) -> bool {
     name.parse::<IpAddr>().is_err() && name.parse::<Uuid>().is_err()
 }
 
-/// Returns the command that cuts a pod off in both directions, by a NetworkPolicy. The policy has
-/// no effect without a network plugin that enforces such policies. The JSON comes last and has
-/// blanks, so that the command stays valid if a screen wraps it.
+/// Returns the command that blocks all traffic to and from a pod with a NetworkPolicy. The policy
+/// has no effect without a network plugin that enforces such policies. The JSON comes last and
+/// contains spaces, so that the command stays valid if a terminal wraps it.
 pub fn isolation(namespace: &str, pod: &str) -> String {
     let kind = r#""apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy""#;
     let pods = format!(r#"{{"matchLabels": {{"statefulset.kubernetes.io/pod-name": "{pod}"}}}}"#);
@@ -21,8 +21,8 @@ pub fn isolation(namespace: &str, pod: &str) -> String {
     format!("kubectl apply -n {namespace} -f - <<<'{policy}'")
 }
 
-/// Returns the commands that start a new node in this pod. The NetworkPolicy is deleted last,
-/// because the lost node can return as long as its claim exists.
+/// Returns the commands that start a new node in this pod. The NetworkPolicy that isolates the pod
+/// is deleted last, because the lost node can return as long as its volume claim exists.
 pub(super) fn replacement(namespace: &str, pod: &str) -> Vec<String> {
     vec![
         format!("kubectl delete -n {namespace} pvc/data-{pod} pod/{pod}"),

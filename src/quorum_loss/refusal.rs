@@ -1,5 +1,5 @@
-//! Decides which procedure fits the cluster, or why none does. A wrong procedure can destroy a
-//! cluster that works, so every doubt is a refusal.
+//! Decides which recovery procedure fits the cluster, or why none does. A wrong procedure can
+//! destroy a working cluster, so this module refuses to choose one in case of doubt.
 
 use super::{
     Procedure, Situation, names, reasons,
@@ -65,8 +65,9 @@ pub fn of_pods(outdated: Vec<String>, blocked: Vec<String>) -> Vec<Refusal> {
                             change first (kubectl rollout undo statefulset NAME).";
     let blocked_message = "Kubernetes would not recreate the pod, because a pod with a lower \
                            number is lost and the StatefulSet has podManagementPolicy \
-                           OrderedReady. Recreate the StatefulSet with Parallel (kubectl delete \
-                           statefulset NAME --cascade=orphan keeps the pods).";
+                           OrderedReady. Recreate the StatefulSet with podManagementPolicy \
+                           Parallel (kubectl delete statefulset NAME --cascade=orphan keeps the \
+                           pods).";
     [
         (Code::TemplatePending, outdated, outdated_message),
         (Code::OrderedPods, blocked, blocked_message),
@@ -82,7 +83,7 @@ const WAY_BACK: &str = "These nodes are in recovery mode, or enter it with their
                         take them back to their group 0, run on each of them: UPDATE \
                         system.scylla_local SET value = 'use_post_raft_procedures' WHERE key = \
                         'group0_upgrade_state' IF value = 'recovery'; then restart them, one after \
-                        the other. Only if the schema had not moved to Raft before, follow \
+                        the other. Exception: if the schema was not on Raft before, follow \
                         ScyllaDB's manual instead.";
 
 /// The first release that recovers with the setting `recovery_leader`.
@@ -143,8 +144,8 @@ impl Judge<'_> {
     }
 
     /// Returns a refusal about the members that did not answer and that nobody has declared lost.
-    /// Such a member may be alive behind a broken network. If the role may not read some node,
-    /// returns a refusal about that instead.
+    /// Such a member may be alive behind a broken network. If the CQL role lacks the permission to
+    /// read a node, returns a refusal about that instead.
     fn silent(&self) -> Vec<Refusal> {
         let answered: BTreeSet<_> = self.survivors.iter().map(|node| node.facts.host_id).collect();
         let voters = self.survivors.iter().flat_map(|node| &node.facts.voters);
@@ -249,8 +250,8 @@ impl Judge<'_> {
                 .iter()
                 .any(|node| node.facts.members.iter().any(|member| is_up(member, *host)))
         };
-        // A host that is cut off from the survivors may still answer to this program. It does no harm
-        // once the former group 0 is forgotten.
+        // A host that is cut off from the survivors may still answer this program. Such a host does
+        // no harm once the survivors have forgotten the former group 0.
         let is_alive = |host: &&Uuid| seen(host) || (!self.has_forgotten() && answers(host));
         let alive: Vec<_> = lost.iter().filter(is_alive).map(ToString::to_string).collect();
         let message = if is_final {
@@ -260,7 +261,7 @@ impl Judge<'_> {
             "The host is declared lost, but it answers, or a survivor sees it up. If it has just \
              stopped, try again in half a minute. If it runs, do not recover. Keep it running, and \
              remove its host id from --lost, or from spec.recovery.confirmDead in the \
-             Group0Upgrade. There also delete spec.recovery.approvedPlanHash."
+             Group0Upgrade. In the Group0Upgrade, also delete spec.recovery.approvedPlanHash."
         };
         (!alive.is_empty()).then(|| Refusal::new(Code::LostNodeAlive, alive, message))
     }
@@ -311,7 +312,7 @@ impl Judge<'_> {
     }
 
     /// Refuses to go on if all survivors are in recovery mode although only a minority is lost. In
-    /// this mode no node reports voters, so all members count.
+    /// this mode no node reports the voters, so the majority is computed over all members.
     fn entered_with_majority(&self) -> Option<Refusal> {
         let is_majority = self.survivors.len() > self.situation.lost.len();
         (is_majority && !self.has_forgotten()).then(|| {
@@ -381,9 +382,9 @@ impl Judge<'_> {
         found
     }
 
-    /// Returns the procedure that fits the topology, which is either on Raft or on gossip. Ignores
-    /// survivors in recovery mode. They may already have deleted the table that shows where the
-    /// topology is, even if they have not yet deleted the id of their former group 0.
+    /// Chooses the procedure according to whether the topology is on Raft or on gossip. Ignores
+    /// survivors in recovery mode: they may already have deleted the table that shows this, even if
+    /// they still have the id of their former group 0.
     fn by_topology(&self) -> Result<Procedure, Refusal> {
         let release = self.release()?;
         let remembers = |node: &&Survivor<'_>| node.reached < Reached::InRecovery;
@@ -420,14 +421,14 @@ impl Judge<'_> {
         Ok(Procedure::RecoveryState)
     }
 
-    /// Refuses to choose a recovery leader unless every survivor says how far its log is. A
-    /// survivor that does not say so may have forgotten its group 0 in a recovery that has already
-    /// begun. The leader of that recovery must not change.
+    /// Refuses to choose a recovery leader unless every survivor reports its commit index. A
+    /// survivor without one may have forgotten its group 0 in a recovery that has already begun,
+    /// and the leader of that recovery must not change.
     fn leader_can_be_chosen(&self) -> Option<Refusal> {
         let is_unknown = |node: &Survivor<'_>| {
             node.facts.group.is_none_or(|group| !node.details.committed.contains_key(&group))
         };
-        let message = "The node does not say how far its log of group 0 is, so no leader can be \
+        let message = "The node does not report its commit index of group 0, so no leader can be \
                        chosen. If a recovery is under way, go on with the plan that was printed \
                        before: its leader must stay the same.";
         self.if_any(Code::AlreadyBegun, is_unknown, message)

@@ -1,5 +1,5 @@
-//! Checks in a healthy cluster what a later recovery would lack. After the loss of a majority it is
-//! too late to grant a permission, and some logins no longer work.
+//! Checks, while the cluster is healthy, that a later recovery would be possible. After the loss of
+//! a majority it is too late to grant a permission, and some logins no longer work.
 
 use super::{refusal::RECOVERY_LEADER_FROM, survivors::tablets};
 use crate::readiness::{
@@ -10,9 +10,9 @@ use crate::readiness::{
 /// The role whose password ScyllaDB reads with consistency level QUORUM.
 const DEFAULT_SUPERUSER: &str = "cassandra";
 
-/// The statements that a rehearsal sends. The first one tests whether the role may write the
-/// keyspace `system`: if not, the node refuses the statement. It never changes anything, because no
-/// node stores this key.
+/// The statements that check whether a later recovery would be possible. The first one tests
+/// whether the CQL role may write to the keyspace `system`: if not, the node refuses it. The
+/// statement never changes anything, because no node stores the key that it names.
 pub const QUESTIONS: [Question; 2] = [
     question(
         Table::Permission,
@@ -66,10 +66,10 @@ impl Rehearsal {
     }
 }
 
-/// Returns a warning with its remedy if the keyspace `system_auth` has too few replicas. Before the
-/// topology is on Raft, a login needs one live replica of its role in this keyspace. The majority
-/// is lost with half of the nodes, rounded up. So there must be more replicas than that, or one on
-/// every node.
+/// Returns a warning with its remedy if the keyspace `system_auth` has too few replicas. Until the
+/// topology is on Raft, a login needs one live replica of its role in this keyspace. Group 0 loses
+/// its majority when half of the nodes, rounded up, are lost. To survive that, the keyspace needs
+/// more replicas than this number, or a replica on every node.
 fn copies(facts: &Facts) -> Option<String> {
     let nodes = facts.peers.len() + 1;
     let lost = nodes.div_ceil(2);

@@ -1,9 +1,9 @@
 //! The steps of each procedure, with the requests for every node.
 //!
-//! Most writes have a condition, so that they do nothing if they are sent too late or twice. Two
-//! writes are not protected in this way. Emptying a table has no condition. And a condition does
-//! not protect the write that stores the state `recovery`, because a recovered node satisfies it
-//! again. So a plan names the group 0 for which it is valid.
+//! Most writes are conditional, so they do nothing if they are sent too late or twice. Two writes
+//! lack this protection. The write that empties a table has no condition. The write that stores the
+//! state `recovery` has one, but a recovered node satisfies it again. For this reason a plan names
+//! the group 0 for which it is valid.
 
 use super::{
     Procedure,
@@ -15,7 +15,7 @@ use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
-/// What a person does on one node.
+/// A manual operation on one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Request {
@@ -33,7 +33,7 @@ pub enum Request {
     RemoveSetting(String),
 }
 
-/// What the operator does for a request, if it can carry it out.
+/// The task by which the operator carries out a request. Not every request has one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Task {
     /// Write to the system tables of the node.
@@ -76,9 +76,9 @@ impl Order {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Step {
-    /// What the step does.
+    /// A one-line summary of the step.
     pub title: String,
-    /// What to expect, and what to do if something else happens. Can be empty.
+    /// The expected result, and the remedy if something else happens. Can be empty.
     pub note: String,
     /// Whether the step can be undone. After the first step that cannot be undone, the lost nodes
     /// can never return.
@@ -135,15 +135,16 @@ fn isolate(lost: &[String], has_begun: bool) -> Step {
         "Keep the lost nodes out",
         "If a lost node returned later, clients that reach it would read and write its old data. \
          Leave its disk or PersistentVolumeClaim as it is, so that no new node starts in its place \
-         yet. A NetworkPolicy does not block traffic that another policy allows.",
+         yet. If you isolate a pod with a NetworkPolicy, check that no other policy allows its \
+         traffic: such traffic is not blocked.",
         lost.iter().map(order).collect(),
     )
 }
 
-/// Returns one request for each lost host that a survivor still lists. Each request removes one
-/// host. For a removal, all other members must be up, except those that the request names. So each
-/// request names the lost hosts that are removed later. ScyllaDB refuses a request that names hosts
-/// which are removed already.
+/// Returns one removal request for each lost host that a survivor still lists. ScyllaDB removes a
+/// host only if all other members are up, except those that the request tells it to ignore. So each
+/// request ignores the lost hosts that are removed later. It must not list hosts that are already
+/// removed, because ScyllaDB would refuse it.
 fn remove(survivors: &[Survivor<'_>], lost: &BTreeMap<Uuid, String>) -> Vec<Order> {
     let Some(first) = survivors.first() else { return Vec::new() };
     let members: BTreeSet<_> = survivors
@@ -164,9 +165,10 @@ fn remove(survivors: &[Survivor<'_>], lost: &BTreeMap<Uuid, String>) -> Vec<Orde
 }
 
 const REMOVAL: &str = "A removal copies data and may take hours. If the connection breaks, or the \
-                       answer is an error, send the same request again: 'in progress' means wait, \
-                       'Node … not found' means done. Right after a restart, the request may be \
-                       refused until the survivors see each other as up.";
+                       answer is an error, send the same request again. If the answer is then 'in \
+                       progress', wait. If it is 'Node … not found', the removal is done. Right \
+                       after a restart, the request may be refused until the survivors see each \
+                       other as up.";
 
 /// The procedure with the state `recovery`. `names` has the names of the lost nodes.
 pub(super) fn recovery_state(
@@ -194,9 +196,10 @@ pub(super) fn recovery_state(
         ),
         Step::new(
             "Restart the survivors, one after the other",
-            "Each then runs in recovery mode: its log says RECOVERY. To go back instead, run this on \
-             every survivor and restart it: UPDATE system.scylla_local SET value = \
-             'use_post_raft_procedures' WHERE key = 'group0_upgrade_state' IF value = 'recovery'.",
+            "Each survivor then runs in recovery mode: its log says RECOVERY. To cancel the \
+             recovery instead, run this on every survivor and restart it: UPDATE \
+             system.scylla_local SET value = 'use_post_raft_procedures' WHERE key = \
+             'group0_upgrade_state' IF value = 'recovery'.",
             restart(survivors, Reached::InRecovery, &Task::EnterRecovery),
         ),
         Step::new("Remove the lost nodes from the cluster", REMOVAL, remove(survivors, lost))
@@ -210,8 +213,8 @@ pub(super) fn recovery_state(
         .irreversible(),
         Step::new(
             "Compare the schema versions",
-            "All must be equal. If they stay different for more than a minute, restart the \
-             survivors once more.",
+            "All survivors must report the same version. If the versions differ for more than a \
+             minute, restart the survivors once more.",
             comparison,
         ),
         Step::new(
@@ -223,8 +226,8 @@ pub(super) fn recovery_state(
         .irreversible(),
         Step::new(
             "Restart the survivors again, one after the other",
-            "The first one waits for the others. Seconds after the last restart, all are in the \
-             new group 0.",
+            "The first restarted node waits for the others. Seconds after the last restart, all \
+             survivors are in the new group 0.",
             restart(survivors, Reached::Joined, &Task::Join),
         )
         .irreversible(),
@@ -252,7 +255,8 @@ pub(super) fn recovery_leader(
     );
     let removal = format!(
         "{REMOVAL} With tablets, ScyllaDB refuses a removal that leaves fewer nodes than replicas. \
-         Then replace the node instead (replace_node_first_boot, ignore_dead_nodes_for_replace)."
+         In that case, replace the node instead (replace_node_first_boot, \
+         ignore_dead_nodes_for_replace)."
     );
     vec![
         isolate(names, false),
@@ -320,7 +324,7 @@ pub(super) fn leave_recovery(survivors: &[Survivor<'_>]) -> Vec<Step> {
     ]
 }
 
-/// What is left to do after the last step.
+/// Returns the work that remains after the last step.
 pub(super) fn afterwards(
     procedure: Procedure,
     survivors: &[Survivor<'_>],
@@ -342,8 +346,8 @@ pub(super) fn afterwards(
     if procedure == Procedure::RecoveryState {
         left.insert(
             1,
-            "The topology is not on Raft any more. `check` prints the request that moves it, once \
-             all nodes are up."
+            "The topology is not on Raft any more. Once all nodes are up, `group0-operator check` \
+             prints the request that moves it back to Raft."
                 .into(),
         );
         let copies: usize =
@@ -351,9 +355,9 @@ pub(super) fn afterwards(
         let on_raft = survivors.iter().any(|node| node.facts.stored_topology == Progress::Raft);
         if !on_raft && copies <= lost {
             left.push(
-                "Check the roles at once (`LIST ROLES`): those whose replicas were all lost are \
-                 gone. If the role cassandra was among them, it is back as a superuser with the \
-                 password cassandra: set another one."
+                "Check the roles at once (`LIST ROLES`): a role is gone if all its replicas were \
+                 lost. If the role cassandra was lost, it is back as a superuser with the password \
+                 cassandra: change that password."
                     .into(),
             );
         }

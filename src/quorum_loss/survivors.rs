@@ -137,9 +137,9 @@ pub fn of(situation: &Situation) -> Vec<Survivor<'_>> {
     survivors
 }
 
-/// Returns how far this node has come in the recovery. If lost hosts are among the voters that the
-/// node reports, it is in the former group 0, and otherwise in the new one. A node in recovery mode
-/// reports no voters, because it does not start group 0.
+/// Returns how far this node has come in the recovery. If the voters that the node reports include
+/// a lost host, the node is in the former group 0. Otherwise it is in the new one. A node in
+/// recovery mode reports no voters, because it does not start group 0.
 fn reached(facts: &Facts, lost: &BTreeSet<Uuid>) -> Reached {
     let is_new = !facts.voters.is_empty() && !lost.is_empty() && facts.voters.is_disjoint(lost);
     match (&facts.schema, facts.group) {

@@ -1,12 +1,13 @@
-//! The writes by which a survivor enters and leaves a recovery with the state `recovery`. People run
-//! them from a printed plan, and the operator can run them.
+//! The CQL writes that take a survivor into recovery mode and out of it. People run them from a
+//! printed plan, and the operator can run them too.
 
 use crate::readiness::facts::{Facts, Progress};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-/// The tables with data of group 0, each with the key of its only partition. A `DELETE` changes one
-/// node. ScyllaDB 6.0 sends a `TRUNCATE` to all nodes, also to those that have already recovered.
+/// The tables with data of group 0, each with the key of its only partition. They are emptied with
+/// `DELETE`, which changes only one node. ScyllaDB 6.0 would send a `TRUNCATE` to all nodes,
+/// including those that have already recovered.
 const PARTITIONS: [(&str, &str); 3] =
     [("topology", "topology"), ("discovery", "peers"), ("group0_history", "history")];
 
@@ -59,7 +60,7 @@ impl Write {
                 "the node does not run in recovery mode"
             }
             Self::LeaveRecovery if facts.group.is_some() => {
-                "the node has not forgotten its former group 0"
+                "the node has not yet deleted its former group 0"
             }
             _ => return None,
         };

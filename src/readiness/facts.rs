@@ -30,8 +30,8 @@ pub struct Question {
 }
 
 /// The tables that the statements read. Two variants stand for `system.topology`, because separate
-/// statements read its static columns and its rows. `Permission` stands for no table, but for a
-/// statement that tests whether the role may write.
+/// statements read its static columns and its rows. `Permission` is not a table: it stands for the
+/// statement that tests whether the CQL role may write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[allow(missing_docs, reason = "the variants are named after the tables")]
 pub enum Table {
@@ -185,9 +185,8 @@ pub struct Facts {
     /// Whether `force_gossip_topology_changes` is set. With this setting, a node refuses to start
     /// if the topology of its cluster is on Raft.
     pub forces_gossip: bool,
-    /// The number of replicas of the keyspace `system_auth`, which has roles and permissions, in
-    /// each data centre. If the number applies to the whole cluster, its key is
-    /// `replication_factor`.
+    /// The replication factor of the keyspace `system_auth`, which stores roles and permissions, by
+    /// data centre. A factor for the whole cluster has the key `replication_factor`.
     pub auth_copies: BTreeMap<String, usize>,
 }
 

@@ -14,7 +14,7 @@ pub struct Release {
     patch: u32,
 }
 
-/// What a release requires of the cluster that runs it.
+/// The requirements that a release places on a cluster that runs it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rule {
     /// The schema, and the parts named here, must be on Raft before the upgrade to the next

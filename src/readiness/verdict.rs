@@ -31,7 +31,7 @@ pub struct Api {
     pub mode: Option<String>,
     /// The leader of group 0. Nil if the node knows no leader.
     pub leader: Option<Uuid>,
-    /// What is wrong with the answers of the API.
+    /// A description of the problem, if the API's answers have one.
     pub complaint: Option<String>,
 }
 
@@ -272,9 +272,9 @@ impl Scene<'_> {
         let lost = quorum.filter(|quorum| quorum.up * 2 <= quorum.voters && !in_recovery);
         let lost = lost.map(|Quorum { up, voters }| {
             let message = format!(
-                "Only {up} of {voters} voters of group 0 are up, which is no majority: schema and \
-                 topology cannot change. Start the nodes that are down. If they are permanently \
-                 lost, `group0-operator recovery-plan` says what to do."
+                "Only {up} of {voters} voters of group 0 are up, which is not a majority: schema \
+                 and topology cannot change. Start the nodes that are down. If they are \
+                 permanently lost, `group0-operator recovery-plan` says what to do."
             );
             todo(Code::QuorumLost, vec![], message)
         });
@@ -322,10 +322,10 @@ impl Scene<'_> {
         let created = |group: Uuid| group.get_timestamp().map(|time| time.to_unix());
         let groups = || self.answered.iter().filter_map(|(_, facts)| facts.group);
         let newest = groups().max_by_key(|group| created(*group))?;
-        let message = "The node belongs to an older group 0 than others. If group 0 was recovered, \
-                       or the node was removed, its data is old: stop the node. If neither has \
-                       happened, stop nothing, and ask ScyllaDB's support why there are two \
-                       groups.";
+        let message = "The node belongs to an older group 0 than other nodes. If group 0 was \
+                       recovered, or the node was removed, the node's data is old: stop the node. \
+                       If neither has happened, stop nothing, and ask ScyllaDB's support why there \
+                       are two groups.";
         self.if_any(
             Code::OtherGroup0,
             |node| node.group.is_some_and(|group| group != newest),
@@ -404,8 +404,9 @@ impl Scene<'_> {
         findings.into_iter().flatten().collect()
     }
 
-    /// Returns the findings that forbid a request to move the topology to Raft now. At the wrong
-    /// moment, this request crashes a server, or leaves a node out of the topology permanently.
+    /// Returns the findings that forbid a request to move the topology to Raft now. If it is sent
+    /// at the wrong moment, this request can crash a server or permanently leave a node out of the
+    /// topology.
     fn before_the_topology(&self) -> Vec<Finding> {
         let starting = self
             .nodes
@@ -449,8 +450,8 @@ impl Scene<'_> {
     /// Returns a finding about the nodes that answer, but that no other node sees as up.
     fn alone(&self) -> Option<Finding> {
         let message = "No other node sees this node up. Check again in a minute. If nothing has \
-                       changed by then, the network between the nodes is broken, or this node was \
-                       removed from the cluster.";
+                       changed by then, check the network between the nodes, and whether this node \
+                       was removed from the cluster.";
         let sees = |by: &Facts, host| by.members.iter().any(|member| is_up(member, host));
         let others = |host| self.answered.iter().filter(move |(_, by)| by.host_id != host);
         let is_alone = |node: &Facts| {

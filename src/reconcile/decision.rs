@@ -16,8 +16,8 @@ use k8s_openapi::{
 /// How often the status is written during a run if only values such as times and log indexes have
 /// changed.
 const REFRESH_EVERY: SignedDuration = SignedDuration::from_secs(1);
-/// How often the status is written after the upgrade is complete if only values such as times and
-/// log indexes have changed. Each schema change of a client then changes these values, so they are
+/// The interval between status writes after the upgrade is complete, if only values such as times
+/// and log indexes have changed. Every schema change by a client changes these values, so they are
 /// written less often than during a run.
 const REFRESH_AFTER_COMPLETION: SignedDuration = SignedDuration::from_mins(1);
 
@@ -41,7 +41,7 @@ pub enum Start {
     NewEpoch(Journal, Box<Group0UpgradeStatus>),
 }
 
-/// What a reconcile has decided.
+/// The result of a reconcile's decisions: the plan, the status to write and the events.
 #[derive(Clone, Debug, PartialEq)]
 #[must_use]
 pub struct Decision {
@@ -69,8 +69,8 @@ pub struct Decision {
 pub enum StatusChange {
     /// The two are equal.
     Nothing,
-    /// Only values such as times and log indexes have changed. They are written once the last write
-    /// is as old as this duration.
+    /// Only values such as times and log indexes have changed. They are written once this duration
+    /// has passed since the last write.
     Measurements(SignedDuration),
     /// Other values have changed, too.
     Decisions,
@@ -168,9 +168,9 @@ fn has_traces_of_another_operator(observed: &Observation) -> bool {
     !observed.sets.iter().all(is_free) || observed.nodes.values().any(is_claimed)
 }
 
-/// Returns placeholders for the requests that another operator may have sent, if the journal of
-/// that operator is lost. It may have begun to change any pod template and to recreate any pod, and
-/// these requests may still take effect.
+/// Returns placeholders for the requests that another operator may have sent, for use when that
+/// operator's journal is lost. That operator may have begun to change any pod template or to
+/// recreate any pod, and its requests may still take effect.
 fn lost_intents(observed: &Observation, at: Timestamp) -> impl Iterator<Item = Intent> {
     let sets =
         observed.sets.iter().filter_map(Part::known).map(|set| Action::lost_template(&set.name));
@@ -223,8 +223,8 @@ pub fn decide(
     }
 }
 
-/// Returns an event if the most important blocker is another one than before. Returns none for a
-/// blocker that needs no person and is not part of a recovery.
+/// Returns an event if the most important blocker has changed. Only a blocker that needs a person
+/// or is part of a recovery causes an event.
 fn events(plan: &Plan, before: &Group0UpgradeStatus) -> Vec<Event> {
     let deserves_event = |blocker: &&Blocker| blocker.needs_human() || blocker.is_of_recovery();
     let first = plan
@@ -268,9 +268,9 @@ impl Decision {
             }
             match outcome {
                 Ok(()) => record_success(journal, action),
-                // Before the request was sent, it replaced the previous restart in the journal. If
-                // a disruption budget refuses the eviction, no pod was restarted. The previous
-                // restart is then recorded again, because its own outcome may still be unknown.
+                // This action replaced the previous restart in the journal before it was sent. If a
+                // disruption budget refused the eviction, no pod was restarted. So restore the
+                // previous restart, whose outcome may still be unknown.
                 //
                 // If a node refuses a restart in place, the refused restart stays recorded.
                 // Otherwise it would be repeated at once, and refused again.

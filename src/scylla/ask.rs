@@ -90,8 +90,8 @@ impl Session {
         Facts::read(&self.answers(&QUESTIONS).await?).map_err(Unanswered::Other)
     }
 
-    /// Runs these statements and returns their rows by table. If the node's release lacks the table
-    /// of an optional statement, the result lacks it, too.
+    /// Runs these statements and returns their rows by table. If an optional statement reads a
+    /// table that the node's release does not have, the result omits that table.
     pub async fn answers(&mut self, questions: &[Question]) -> Result<Answers, Unanswered> {
         let mut answers = Answers::new();
         for question in questions {

@@ -12,8 +12,9 @@ use crate::{
 };
 use uuid::Uuid;
 
-/// ScyllaDB's answer if the host is no longer a member: `Node … not found in the cluster`. The
-/// similar answer `Host ID … not found` means that `ignore_nodes` names such a host.
+/// Parts of ScyllaDB's answer if the host to remove is no longer a member: `Node … not found in the
+/// cluster`. The similar answer `Host ID … not found` means instead that a host in `ignore_nodes`
+/// is no longer a member.
 const REMOVED: [&str; 2] = ["Node ", "not found"];
 
 impl Access {

@@ -50,9 +50,9 @@ impl Connection {
         serde_json::from_slice(&body).map_err(|_| format!("{path}: the answer is no JSON"))
     }
 
-    /// Sends `POST path`. Returns `None` if the server has accepted the request. If the server has
-    /// refused the request, returns its reason. After an error it is unknown whether the request
-    /// has taken effect.
+    /// Sends `POST path`. Returns `Ok(None)` if the server accepted the request, and
+    /// `Ok(Some(reason))` if it refused. After an `Err` it is unknown whether the request has taken
+    /// effect.
     pub async fn post(&mut self, path: &str) -> Result<Option<String>, String> {
         let (status, body) = self.answer(Method::POST, path).await?;
         let message = || {

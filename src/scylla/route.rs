@@ -48,8 +48,8 @@ impl Route {
                 Self::Direct(host) => direct(host, port).await.map_err(|error| describe(&error)),
                 Self::Pod { pods, name, address: None } => forwarded(pods, name, port).await,
                 Self::Pod { pods, name, address: Some(address) } => {
-                    // Wait only for a quarter of the time. If a network policy drops the packets,
-                    // the rest must be enough for the port-forward.
+                    // Give the direct connection only a quarter of the time limit. If a network
+                    // policy drops its packets, the port-forward needs the remaining time.
                     let refused = match timeout(limit / 4, direct(&address.to_string(), port)).await
                     {
                         Ok(Ok(stream)) => return Ok(stream),
@@ -68,8 +68,8 @@ impl Route {
             .map_err(|why| format!("port {port}: {why}"))
     }
 
-    /// Returns the names that the certificate of the node may have. If the pod cannot be read
-    /// within `limit`, only its name and its known address count.
+    /// Returns the names that are accepted in the node's certificate. If the pod cannot be read
+    /// within `limit`, returns only the pod's name and its known address.
     pub async fn names(&self, limit: Duration) -> Vec<String> {
         let Self::Pod { pods, name, address } = self else { return vec![self.to_string()] };
         // The operator has the permission to list pods, but not to get one.

@@ -150,13 +150,14 @@ fn certificates(pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, String> {
 
 fn name(text: &str) -> Result<ServerName<'static>, String> {
     ServerName::try_from(text.to_owned())
-        .map_err(|_| format!("'{text}' is no DNS name or IP address; correct the server name"))
+        .map_err(|_| format!("'{text}' is not a DNS name or IP address; correct the server name"))
 }
 
 fn describe(error: &io::Error) -> String {
     match error.get_ref().and_then(|inner| inner.downcast_ref()) {
         Some(TlsError::InvalidMessage(_)) => {
-            "the server does not speak TLS; leave out --ca, or spec.clusterRef.tlsSecretRef in the Group0Upgrade"
+            "the server does not speak TLS; leave out --ca, or remove spec.clusterRef.tlsSecretRef \
+             from the Group0Upgrade"
                 .into()
         }
         Some(TlsError::InvalidCertificate(CertificateError::UnknownIssuer)) => {
@@ -177,8 +178,8 @@ fn describe(error: &io::Error) -> String {
         Some(TlsError::InvalidCertificate(CertificateError::Other(why)))
             if why.to_string().contains("UnsupportedCertVersion") =>
         {
-            "the server's certificate is of X.509 version 1, which cannot be verified; issue one \
-             of version 3 (with openssl: give -extfile)"
+            "the server's certificate uses X.509 version 1, which cannot be verified; issue a \
+             version 3 certificate (with openssl: give -extfile)"
                 .into()
         }
         Some(TlsError::InvalidCertificate(CertificateError::Other(why)))

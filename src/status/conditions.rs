@@ -1,5 +1,6 @@
-//! The conditions of the object. All are always present, except `RecoveryPossible`, which only
-//! ScyllaDB clusters have. `Ready`, `Reconciling` and `Stalled` follow kstatus.
+//! The conditions of the `Group0Upgrade`. Every condition is always present, except
+//! `RecoveryPossible`, which only ScyllaDB clusters have. `Ready`, `Reconciling` and `Stalled`
+//! follow the kstatus conventions.
 
 use super::{message, with_runbook};
 use crate::{

@@ -13,8 +13,8 @@ const MAX_LINES: usize = 256;
 const MAX_LINE_CHARS: usize = 512;
 const MAX_BLOCKED: usize = 32;
 const MAX_STEP_CHARS: usize = 64;
-/// The maximum number of characters that the id of a recovery takes from the id of its run. The id
-/// of a recovery consists of these characters and the number of its plan.
+/// The maximum length of the prefix of a recovery's id, in characters. The id consists of this
+/// prefix, which is taken from the id of the run, and the number of the recovery plan.
 const MAX_RUN_ID_CHARS: usize = 40;
 
 /// The status of the present or the last recovery, or of one that is refused. `None` if there was
@@ -49,7 +49,7 @@ fn of_database(report: &DatabaseRecoveryReport) -> RecoveryStatus {
     let mut plan: Vec<_> = report.lines.iter().map(|line| cut(line, MAX_LINE_CHARS)).collect();
     if plan.len() > MAX_LINES {
         plan.truncate(MAX_LINES - 1);
-        plan.push("the plan is longer: group0-operator recovery-plan prints all of it".into());
+        plan.push("the plan is truncated: group0-operator recovery-plan prints all of it".into());
     }
     RecoveryStatus {
         step: cut(&report.step, MAX_STEP_CHARS),

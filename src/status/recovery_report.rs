@@ -57,8 +57,8 @@ fn decisions(recovery: &Recovery) -> Vec<String> {
         hosts.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
     };
     let donor = match recovery.donor {
-        None => "every survivor adds the schema of the survivor with the longest Raft log to its \
-                 own; this survivor is chosen when all are in recovery mode"
+        None => "once all survivors are in recovery mode, the one with the longest Raft log is \
+                 chosen, and every survivor adds the schema of that node to its own"
             .into(),
         Some(Donor::Nobody) => {
             "no survivor has a Raft log, so the survivors only exchange their schemas".into()

@@ -5,7 +5,7 @@ use crate::crd::{DURATION, HOST_ID, HOUR, OBJECT_NAME};
 use k8s_openapi::jiff::Timestamp;
 use kube::core::Duration;
 
-/// What the text should be. `None` if it is valid.
+/// Returns a description of the expected format, or `None` if the text is valid.
 pub(super) fn wanted(
     text: &str,
     pattern: Option<&str>,

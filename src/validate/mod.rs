@@ -25,7 +25,7 @@ pub const MAX_FILE_BYTES: u64 = 1024 * 1024;
 pub struct InvalidInput {
     /// Line and column, counted from 1, if it has a place.
     pub location: Option<(u64, u64)>,
-    /// What is wrong and what to do.
+    /// A description of the mistake and its remedy.
     pub message: String,
 }
 

@@ -34,7 +34,7 @@ const METADATA: [&str; 14] = [
 
 const _: () = assert!(MAX_NODES <= 100, "the CRD limits its lists of nodes to 100 entries");
 
-/// Returns an error for the first mistake for which the API server would refuse the object. Ignores
+/// Returns an error for the first mistake that would make the API server refuse the object. Ignores
 /// `status`, because only the operator writes it.
 pub(super) fn check(tree: &TreeWithLocation) -> Result<(), InvalidInput> {
     known_fields(tree, "", &TOP)?;
@@ -155,7 +155,7 @@ fn list(
         .try_for_each(|(index, item)| value(item, &format!("{path}[{index}]"), of_one))
 }
 
-/// What the text should be. `None` if it is valid.
+/// Returns a description of the expected text, or `None` if the text is valid.
 fn string(text: &str, schema: &JSONSchemaProps) -> Option<String> {
     let length = i64::try_from(text.chars().count()).unwrap_or(i64::MAX);
     let (least, most) = (schema.min_length.unwrap_or(0), schema.max_length.unwrap_or(i64::MAX));
@@ -173,7 +173,7 @@ fn string(text: &str, schema: &JSONSchemaProps) -> Option<String> {
     formats::wanted(text, schema.pattern.as_deref(), schema.format.as_deref()).map(Into::into)
 }
 
-/// What the number should be. `None` if it is valid.
+/// Returns a description of the expected number, or `None` if the number is valid.
 fn integer(number: f64, schema: &JSONSchemaProps) -> Option<String> {
     let (least, most) =
         (schema.minimum.unwrap_or(f64::MIN), schema.maximum.unwrap_or(f64::from(u32::MAX)));

@@ -12,8 +12,8 @@
 //! sees TABLE COLUMN…
 //! ```
 //!
-//! After a line on standard input, it reads the schema metadata of the driver anew, prints `sees`
-//! for each table, and ends.
+//! When it receives a line on standard input, the application refreshes the driver's schema
+//! metadata, prints `sees` for each table, and exits.
 
 use crate::{
     drivers::Program,
@@ -36,7 +36,7 @@ use tokio::{
 /// its change.
 const REPEATED: [&str; 3] = ["already exist", "an existing column", "unconfigured table"];
 
-/// What an application has reported.
+/// The results that an application has printed.
 #[derive(Debug, Default)]
 pub struct Report {
     pub acknowledged: Acknowledged,

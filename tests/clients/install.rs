@@ -39,8 +39,8 @@ pub fn once(
     Ok(folder)
 }
 
-/// Runs a command that installs `what`. The error has its output, because Maven reports failures on
-/// standard output.
+/// Runs a command that installs `what`. The error includes the command's standard output, because
+/// Maven reports failures there.
 pub fn run(command: &mut Command, what: &str) -> Result<(), String> {
     let output = command.output().map_err(|error| format!("{what} cannot be had: {error}"))?;
     if output.status.success() {

@@ -31,8 +31,8 @@ async fn host_removed(crash_time: CrashTime) {
     let (mut cluster, workload) = upgraded(3).await;
     let dead = host(&cluster, 2).await;
     cluster.node(2).kill().await;
-    // Wait until both nodes have noticed it. After its restart, the first node learns from the
-    // second one that the host is dead.
+    // Wait until both remaining nodes see the killed node as down. After the first node has crashed
+    // and restarted, it learns this again from the second node.
     for node in &cluster.nodes()[..2] {
         node.until("to notice that a node is dead", |status| is_down(status, &dead)).await;
     }

@@ -1,6 +1,6 @@
 //! Kills a node while it stores one of these changes: the beginning or the end of its recovery, the
-//! deletion of its group, or a recovery plan. After the restart, the change must be in effect
-//! exactly if it was durable before the crash.
+//! deletion of its group, or a recovery plan. After the restart, the change must be in effect if
+//! and only if it was durable before the crash.
 
 use crate::{
     CrashTime,
@@ -124,7 +124,7 @@ async fn group_forgotten(crash_time: CrashTime) {
 }
 
 /// Kills a node while it stores a recovery plan, before or after the plan is durable. After the
-/// restart, withdrawing the plan must succeed exactly if the node has stored the plan.
+/// restart, withdrawing the plan must succeed if and only if the node has stored the plan.
 async fn plan(crash_time: CrashTime) {
     let (mut cluster, workload) = upgraded(3).await;
     let (planner, dead) = (0, 2);

@@ -12,9 +12,9 @@ use std::{env, time::Instant};
 
 const NODES: usize = 3;
 
-/// Defines two tests for each stored step of the upgrade: the node crashes before the step is
-/// durable, or right afterwards. Also defines `TESTED`, the list of these steps, with which another
-/// test checks that no step is missing.
+/// Defines two tests for each step that the upgrade stores on disk: the node crashes before the
+/// step is durable, or right afterwards. Also defines `TESTED`, the list of these steps. Another
+/// test uses that list to check that no step is missing.
 macro_rules! points {
     ($($name:ident),* $(,)?) => {
         pub const TESTED: &[&str] = &[$(stringify!($name)),*];
@@ -96,9 +96,9 @@ async fn boot(cluster: &mut Cluster, victim: Option<(usize, &str)>) {
     cluster.settled().await;
 }
 
-/// Returns the index of the node to kill at `point`, a stored step of the upgrade. This must be a
-/// node that stores the step: only the node with the smallest host id founds the group, and only
-/// the other nodes join it. If several nodes store the step, each round kills another one of them.
+/// Returns the index of the node to kill at the upgrade step `point`. The node must be one that
+/// executes this step: only the node with the smallest host id founds the group, and only the other
+/// nodes join it. If several nodes execute the step, the rounds kill them in turn.
 async fn victim_of(cluster: &Cluster, point: Point, round: usize) -> usize {
     let mut hosts = Vec::new();
     for (index, node) in cluster.nodes().iter().enumerate() {

@@ -1,6 +1,6 @@
-//! Builds what the operator observes of a healthy cluster: pods, StatefulSets and the status of
-//! nodes. Test suites that simulate a cluster include this file by its path, and change the parts
-//! that are not healthy.
+//! Builds the operator's observation of a healthy cluster: pods, StatefulSets and the status of
+//! nodes. Test suites that simulate a cluster include this file by its path, and modify the
+//! observation to add their faults.
 #![allow(dead_code, reason = "each suite takes the part that it needs")]
 
 use group0_operator::observe::{

@@ -1,6 +1,6 @@
-//! Finds states of a model from which the goal cannot be reached any more without further faults.
-//! For this, it records the transitions between states, except faults. A single state does not show
-//! whether the goal can be reached.
+//! Finds states of a model from which no fault-free path leads to the goal. A single state does not
+//! show whether the goal can be reached, so this module records all transitions between states,
+//! except faults.
 
 use std::{
     collections::{HashMap, HashSet, hash_map::Entry},
@@ -35,9 +35,9 @@ impl Reach {
         graph.edges.push((to, from));
     }
 
-    /// Prepares a second search, which prints the path to a state from which the goal cannot be
-    /// reached, even if nothing fails any more. Returns `None` if the first search found no such
-    /// state.
+    /// Prepares a second search, which prints the path to a stuck state. From a stuck state the
+    /// goal cannot be reached, even if no further fault occurs. Returns `None` if the first search
+    /// found no such state.
     pub fn for_the_stuck(&self) -> Option<Self> {
         let mut graph = self.graph.lock().unwrap_or_else(PoisonError::into_inner);
         let leads = graph.leads_to_goal();

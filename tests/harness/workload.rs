@@ -19,8 +19,8 @@ use tokio::{
     time::{Instant, MissedTickBehavior, interval, sleep, timeout},
 };
 
-/// The time between two schema changes of a client. It is short enough that changes meet every step
-/// of an upgrade, and long enough to leave CPU time to the nodes.
+/// The time between two schema changes of a client. It is short enough that changes occur during
+/// every step of an upgrade, and long enough to leave CPU time to the nodes.
 const PERIOD: Duration = Duration::from_millis(25);
 /// The time limit of an answer, so that a dead node does not block its client for longer.
 const ANSWER_MAX: Duration = Duration::from_secs(10);
@@ -107,8 +107,8 @@ impl Acknowledged {
         self.lost(&tables, &names(node, &columns).await)
     }
 
-    /// Returns the tables whose acknowledged state differs from what was read. `columns` has the
-    /// columns of all tables, each as the name of the table, a blank and the name of the column.
+    /// Returns the tables that differ from their acknowledged state. `columns` lists the columns
+    /// that were read from a node, each as the table name, a space and the column name.
     pub fn lost(
         &self,
         tables: &BTreeSet<String>,

@@ -55,9 +55,9 @@ fn repeat((order, _): &mut History) -> Option<()> {
     Some(())
 }
 
-/// Exchanges two neighbouring changes in the log. The client received the answer to the first
-/// change before the second one was requested, so the new order is impossible. The state ids are
-/// not exchanged, so they still increase.
+/// Swaps two adjacent changes in the log. The client received the answer to the first change before
+/// the second one was requested, so the new order is impossible. The state ids stay in their
+/// places, so they still increase.
 fn swap((order, operations): &mut History) -> Option<()> {
     let of =
         |row: &Row| operations.iter().find(|operation| row.is(operation) && is_done(operation));

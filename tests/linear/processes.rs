@@ -1,8 +1,8 @@
 //! Upgrades three real nodes and kills them at random, while clients change and read the same few
 //! tables through all nodes. The answers to the clients must be linearizable.
 //!
-//! The test runs `GROUP0_LINEAR_RUNS` times, by default once. `make linear` runs it 10 times. A
-//! kill does not come after a random time, but after a random number of answers to clients.
+//! The test runs `GROUP0_LINEAR_RUNS` times, by default once. `make linear` runs it 10 times. The
+//! interval between kills is a random number of answers to clients, not a random time.
 
 use crate::{
     corrupted,

@@ -225,8 +225,8 @@ fn a_recovery_after_the_upgrade() {
 }
 
 /// One of three nodes leaves recovery, and a second one may be permanently lost. The third node has
-/// completed the upgrade. That must be enough for the first node to complete the upgrade again.
-/// Covers scenario 58 of `docs/contributing/scenarios.md`.
+/// completed the upgrade. The first node must be able to complete the upgrade again with the help
+/// of the third alone. Covers scenario 58 of `docs/contributing/scenarios.md`.
 #[test]
 fn a_node_leaves_recovery_beside_a_dead_member() {
     holds(
@@ -272,9 +272,9 @@ fn joining_node_beside_three() -> Setup {
     }
 }
 
-/// A new node joins three nodes that have completed the upgrade. Two crashes happen. Each one hits
-/// the new node or one of the first two others; the third one never crashes. All four nodes must
-/// end with a completed upgrade.
+/// A new node joins three nodes that have completed the upgrade. Two crashes happen. Each crash
+/// hits the new node or one of the first two existing nodes; the third never crashes. In the end
+/// all four nodes must have completed the upgrade.
 #[test]
 fn a_node_joins_three_with_two_crashes() {
     let setup = Setup { crashes: 2, unbreakable: 0b0100, ..joining_node_beside_three_upgraded() };

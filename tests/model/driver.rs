@@ -154,8 +154,8 @@ impl Driver<'_> {
             || others().all(|node| node.is_new || is_synchronized(node)) && has_all
     }
 
-    /// Records a violation if the node completes the upgrade too early. Skips this check in setups
-    /// where some node is in no other node's `system.peers`, because the others cannot wait for a
+    /// Records a violation if the node completes the upgrade too early. Skips this check if the
+    /// setup has a node that no other node lists in `system.peers`, because nodes cannot wait for a
     /// node that they do not know.
     pub fn check_completion(&mut self, at: NodeIndex) {
         if !self.setup.has_unlisted && !self.may_be_final(at) {
@@ -163,10 +163,10 @@ impl Driver<'_> {
         }
     }
 
-    /// Handles the schema rows that this node has set aside. Other nodes pushed them during the
-    /// upgrade procedure of this node. Does nothing while the procedure still sets such rows aside.
-    /// If the node has completed the upgrade, it submits the rows to the log of group 0. If its
-    /// procedure has failed and will be repeated, it merges the rows into its tables.
+    /// Handles the schema rows that other nodes pushed to this node during its upgrade procedure,
+    /// and that this node deferred. Does nothing while the procedure still defers such rows. If the
+    /// node has completed the upgrade, it submits the rows to the log of group 0. If its procedure
+    /// has failed and will be repeated, it merges the rows into its tables.
     fn merge_deferred_rows(&mut self, at: NodeIndex) {
         let process = self.world.process(at);
         let rows = process.deferred_rows;
@@ -263,9 +263,9 @@ impl Driver<'_> {
         self.upgrade(at, machine::Event::Reconciled(noticed));
     }
 
-    /// Passes an event to the `joining` machine of a node. If the search begins before the Raft
-    /// feature is enabled, discovery first learns all hosts of `system.peers`, which may have
-    /// changed.
+    /// Passes an event to a node's `joining` state machine. In setups that start before the Raft
+    /// feature is enabled, `system.peers` may have changed, so its hosts are first passed to the
+    /// node's discovery.
     pub fn join(&mut self, at: NodeIndex, event: joining::Event) {
         if self.setup.starts_before_feature {
             let ring = indexes(self.world.node(at).ring.peers).map(peer).collect();
@@ -370,9 +370,9 @@ impl Driver<'_> {
         }
     }
 
-    /// Returns the answer of the node `by` to a peer exchange, with which nodes find out who founds
-    /// group 0. Returns `None` while `by` may still found the group itself. In this case `by`
-    /// answers later.
+    /// Returns the answer of the node `by` to a peer exchange, the request that nodes use to decide
+    /// which of them founds group 0. Returns `None` while `by` may still found the group itself. In
+    /// this case `by` answers later.
     fn exchange_reply(&self, by: NodeIndex) -> Option<Exchanged> {
         let discovery = self.world.process(by).joining.discovery();
         let list = Exchanged::Peers(set_of(&discovery.known()));

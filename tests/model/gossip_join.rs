@@ -21,7 +21,7 @@ use group0_core::{
 };
 use std::collections::BTreeSet;
 
-/// What a node knows about the ring and the Raft feature. All of it is durable.
+/// A node's knowledge of the ring and the Raft feature. All fields are durable.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Ring {
     /// The hosts of its `system.peers`. Gossip knows the same ones.
@@ -123,8 +123,8 @@ fn flag(setup: &Setup, node: &Node, at: NodeIndex) -> Flag {
     }
 }
 
-/// Whether a new node may join through group 0. The hold prevents this only if a test switches off
-/// the rule that the hold ends.
+/// Whether a new node may join through group 0. Normally the hold does not prevent this. It does
+/// only in tests that switch off `Rule::HoldEndsWithTheFeature`.
 pub fn may_enter(setup: &Setup, world: &World, at: NodeIndex) -> bool {
     setup.enforces(Rule::HoldEndsWithTheFeature) || !flag(setup, world.node(at), at).is_held()
 }

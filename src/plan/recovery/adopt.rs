@@ -1,19 +1,19 @@
-//! Takes a recovery plan over from the nodes, which store it as well. This is needed if the journal
+//! Adopts a recovery plan from the nodes, which store a copy of it. This is needed if the journal
 //! in the `Group0Upgrade` lacks the plan, because the object was recreated or its status was reset
-//! to an older one.
+//! to an older version.
 
 use super::super::{Recovery, StallClass, input::PlanInput};
 use crate::observe::{PlanState, StoredPlan};
 
-/// Returns the recovery plan to take over from the nodes, if there is one. This is the plan with
-/// the highest number that the nodes have begun to carry out. The number must be higher than that
-/// of the plan in the journal. A plan that a node has withdrawn is ignored, unless another node has
+/// Returns the recovery plan to adopt from the nodes, if there is one. Of the plans that the nodes
+/// have begun, this is the one with the highest number. Its number must be higher than that of the
+/// plan in the journal. A plan that a node has withdrawn is ignored, unless another node has
 /// already begun to delete its old group under that plan.
 ///
-/// A plan has begun when a node has enabled the plan's fence, which makes the node ignore the
-/// excluded hosts. There is one exception. If a node has already deleted its old group under an
-/// earlier plan, the recovery can no longer be withdrawn. Then it is enough that a node has stored
-/// the plan. The text of the plan is copied without being parsed.
+/// A plan counts as begun once a node has enabled the plan's fence, which makes the node ignore the
+/// excluded hosts. If a node has already deleted its old group under an earlier plan, the recovery
+/// can no longer be withdrawn. In that case a plan counts as begun as soon as a node has stored it.
+/// The text of the plan is copied without being parsed.
 pub(super) fn from_nodes(input: &PlanInput<'_>) -> Option<Recovery> {
     let evidence = || {
         input

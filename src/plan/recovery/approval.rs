@@ -11,9 +11,9 @@ pub(super) fn missing(input: &PlanInput<'_>, recovery: &Recovery) -> Vec<Blocker
     recovery.replan_reason.clone().map(Blocker::from).into_iter().chain([approval]).collect()
 }
 
-/// Returns a blocker for the approval that this recovery plan still needs. Mode `Automatic` needs
-/// no approval if the loss of every excluded host is proven. There is one exception: after the loss
-/// of the survivor whose log was to be kept, a person must approve the next plan.
+/// Returns a blocker if this recovery plan still needs approval. Mode `Automatic` needs no approval
+/// if the loss of every excluded host is proven. There is one exception: if the donor (the survivor
+/// whose log the previous plan chose to keep) was lost, a person must approve the next plan.
 pub(super) fn approval(input: &PlanInput<'_>, recovery: &Recovery) -> Option<Blocker> {
     let spec = &input.spec.recovery;
     let (hash, approved) = (plan_hash(&recovery.plan), spec.approved_plan_hash.as_ref());
@@ -28,7 +28,7 @@ pub(super) fn approval(input: &PlanInput<'_>, recovery: &Recovery) -> Option<Blo
         hash,
         approved: approved.cloned(),
         not_automatic: is_automatic.then_some(if recovery.needs_human {
-            "the survivor whose schema all others were to adopt was lost"
+            "the survivor that was chosen as the source of the schema is lost"
         } else {
             "not every loss is proven by a lost volume or by a Kubernetes node that is out of \
              service"

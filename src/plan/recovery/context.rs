@@ -4,7 +4,7 @@ use super::super::{Action, Blocker, Recovery, RecoveryStep, health::Member, inpu
 use crate::observe::{HostId, PlanState, StoredPlan, UpgradeState};
 use std::{cmp::Reverse, collections::BTreeMap};
 
-/// What a step still lacks.
+/// The actions or conditions that a recovery step still needs.
 pub(super) enum Missing {
     /// Actions that the operator can carry out.
     Actions(Vec<Action>),
@@ -115,9 +115,9 @@ impl<'a> StepContext<'a> {
         members.iter().map(request_step).collect()
     }
 
-    /// Plans the restart of the first of these survivors, in place. Before that, all survivors must
-    /// answer and must see each other up since their latest start. If they do not, returns the
-    /// blockers.
+    /// Plans an in-place restart of the first of these survivors. The restart requires that all
+    /// survivors answer, and that each sees the current process of every other survivor as up.
+    /// Otherwise returns the blockers.
     pub fn restart_one(&self, mut members: Vec<Member<'_>>) -> Option<Missing> {
         members.sort_by_key(|member| (member.name.rack, Reverse(member.name.ordinal)));
         let first = members.first()?;
@@ -127,8 +127,8 @@ impl<'a> StepContext<'a> {
         Missing::blockers(waiting).or_else(|| Missing::actions(vec![restart]))
     }
 
-    /// Returns a blocker for each pair of survivors that do not see each other in their present
-    /// start.
+    /// Returns a blocker for each pair of survivors that do not see each other's current process
+    /// as up.
     fn disconnected(&self) -> Vec<Blocker> {
         let pairs = self
             .members()

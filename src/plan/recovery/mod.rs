@@ -24,8 +24,8 @@ use super::{
 };
 use crate::observe::Part;
 
-/// Returns what the active recovery plan needs next. If no recovery plan is active, returns what is
-/// left to undo on nodes that were unreachable when a plan was withdrawn.
+/// Returns the plan for the next step of the active recovery. If no recovery is active, returns a
+/// plan that cleans up nodes that were unreachable when a recovery plan was withdrawn.
 pub(super) fn follow(input: &PlanInput<'_>) -> Option<Plan> {
     let mut plan = by_plan(input)?;
     // No action of the recovery begins if another `Group0Upgrade` owns one of the StatefulSets.

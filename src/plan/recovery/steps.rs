@@ -1,5 +1,5 @@
-//! Defines the steps of an active recovery plan. Each function says what its step still lacks, and
-//! on which survivor.
+//! Defines the steps of an active recovery plan. Each function returns the actions or conditions
+//! that its step still needs, and names the survivors concerned.
 
 use super::{
     super::{
@@ -324,10 +324,10 @@ fn answers(input: &PlanInput<'_>, pod: &PodName) -> bool {
     input.observed.nodes.get(pod).is_some_and(|view| input.fresh(&view.node).is_ok())
 }
 
-/// Returns the pods in which no host is known to have answered. An excluded host whose pod is
-/// unknown may have run in one of them. Returns none if the pods of all excluded hosts are known.
-/// Also returns none while a member does not answer, because the volume of such a pod could belong
-/// to that member.
+/// Returns the pods whose host id is unknown, because an excluded host with an unknown pod may have
+/// run in one of them. The result is empty if the pods of all excluded hosts are known. It is also
+/// empty while any member does not answer, because one of these pods could hold that member's
+/// volume.
 fn pods_without_known_host<'a>(context: &StepContext<'a>) -> impl Iterator<Item = &'a PodName> {
     let input = context.input;
     let has_unknown_pod =

@@ -8,10 +8,10 @@ use super::{
     freeze, report, withdraw,
 };
 
-/// Returns a plan that waits if a survivor has stored a recovery plan that is not in the journal.
-/// The stored plan has a higher number than the journal's plan, or the same number and another
-/// text. A person has to find out who made it. Until then, the journal's own plan can still be
-/// withdrawn if it has not passed its point of no return.
+/// Returns a waiting plan if a survivor has stored a recovery plan that is not in the journal. That
+/// is a plan with a higher number than the journal's plan, or with the same number and a different
+/// text. A person has to find out who made it. Meanwhile, the journal's plan can still be withdrawn
+/// if it has not passed its point of no return.
 pub(super) fn other_plan(context: &StepContext<'_>) -> Option<Plan> {
     let Recovery { plan: ours, ended_at, .. } = &context.recovery;
     let is_other = |member: &&Member<'_>| {
@@ -31,10 +31,10 @@ pub(super) fn other_plan(context: &StepContext<'_>) -> Option<Plan> {
     Some(report::plan(context.input, context.recovery.clone(), vec![other]))
 }
 
-/// Returns the next recovery plan if the present one cannot be finished. The next plan is made from
-/// the hosts that are alive now. It is needed if a survivor was lost. It is also needed if an
-/// excluded host is alive again, but the present plan cannot be withdrawn because an earlier plan
-/// had passed its point of no return.
+/// Returns a new recovery plan, made from the hosts that are alive now, if the current plan cannot
+/// be finished. This happens if a survivor was lost. It also happens if an excluded host is alive
+/// again and the current plan cannot be withdrawn, because an earlier plan had passed its point of
+/// no return.
 pub(super) fn plan(context: &StepContext<'_>) -> Option<Plan> {
     let (input, recovery) = (context.input, &context.recovery);
     if recovery.verified_at.is_some()
@@ -70,8 +70,8 @@ fn lost_survivor(context: &StepContext<'_>) -> Option<ReplanReason> {
         Some(donor) => (
             ReplanEvent::DonorLost,
             format!(
-                "{} {was_lost}, and all survivors were to adopt its schema: a new recovery plan \
-                 chooses the schema of another survivor, and a person must approve it",
+                "{} {was_lost}, and that plan had chosen it as the source of the schema: a new \
+                 recovery plan chooses another survivor, and a person must approve the new plan",
                 donor.name
             ),
         ),

@@ -70,9 +70,9 @@ pub(super) fn alive(input: &PlanInput<'_>, recovery: &Recovery) -> Option<HostId
     recovery.plan.excluded.difference(&input.cluster.removed).find(is_alive).copied()
 }
 
-/// Returns a reason to withdraw the plan if it has waited for `deadlines.noProgress` and a survivor
-/// is still unreachable, so that this survivor cannot store the plan. Applies only while no node
-/// has enabled its fence, which makes the node ignore the excluded hosts.
+/// Returns a reason to withdraw the plan if a survivor is still unreachable after
+/// `deadlines.noProgress` and therefore cannot store the plan. Applies only while no node has
+/// enabled its fence, which makes the node ignore the excluded hosts.
 fn unreachable(context: &StepContext<'_>) -> Option<String> {
     let no_progress = signed(context.input.spec.deadlines.no_progress.into());
     let is_late = context.input.now.duration_since(context.recovery.step_since) >= no_progress;
@@ -106,16 +106,16 @@ fn missing(context: &mut StepContext<'_>) -> Option<Missing> {
     context.restart_one(inside)
 }
 
-/// Whether the operator has waited for `deadlines.noProgress` for nodes that do not answer. After
-/// this time it restarts the nodes in recovery mode without waiting for the others. Group 0 may
-/// have no majority until these restarts have ended the recovery mode.
+/// Whether `deadlines.noProgress` has passed since `since`. The operator then stops waiting for
+/// unresponsive nodes and restarts the nodes that are in recovery mode. It cannot wait longer,
+/// because group 0 may have no majority until those nodes have left recovery mode.
 fn has_waited_long_enough(input: &PlanInput<'_>, since: Timestamp) -> bool {
     input.now.duration_since(since) >= signed(input.spec.deadlines.no_progress.into())
 }
 
 /// Cleans up nodes that were unreachable when a recovery plan was withdrawn. Lifts the fence that
 /// makes such a node ignore the excluded hosts, and ends the recovery mode that the plan had
-/// ordered. Fences of a plan that was carried out stay.
+/// ordered. The fence of a completed plan is never lifted.
 pub(super) fn leftovers(input: &PlanInput<'_>) -> Option<Plan> {
     let nodes =
         input.observed.nodes.iter().filter_map(|(name, view)| input.answering(name, view).ok());
@@ -151,8 +151,8 @@ pub(super) fn leftovers(input: &PlanInput<'_>) -> Option<Plan> {
 }
 
 /// Restarts a node that is still in recovery mode because of a withdrawn plan. The restart ends
-/// that mode. All other nodes must serve. Lost nodes are ignored, and so are nodes that have not
-/// answered for `deadlines.noProgress`.
+/// that mode. It waits until all other nodes serve clients, except lost nodes and nodes that have
+/// not answered for `deadlines.noProgress`.
 fn leave(input: &PlanInput<'_>) -> Option<Plan> {
     let dead = &input.cluster.dead;
     let since = input.journal.progress.as_ref().map_or(input.now, |progress| progress.since);

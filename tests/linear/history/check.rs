@@ -97,8 +97,8 @@ impl<'a> Check<'a> {
     }
 
     /// Checks that the state ids of the changes increase along the log. This matters because a
-    /// change overwrites only changes with smaller ids. Rows that no client requested are not
-    /// checked. They only merge schema rows, and such a command takes effect even after one with a
+    /// change overwrites only changes with smaller ids. Log entries that no client requested are
+    /// skipped: they only merge schema rows, and a merge takes effect even after an entry with a
     /// larger id.
     fn check_state_ids(&self) -> Verdict {
         let mut changes = self.order.iter().filter(|row| row.tag.is_some());
@@ -218,9 +218,9 @@ impl Seen {
     }
 }
 
-/// For each time, the lowest log position of all changes that were requested at that time or later.
-/// An answer given before that time cannot contain these changes, so its state must end before this
-/// position. The latest time comes first.
+/// Maps a time to the lowest log position of any change that was requested at that time or later.
+/// An answer that was given before that time cannot include such a change, so it must reflect an
+/// earlier log position. The entries are sorted by time, the latest first.
 struct Limits(Vec<(Reverse<std::time::Duration>, usize)>);
 
 impl Limits {

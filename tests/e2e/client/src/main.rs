@@ -32,7 +32,7 @@ enum Arguments {
     Check(Cluster),
     /// Change the schema until standard input has a line, and print the result of each change.
     Application {
-        /// What the names of its tables begin with.
+        /// The prefix of the names of its tables.
         name: String,
         /// The address of each node.
         #[arg(required = true)]

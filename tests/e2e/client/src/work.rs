@@ -10,8 +10,8 @@ use std::{
 };
 use tokio::time::{sleep, timeout};
 
-/// The time between two schema changes. It is short enough that changes meet every step of an
-/// upgrade, and long enough to leave CPU time to the nodes.
+/// The time between two schema changes. It is short enough that changes occur during every step of
+/// an upgrade, and long enough to leave CPU time to the nodes.
 const PERIOD: Duration = Duration::from_millis(100);
 /// The last line of the file.
 pub const STOPPED: &str = "stopped";
