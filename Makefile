@@ -93,7 +93,7 @@ crash: ## kill a node at each persisted step, before and after, those of the upg
 	GROUP0_CRASH_ROUNDS=$(or $(ROUNDS),5) $(CARGO) test --workspace --test crash -- --nocapture
 
 .PHONY: linear
-linear: ## kill real nodes at random under clients, and hold what those were told against the history: RUNS clusters
+linear: ## kill real nodes at random under clients, and check the answers against the history: RUNS clusters
 	GROUP0_LINEAR_RUNS=$(or $(RUNS),10) $(CARGO) test --workspace --test linear -- --nocapture
 
 .PHONY: resume

@@ -2,7 +2,7 @@
 //! approval, cancellation, and a second upgrade after the cancellation. Another test kills the
 //! operator at random moments.
 
-#![expect(clippy::unwrap_used, reason = "in tests a panic is how a failure is told")]
+#![expect(clippy::unwrap_used, reason = "in tests a panic reports a failure")]
 
 #[path = "harness/binary.rs"]
 mod binary;
@@ -262,7 +262,7 @@ fn a_killed_operator_is_resumed_by_the_next_one() {
         assert_eq!(
             status.history.len(),
             1,
-            "round {round}: one run, whoever carried it on: {status:#?}"
+            "round {round}: all operators must continue one run: {status:#?}"
         );
         assert!(status.epoch > 1, "round {round}: each operator has begun a term of its own");
         assert_eq!(

@@ -101,7 +101,7 @@ impl Clock {
 }
 
 /// Everything that the driver loop needs besides the state machine.
-pub struct Surroundings<S, O> {
+pub struct DriverIo<S, O> {
     /// The clock. It must be the one that gave the time at which the state machine was created.
     pub clock: Clock,
     /// The store.
@@ -124,10 +124,13 @@ pub struct Surroundings<S, O> {
     pub stop: CancellationToken,
 }
 
+/// The name of [`DriverIo`] in release 0.1.0.
+pub type Surroundings<S, O> = DriverIo<S, O>;
+
 /// Runs one machine.
 pub struct Driver<M, S, O> {
     machine: M,
-    around: Surroundings<S, O>,
+    io: DriverIo<S, O>,
     askers: BTreeMap<RequestId, Asker>,
     /// Inputs that the last turn left unprocessed, because it had reached [`ROWS_MAX`].
     left: Vec<Delivery>,
@@ -140,11 +143,11 @@ pub struct Driver<M, S, O> {
 
 impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
     /// A driver that has not started yet.
-    pub fn new(machine: M, around: Surroundings<S, O>) -> Self {
+    pub fn new(machine: M, io: DriverIo<S, O>) -> Self {
         let (askers, left, fsyncs) = (BTreeMap::new(), Vec::new(), Window::default());
         Self {
             machine,
-            around,
+            io,
             askers,
             left,
             wake_at: None,
@@ -160,9 +163,9 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
         loop {
             if let Err(error) = self.carry_out(effects) {
                 tracing::error!(target: "storage", %error, "a transaction failed; from now on this node only answers reads");
-                self.around.health.set_broken(error.to_string());
+                self.io.health.set_broken(error.to_string());
                 if matches!(error, DiskError::Full { .. }) {
-                    self.around.health.set_full();
+                    self.io.health.set_full();
                 }
                 return self.answer_reads(&error.to_string()).await;
             }
@@ -190,7 +193,7 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
     }
 
     async fn gather(&mut self) -> Option<Vec<Delivery>> {
-        let wake = self.wake_at.and_then(|at| self.around.clock.at(at));
+        let wake = self.wake_at.and_then(|at| self.io.clock.at(at));
         let woken = async {
             match wake {
                 Some(at) => sleep_until(at).await,
@@ -200,13 +203,13 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
         let mut inputs = mem::take(&mut self.left);
         tokio::select! {
             biased;
-            () = self.around.stop.cancelled() => return None,
+            () = self.io.stop.cancelled() => return None,
             () = std::future::ready(()), if !inputs.is_empty() => {}
-            first = self.around.inbox.next() => inputs.push(first?),
+            first = self.io.inbox.next() => inputs.push(first?),
             () = woken => {}
         }
         while inputs.len() < TURN
-            && let Some(next) = self.around.inbox.ready()
+            && let Some(next) = self.io.inbox.ready()
         {
             inputs.push(next);
         }
@@ -217,7 +220,7 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
     /// passes the inputs that are due at this time: [`Input::Measured`] and [`Input::Wake`]. Once
     /// the answers have [`ROWS_MAX`] rows, keeps the remaining inputs for the next turn.
     fn turn(&mut self, inputs: Vec<Delivery>) -> Effects {
-        let now = self.around.clock.now();
+        let now = self.io.clock.now();
         let wake = self.wake_at.is_some_and(|at| at <= now.elapsed) || inputs.is_empty();
         let own = [self.measured(now), wake.then_some(Input::Wake)];
         let mut turn: Option<Effects> = None;
@@ -229,7 +232,7 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
             && let Some(Delivery { input, asker }) = inputs.next()
         {
             if self.is_wanted(&input, asker) {
-                let effects = self.machine.step(self.around.clock.now(), input);
+                let effects = self.machine.step(self.io.clock.now(), input);
                 answered += rows(&effects);
                 turn = Some(after(turn, effects));
             }
@@ -256,21 +259,21 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
             return None;
         }
         self.measured = now.elapsed;
-        let (round_trip, fsync) = (self.around.round_trips.median(), self.fsyncs.median());
+        let (round_trip, fsync) = (self.io.round_trips.median(), self.fsyncs.median());
         (round_trip.is_some() || fsync.is_some()).then_some(Input::Measured { round_trip, fsync })
     }
 
     fn carry_out(&mut self, effects: Effects) -> Result<(), DiskError> {
         let Effects { ahead, persist, send, apply, reply, wake_at } = effects;
         for send in ahead {
-            self.around.outgoing.carry_out(send);
+            self.io.outgoing.carry_out(send);
         }
         self.persist(&persist)?;
         for send in send {
-            self.around.outgoing.carry_out(send);
+            self.io.outgoing.carry_out(send);
         }
         for apply in apply {
-            drop(self.around.applied.send(apply));
+            drop(self.io.applied.send(apply));
         }
         for reply in reply {
             self.reply(reply);
@@ -280,22 +283,22 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
     }
 
     fn persist(&mut self, persist: &Persist) -> Result<(), DiskError> {
-        self.around.injections.strike("before", &persist.points);
+        self.io.injections.strike("before", &persist.points);
         if !persist.writes.is_empty() || (self.has_deferred && !persist.is_deferred) {
             let begin = Instant::now();
-            self.around.health.set_committing(true);
-            let committed = self.around.store.commit(persist);
-            self.around.health.set_committing(false);
+            self.io.health.set_committing(true);
+            let committed = self.io.store.commit(persist);
+            self.io.health.set_committing(false);
             committed?;
             let took = begin.elapsed();
             self.has_deferred = persist.is_deferred;
             if !persist.is_deferred {
                 self.fsyncs.record(took);
-                self.around.metrics.fsync(took);
+                self.io.metrics.fsync(took);
             }
-            self.around.metrics.steps(&persist.points);
+            self.io.metrics.steps(&persist.points);
         }
-        self.around.injections.strike("after", &persist.points);
+        self.io.injections.strike("after", &persist.points);
         Ok(())
     }
 
@@ -304,7 +307,7 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
             Reply::Peer { id, outcome } => {
                 let is_last = outcome.is_err();
                 if let Err(refusal) = &outcome {
-                    self.around.metrics.refusal(refusal);
+                    self.io.metrics.refusal(refusal);
                 }
                 self.answer(id, is_last, |answers| match answers {
                     Answers::Peer(peer) => peer.try_send(outcome).is_ok(),

@@ -7,7 +7,7 @@ use crate::{
     config::{Config, ConfigError},
     cost::RoundTrips,
     disk::{self, Disk, DiskError},
-    driver::{Clock, Driver, Machine, Surroundings},
+    driver::{Clock, Driver, DriverIo, Machine},
     health::Health,
     http::{self, Sources},
     injection::{BEFORE_SYNCHRONIZE, Injections},
@@ -124,7 +124,7 @@ pub async fn start<M: Machine>(
         config.seeds,
         to_peers,
     );
-    let around = Surroundings {
+    let driver_io = DriverIo {
         clock,
         store: disk,
         outgoing,
@@ -136,7 +136,7 @@ pub async fn start<M: Machine>(
         injections: injections.clone(),
         stop: stop.clone(),
     };
-    let driver = run_driver(Driver::new(machine, around), first)?;
+    let driver = run_driver(Driver::new(machine, driver_io), first)?;
     drop(sources.port.set(port.clone()));
     spawn(&mut tasks, "Peer", server::serve(back.peer, peers, port.clone()));
     spawn(&mut tasks, "Admin", admin::serve(back.admin, admin, port.clone(), workdir.clone()));

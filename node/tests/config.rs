@@ -335,7 +335,7 @@ fn whose_place_a_node_takes_is_a_host_id() {
 }
 
 #[test]
-fn whoever_has_errors_injected_at_startup_may_inject_others_later() {
+fn errors_injected_at_startup_permit_later_injections() {
     let may = |file: &str| read(file, &[]).expect(file).enable_injections;
     assert!(!may("") && !may("error_injections_at_startup: []"));
     assert!(

@@ -11,7 +11,7 @@ use group0_core::{
 use group0_node::{
     cost::RoundTrips,
     disk::DiskError,
-    driver::{Clock, Driver, Machine, Outgoing, Store, Surroundings},
+    driver::{Clock, Driver, DriverIo, Machine, Outgoing, Store},
     health::Health,
     injection::Injections,
     metrics::Metrics,
@@ -117,7 +117,7 @@ fn world(is_full: bool) -> World {
     let (log, health, stop) = (Log::default(), Health::default(), CancellationToken::new());
     let (port, inbox) = port::open();
     let (apply, applied) = mpsc::unbounded_channel();
-    let around = Surroundings {
+    let io = DriverIo {
         clock: Clock::start(),
         store: Recorded { log: Arc::clone(&log), is_full },
         outgoing: Recorded { log: Arc::clone(&log), is_full },
@@ -129,7 +129,7 @@ fn world(is_full: bool) -> World {
         injections: Injections::default(),
         stop: stop.clone(),
     };
-    let driver = tokio::spawn(Driver::new(Busy(Arc::clone(&log)), around).run(Effects::default()));
+    let driver = tokio::spawn(Driver::new(Busy(Arc::clone(&log)), io).run(Effects::default()));
     World { log, port, health, applied, stop, driver }
 }
 

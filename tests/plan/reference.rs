@@ -12,7 +12,7 @@ use std::{env, fmt::Write as _, fs, path::Path};
 const SECTIONS: [(Ends, &str); 4] = [
     (Ends::ByDecision, "A person decides"),
     (Ends::ByRepair, "A person has to repair something"),
-    (Ends::AsSpecified, "As spec says"),
+    (Ends::AsSpecified, "Intended"),
     (Ends::ByItself, "The cluster, or the operator's next attempt"),
 ];
 

@@ -31,7 +31,7 @@ pub enum FrameError {
     Malformed {
         /// The stream id of the request.
         stream: i16,
-        /// What is wrong.
+        /// The text of the error.
         reason: Malformed,
     },
 }

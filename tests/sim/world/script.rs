@@ -34,7 +34,7 @@ pub enum After {
     Count(&'static str, u64),
 }
 
-/// What happens in a step.
+/// The event of one step.
 #[derive(Clone, Debug)]
 pub enum StepAction {
     /// A fault occurs.
