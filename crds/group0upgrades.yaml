@@ -375,9 +375,9 @@ spec:
                 type: object
               window:
                 description: |-
-                  When the operator may restart nodes and pass the point of no return. Absent means at any
-                  time. A recovery does not wait for the window, nor does the restart of a pod that cannot
-                  run.
+                  The maintenance window in which the operator may restart nodes and pass the point of no
+                  return. Absent means at any time. A recovery does not wait for the window, nor does the
+                  restart of a pod that cannot run.
                 nullable: true
                 properties:
                   days:
@@ -431,8 +431,8 @@ spec:
             default:
               observedGeneration: -1
             description: |-
-              The observations and actions of the operator. Figures that change by themselves, such as log
-              indexes, are written with a delay.
+              The observations and actions of the operator. Values that change constantly, such as log
+              indexes, are updated with a delay.
             nullable: true
             properties:
               backedUpAt:
@@ -535,15 +535,16 @@ spec:
                 type: integer
               eta:
                 description: |-
-                  When the last node should have the setting consistent_cluster_management, estimated from the
-                  restarts so far. Absent while no estimate is possible.
+                  The estimated time at which all nodes will have the setting consistent_cluster_management,
+                  based on the restarts so far. Absent while no estimate is possible.
                 format: date-time
                 nullable: true
                 type: string
               gateHeldSince:
                 description: |-
-                  Since when the health check between two restarts has passed without a break. It passes while
-                  all nodes see each other up and have exchanged their schemas.
+                  The time since which the cluster has been continuously healthy. The operator checks this
+                  between two restarts. Healthy means that all nodes see each other up and have exchanged
+                  their schemas.
                 format: date-time
                 nullable: true
                 type: string
@@ -618,8 +619,8 @@ spec:
                       type: string
                     schemaChangesOffMillis:
                       description: |-
-                        How long schema changes were impossible until a recovery brought them back, in milliseconds,
-                        as far as the operator knows.
+                        The duration of the outage of schema changes that a recovery ended, in milliseconds, as
+                        observed by the operator.
                       format: int64
                       nullable: true
                       type: integer
@@ -910,8 +911,8 @@ spec:
                 type: array
               pointOfNoReturnAt:
                 description: |-
-                  When the run passed the point of no return: the operator stored its intent to send the first
-                  Proceed, the call that lets a node start the upgrade.
+                  When the run passed the point of no return. This is when the operator recorded its intent to
+                  send the first Proceed, the call that lets a node start the upgrade.
                 format: date-time
                 nullable: true
                 type: string
@@ -923,8 +924,8 @@ spec:
               progress:
                 default: ""
                 description: |-
-                  How many of the nodes are done, such as 2/3. Up to the point of no return these are the
-                  nodes that have the setting consistent_cluster_management, afterwards the nodes that have
+                  How many of the nodes are done, such as 2/3. Before the point of no return, a node is done
+                  once it has the setting consistent_cluster_management. Afterwards, it is done once it has
                   completed the upgrade.
                 maxLength: 16
                 type: string
@@ -951,8 +952,8 @@ spec:
                     type: array
                   frozen:
                     description: |-
-                      Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The choices
-                      of the recovery plan, and when each step took place.
+                      Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The contents
+                      of the recovery plan, and the time of each step.
                     nullable: true
                     properties:
                       approvedAt:
@@ -1036,8 +1037,8 @@ spec:
                         type: array
                       resetAt:
                         description: |-
-                          When the recovery passed its point of no return: the operator stored its intent to send the
-                          first ResetGroup0, the call that deletes the old group on a node.
+                          When the recovery passed its point of no return. This is when the operator recorded its
+                          intent to send the first ResetGroup0, the call that deletes the old group on a node.
                         format: date-time
                         nullable: true
                         type: string
