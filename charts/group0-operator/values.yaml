@@ -59,7 +59,7 @@ alerts:
   enabled: false
   labels: {}
 # A Grafana dashboard, as a ConfigMap. `labels` are those by which Grafana's sidecar finds dashboards.
-# One release is enough: the dashboard shows the upgrades of all.
+# One release is enough: the dashboard shows all upgrades.
 dashboard:
   enabled: false
   labels: {grafana_dashboard: "1"}
