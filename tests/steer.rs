@@ -1,6 +1,6 @@
-//! Tests `group0-operator local` with real nodes while a person changes its settings: dry run,
-//! approval, cancellation, and a second upgrade after the cancellation. Another test kills the
-//! operator at random moments.
+//! Tests `group0-operator local` with real nodes while a person changes its settings. The tests
+//! cover a dry run, approval, cancellation, and a second upgrade after the cancellation. Another
+//! test kills the operator at random moments.
 
 #![expect(clippy::unwrap_used, reason = "in tests a panic reports a failure")]
 
@@ -33,7 +33,7 @@ spec:
 const LIMIT: Duration = Duration::from_mins(2);
 
 /// The upgrade must be complete before the test has killed this many operators. That is enough,
-/// because an upgrade takes seconds, and each operator lives longer than the one before.
+/// because an upgrade takes seconds, and later operators live longer.
 const MOST_LIVES: u64 = 60;
 
 /// A folder with a cluster. Dropping this value kills the cluster's nodes.
@@ -111,7 +111,7 @@ impl Scene {
     }
 
     /// Returns how often each node was started before its upgrade. If an operator is stopped
-    /// properly, it stops its nodes, too, and the next operator starts them again. If an operator
+    /// gracefully, it stops its nodes, too, and the next operator starts them again. If an operator
     /// is killed, its nodes keep running.
     fn starts(&self) -> Vec<usize> {
         let log = |index: usize| {
@@ -237,8 +237,9 @@ fn rounds() -> u64 {
     std::env::var("GROUP0_RESUME_ROUNDS").ok().and_then(|text| text.parse().ok()).unwrap_or(1)
 }
 
-/// Returns how long each operator lives until the test kills it. Each one lives a little longer
-/// than the one before, by a random time. The same `round` always has the same lifetimes.
+/// Returns how long each operator lives until the test kills it. Each lifetime is a random time
+/// plus a minimum, which grows from one operator to the next. The same `round` always has the same
+/// lifetimes.
 fn lifetimes(round: u64) -> impl Iterator<Item = Duration> {
     let mut random = Random::seeded(round);
     (0..MOST_LIVES).map(move |life| Duration::from_millis(60 + 20 * life + random.within(0..300)))

@@ -1,5 +1,6 @@
-//! Kills the operator after a request that writes an object or changes a node. The next operator
-//! must then complete the upgrade. This is repeated for several of these requests ([`SAMPLE`]).
+//! Kills the operator right after it has sent a request that writes an object or changes a node.
+//! The next operator must then complete the upgrade. This is repeated for several of these requests
+//! ([`SAMPLE`]).
 
 use crate::{
     operator::{Operator, Start},

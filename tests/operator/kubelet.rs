@@ -3,8 +3,8 @@
 //! decisions of its own: it carries out the desired state from the API server, and reports the
 //! actual state.
 //!
-//! By default, the volume of a pod is a folder of the Kubernetes node on which the pod first ran,
-//! as with local volumes. If this Kubernetes node is lost, the pod cannot run elsewhere. Volumes of
+//! By default, the volume of a pod is a folder on the Kubernetes node where the pod first ran, as
+//! with local volumes. If this Kubernetes node is lost, the pod cannot run elsewhere. Volumes of
 //! the class [`NETWORK`] can be used on every Kubernetes node, like a disk in a cloud.
 
 use crate::{binary, subnet::Subnet};
@@ -46,9 +46,9 @@ const EVERY: Duration = Duration::from_millis(50);
 const HEARTBEAT: Duration = Duration::from_secs(10);
 /// The storage class of volumes that move with their pod.
 pub const NETWORK: &str = "network";
-/// The time after which a volume of the class [`NETWORK`] can be used on another Kubernetes node.
-/// In clouds this takes minutes. Here it is long enough for the other database nodes to notice that
-/// their peer is dead.
+/// How long a volume of the class [`NETWORK`] takes to move to another Kubernetes node. In clouds
+/// this takes minutes. Here it is long enough for the other database nodes to notice that their
+/// peer is dead.
 const MOVES_IN: SignedDuration = SignedDuration::from_secs(25);
 /// The label by which local volumes name their Kubernetes node.
 const HOSTNAME: &str = "kubernetes.io/hostname";
@@ -81,9 +81,8 @@ pub struct Kubelet {
     scylla: Vec<Ipv4Addr>,
     machines: usize,
     gone: Machines,
-    /// Where the volume of each PersistentVolumeClaim is: the number of the Kubernetes node that
-    /// has the volume, or `None` if every Kubernetes node can use the volume. The key is the UID of
-    /// the claim.
+    /// The location of each volume, by the UID of its PersistentVolumeClaim. The value is the
+    /// number of a Kubernetes node, or `None` if every Kubernetes node can use the volume.
     volumes: BTreeMap<String, Option<usize>>,
     running: BTreeMap<String, Running>,
     beaten: Option<Instant>,
@@ -100,8 +99,8 @@ struct Running {
 }
 
 impl Kubelet {
-    /// Creates a simulation of `machines` Kubernetes nodes. [`Self::run`] registers these nodes at
-    /// the API server. The processes of the pods keep their files below `folder`.
+    /// Creates a simulation of `machines` Kubernetes nodes. [`Self::run`] registers these nodes
+    /// with the API server. The processes of the pods keep their files below `folder`.
     pub fn new(
         client: &Client,
         namespace: &str,

@@ -1,8 +1,8 @@
-//! Tests the operator with a real Kubernetes API server and real controllers. The pods are real
-//! nodes, which run as processes.
+//! Tests the operator with a real Kubernetes API server and real controllers. Each pod is a real
+//! `group0-node`, which runs as a local process.
 //!
 //! [`kubelet`] simulates the scheduler and the kubelets. Everything else is the same as in a user's
-//! cluster. If the program of the control plane is missing, the tests are skipped with a message.
+//! cluster. If the control plane's executable is missing, the tests are skipped with a message.
 
 #![expect(clippy::unwrap_used, clippy::panic, reason = "a panic reports the failure of a test")]
 

@@ -79,8 +79,8 @@ impl Prometheus {
     }
 
     /// Returns the number of time series in the result of a query. Ignores series that contain only
-    /// NaN, such as a quantile of an empty histogram. Unless `is_instant` is set, runs a range
-    /// query over the time since Prometheus started.
+    /// NaN, such as a quantile of an empty histogram. Runs an instant query if `is_instant` is set,
+    /// and otherwise a range query from the start of Prometheus until now.
     pub async fn query(&self, query: &str, is_instant: bool) -> usize {
         self.try_query(query, is_instant).await.unwrap_or_else(|why| panic!("{why}: {query}"))
     }

@@ -107,8 +107,8 @@ async fn the_operator_waits_for_a_node_whose_volume_moves() {
 }
 
 /// A node is permanently lost before group 0 exists. The operator must remove the lost node from
-/// the cluster and replace it. The replacement must wait until the others have completed the
-/// upgrade.
+/// the cluster and replace it. The replacement must wait until the surviving nodes have completed
+/// the upgrade.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_lost_before_group0_exists_is_removed_and_replaced() {
     let Some(scene) = Scene::with_volumes(3).await else { return };

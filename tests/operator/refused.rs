@@ -62,9 +62,9 @@ async fn ended_watches_are_restarted() {
     .await;
 }
 
-/// The API server refuses the first watch on StatefulSets, disruption budgets and controller
-/// revisions. The upgrade must complete nevertheless. These objects change only when the operator
-/// acts, so an operator that waited for a watch event would wait forever.
+/// The API server refuses the first watch on each of three kinds: StatefulSets, disruption budgets
+/// and controller revisions. The upgrade must complete nevertheless. These objects change only when
+/// the operator acts, so an operator that waited for a watch event would wait forever.
 #[tokio::test(flavor = "multi_thread")]
 async fn refused_watches_are_restarted() {
     let mut refused = BTreeSet::new();

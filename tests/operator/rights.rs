@@ -158,8 +158,8 @@ async fn the_permissions_of_the_chart_suffice() {
     assert!(!scene.logged().contains("forbidden"), "{}", scene.logged());
 }
 
-/// Upgrades the cluster and then loses a majority of its nodes. The operator needs its right to
-/// delete objects only in this situation, to replace the lost members.
+/// Upgrades the cluster and then destroys a majority of its nodes. To replace the lost members, the
+/// operator needs the right to delete objects. No other situation requires this right.
 async fn lose_members(scene: &Scene) {
     scene.upgrade(unattended()).await;
     scene.complete().await;
@@ -191,8 +191,8 @@ async fn a_missing_permission_is_named() {
 }
 
 /// Kills an operator just as it evicts a pod, so that the eviction request may still arrive later.
-/// The next operator invalidates this request by changing the pod's resource version. For that it
-/// needs the right to patch pods.
+/// The next operator invalidates this request by changing the pod's resource version. This requires
+/// the right to patch pods.
 async fn die_before_an_eviction(scene: &Scene) {
     let rule = |asked: &Asked| {
         if asked.write > 0 && asked.text.ends_with("/eviction") { Fate::Held } else { Fate::Passed }

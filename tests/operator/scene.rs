@@ -43,15 +43,15 @@ pub const SET: &str = "db";
 /// The name of the upgrade.
 pub const UPGRADE: &str = "upgrade";
 /// The longest time that a test waits for the operator. It is generous because several test
-/// clusters share two CPU cores, and because a disruption budget stays blocked for two minutes
-/// after it has counted an eviction that did not take place.
+/// clusters share two CPU cores. Also, a disruption budget stays blocked for two minutes after it
+/// has counted an eviction that did not take place.
 pub const LIMIT: Duration = Duration::from_mins(3);
 /// The number of pods that can have an address.
 const PODS_MAX: usize = 128;
 /// The number of Kubernetes nodes.
 const MACHINES: usize = 3;
-/// The host number, within the subnet, of the first operator process. The proxy has the number
-/// before it. Pods use neither address.
+/// The host part of the first operator process's IP address. The proxy uses the address just below
+/// it. Pods use neither address.
 const OPERATORS: usize = 199;
 
 /// The namespace, and everything that runs for it. All processes end when this value is dropped.
@@ -78,8 +78,8 @@ impl Drop for Scene {
 }
 
 impl Scene {
-    /// Creates a namespace with a cluster of this number of pods, and waits until all are Ready.
-    /// Returns `None` if the program of the control plane is missing.
+    /// Creates a namespace with a cluster of `replicas` pods, and waits until all pods are Ready.
+    /// Returns `None` if the control plane's executable is missing.
     pub async fn new(replicas: usize) -> Option<Self> {
         let scene = Self::empty().await?;
         scene.add_cluster(stateful_set(SET, 0, replicas, &[scene.pod])).await;
@@ -164,8 +164,8 @@ impl Scene {
         Some(scene)
     }
 
-    /// Creates a namespace with this number of clusters of one pod each, and waits until all pods
-    /// are Ready. The clusters are named `db0`, `db1` and so on.
+    /// Creates a namespace with `count` single-pod clusters, and waits until all pods are Ready.
+    /// The clusters are named `db0`, `db1` and so on.
     pub async fn of_clusters(count: usize) -> Option<Self> {
         let scene = Self::empty().await?;
         for number in 0..count {
@@ -246,8 +246,8 @@ impl Scene {
     }
 
     /// Applies a spec that makes the operator recreate the pods a second time. Replaces the
-    /// disruption budget first: in these tests a pod returns within milliseconds, so the old budget
-    /// may have missed its return, and would then refuse every eviction for two minutes.
+    /// disruption budget first. In these tests a pod returns within milliseconds, which the old
+    /// budget may have missed. That budget would then refuse every eviction for two minutes.
     pub async fn turn_round(&self, spec: Value) {
         self.make_budget_anew().await;
         self.edit(spec).await;

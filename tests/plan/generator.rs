@@ -1,6 +1,6 @@
 //! Generates random input for the planner: specs, observations and journals. Each case is derived
 //! from a list of numbers, in which 0 always stands for the healthy choice. When a test fails, the
-//! test library reduces the numbers, and so finds a simpler cluster that still fails.
+//! test library shrinks the numbers to find a simpler cluster that still fails.
 
 mod losses;
 

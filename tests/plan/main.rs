@@ -1,6 +1,6 @@
-//! Tests the planner by transcripts: files with commands and the expected output. `UPDATE=1 cargo
-//! test --workspace --test plan` rewrites the expected output. `property.rs` tests what must be
-//! true of every plan.
+//! Tests the planner with transcripts: files with commands and the expected output.
+//! `UPDATE=1 cargo test --workspace --test plan` rewrites the expected output. `property.rs` tests
+//! what must be true of every plan that the planner returns.
 //!
 //! A transcript is a list of blocks with an empty line between them. A block has commands, a line
 //! `----`, and the output of the last command. Lines that begin with `#` before a block are

@@ -48,8 +48,8 @@ fn planned(case: &Case) -> Plan {
 proptest! {
     #![proptest_config(config(10_000))]
 
-    /// Every plan must pass its audit, because the operator refuses to carry out any other plan.
-    /// Until the run has ended, every plan must also do something or name what it waits for.
+    /// Every plan must pass the audit, because the operator refuses to carry out a plan that fails
+    /// it. Until the run has ended, every plan must also do something or name what it waits for.
     #[test]
     fn every_plan_passes_the_audit_and_explains_its_waits(case in cases()) {
         let plan = planned(&case);
@@ -95,13 +95,13 @@ proptest! {
     ///
     /// 1. The planner takes down at most one process or pod. It may repeat the request, because a
     ///    repeated request is harmless: it names the pod by UID and version, or the process by
-    ///    generation. The planner must not take down another one before it has observed that the
-    ///    first is back.
+    ///    generation. The planner must not take down a second process or pod until it has observed
+    ///    that the first is back.
     /// 2. The planner never alternates between actions, such as A, B, A. That would mean that two
     ///    of its rules undo each other. Three cases are allowed: pauses between actions, retries of
     ///    a failed upgrade procedure, and `TouchPod` if a node may be lost. `TouchPod` prevents an
     ///    earlier action on the node's pod from taking effect late. The planner interrupts its
-    ///    other actions for that, and resumes them once the node counts as lost.
+    ///    other actions for `TouchPod`, and resumes them once the node counts as lost.
     /// 3. The planner restarts a failed upgrade procedure at most ten times.
     #[test]
     fn equal_observations_never_alternate_between_plans(case in cases(), outcome in 0..3_usize) {
@@ -175,7 +175,7 @@ fn looks(case: &Case, outcome: &Result<(), Failure>) -> Vec<Vec<Action>> {
 }
 
 /// Returns the last restart that the journal records. Returns `None` if the observation shows that
-/// this restart is over: the pod or the process was replaced since.
+/// this restart is over: the pod or the process has already been replaced.
 fn not_seen_to_be_over(case: &Case) -> Option<&Action> {
     let taken = case.journal.last_restart.as_ref()?;
     let view = &case.seen.nodes[taken.action.disrupts()?];

@@ -52,8 +52,8 @@ fn pod() -> Pod {
     new_pod(1, false, Timestamp::UNIX_EPOCH)
 }
 
-/// Returns the observation of a ScyllaDB cluster in the recorded state with this name. If a host
-/// was down during the recording, its pod exists, but its node does not answer.
+/// Returns the observation of a ScyllaDB cluster from the recording named `state`. If a host was
+/// down during the recording, its pod exists, but its node does not answer.
 pub fn seen(state: &str, change: impl Fn(&mut Database)) -> Observation {
     let all: BTreeMap<String, BTreeMap<String, BTreeMap<String, Vec<Row>>>> =
         serde_json::from_str(RECORDED).unwrap();
@@ -179,8 +179,8 @@ fn a_request_is_made_once_and_again_only_when_nothing_came_of_it() {
     )));
 }
 
-/// A refused request has changed nothing: the upgrade can be cancelled, and the request is repeated
-/// after a few seconds.
+/// If the request to move the topology is refused, nothing has changed. The upgrade can still be
+/// cancelled. Otherwise the operator repeats the request after a few seconds.
 #[test]
 fn a_refused_request_is_no_point_of_no_return() {
     let healthy = seen("a-legacy-healthy", |_| ());
@@ -225,9 +225,9 @@ fn it_is_complete_a_minute_after_the_last_node_is_done() {
     assert_eq!((codes(&complete), complete.report.phase), (vec![], Phase::Complete));
 }
 
-/// A node dies while ScyllaDB moves its topology to Raft, which needs every node. The planner must
-/// take no action, even if there is proof that the node is lost. A person has to start the node
-/// again.
+/// A node dies while ScyllaDB moves its topology to Raft. The move needs every node. The planner
+/// must take no action, even if there is proof that the node is lost. A person has to start the
+/// node again.
 #[test]
 fn a_node_that_dies_in_the_middle_is_left_to_a_person() {
     let mut lost = seen("f2-upgrade-node-lost", |_| ());
@@ -292,8 +292,8 @@ fn the_audit_refuses_every_other_act() {
     }
     let unapproved = audit(&spec(false), &seen, &journal(), &allowed, now());
     assert!(unapproved.iter().any(|why| why.contains("without approval")), "{unapproved:?}");
-    // The audit must refuse this request for a cluster that does not run ScyllaDB, because the
-    // effect of the request on other nodes is unknown.
+    // The audit must refuse the request to move the topology if the cluster does not run ScyllaDB.
+    // The effect of this request on other kinds of nodes is unknown.
     let mut others = spec(true);
     others.cluster_ref.dialect = Dialect::Group0;
     assert!(!audit(&others, &seen, &journal(), &allowed, now()).is_empty());

@@ -65,7 +65,7 @@ fn the_log_must_be_applied_to_its_end() {
 
 /// The survivor with the newest log entry must provide the schema for the recovery. This test
 /// chooses the survivor by its commit index instead. The model checker must find that an
-/// acknowledged change, which only another survivor has, is lost. See scenario 62 in
+/// acknowledged change is lost because only the other survivor had it. See scenario 62 in
 /// `docs/contributing/scenarios.md`.
 #[test]
 fn the_schema_source_must_have_the_newest_log_entry() {
@@ -85,9 +85,9 @@ fn a_new_group_must_have_a_new_incarnation() {
 }
 
 /// Each new group must get a higher incarnation number than all earlier groups. During a recovery,
-/// the founder of the new group is lost before any other node knows this group. The second recovery
-/// must still take the lost group's incarnation into account. This test switches that rule off. The
-/// model checker must find two groups with the same incarnation.
+/// the founder of the new group is lost before any other node learns of this group. The second
+/// recovery must still take the lost group's incarnation into account. This test switches that rule
+/// off. The model checker must find two groups with the same incarnation.
 #[test]
 fn the_incarnation_must_exceed_that_of_a_lost_plan() {
     finds_violation(
@@ -98,9 +98,9 @@ fn the_incarnation_must_exceed_that_of_a_lost_plan() {
 }
 
 /// Each new group must get a higher incarnation number than all earlier groups. The founder of a
-/// cluster's first group 0 is lost before any other node knows this group. The recovery must still
-/// take the lost group's incarnation into account. This test switches that rule off. The model
-/// checker must find two groups with the same incarnation.
+/// cluster's first group 0 is lost before any other node learns of this group. The recovery must
+/// still take the lost group's incarnation into account. This test switches that rule off. The
+/// model checker must find two groups with the same incarnation.
 #[test]
 fn the_incarnation_must_exceed_that_of_a_lost_founder() {
     finds_violation(
@@ -123,7 +123,7 @@ fn only_its_own_hash_may_approve_a_plan() {
 }
 
 /// A removed host comes back and tells the survivors about the former group, which they have
-/// deleted. This test lets the survivors accept messages of removed hosts. The model checker must
+/// deleted. This test lets the survivors accept messages from removed hosts. The model checker must
 /// find that they join the former group again. See scenario 64 in `docs/contributing/scenarios.md`.
 #[test]
 fn messages_of_removed_hosts_must_be_ignored() {

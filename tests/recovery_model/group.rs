@@ -1,7 +1,7 @@
 //! Models the group that the three nodes form before the recovery, with a minimal Raft: elections,
 //! replication and commits. Also models how the survivors form a new group.
 //!
-//! Discovery and the single steps of the upgrade are simplified here, because `tests/model`
+//! Discovery and the individual steps of the upgrade are simplified here, because `tests/model`
 //! explores them.
 
 use crate::world::{
@@ -23,8 +23,8 @@ pub enum Transition {
     /// While the group is being formed: all nodes are members, and this node refuses schema changes
     /// from now on.
     Synchronize(NodeIndex),
-    /// The second node has completed the upgrade. The first node merges the schema of the second
-    /// one, which is enough to complete its own upgrade.
+    /// The first node completes its upgrade early, by merging the schema of the second node. The
+    /// second node has already completed the upgrade.
     FinishEarly(NodeIndex, NodeIndex),
     /// All members have the same schema, so the node completes the upgrade.
     Finish(NodeIndex),
@@ -192,9 +192,9 @@ fn replicate(world: &mut World, at: NodeIndex, to: NodeIndex) {
     world.node_mut(at).process_mut().stored = u8::try_from(leader.log.len()).unwrap();
 }
 
-/// Commits and acknowledges the log entries that a majority has stored: the leader and one other
-/// voter. As in Raft, the last of these entries must be from the leader's own term. Older entries
-/// are committed together with it.
+/// Commits and acknowledges the log entries that a majority has stored. Here, a majority is the
+/// leader plus one other voter. As in Raft, the last of these entries must be from the leader's own
+/// term. Older entries are committed together with it.
 fn commit(world: &mut World, at: NodeIndex) {
     let node = world.node_mut(at);
     let stored = node.process.as_ref().map_or(0, |process| process.stored);
@@ -211,8 +211,8 @@ fn commit(world: &mut World, at: NodeIndex) {
 }
 
 /// Completes the upgrade of `at` early, because the member `of` has already completed its own. The
-/// schemas of the two nodes are merged, and every member of the group gets the result, because it
-/// is committed through the group.
+/// schemas of the two nodes are merged. The result is committed through the group, so every member
+/// gets it.
 fn finish_early(world: &mut World, at: NodeIndex, of: NodeIndex) {
     let schema: Bits = world.nodes[at].schema | world.nodes[of].schema;
     let group = world.nodes[at].group.expect("a member");

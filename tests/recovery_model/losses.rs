@@ -92,7 +92,7 @@ fn a_survivor_crashes() {
     holds("a survivor crashes", Setup { remaining, reaches: vec!["recovered"], ..setup });
 }
 
-/// One node is lost. During the recovery another operator takes over, at any moment. Requests of
+/// One node is lost. During the recovery another operator takes over, at any moment. Requests from
 /// the former operator may still arrive later. The recovery must still complete.
 #[test]
 fn another_operator_takes_over() {
@@ -171,7 +171,7 @@ fn one_node_is_lost_in_synchronize() {
 
 /// One of three nodes is lost and comes back just before the end of the upgrade. Meanwhile a
 /// survivor crashes, and another operator takes over. If the recovery plan is withdrawn, every node
-/// must learn this, also the survivor that was down.
+/// must learn this, including the survivor that was down.
 #[test]
 fn a_lost_node_returns_while_a_survivor_is_down() {
     let remaining = Remaining {
@@ -201,8 +201,8 @@ fn a_person_approves_the_plan() {
 }
 
 /// The lost node comes back, so the first recovery plan is withdrawn. The node is lost again, so
-/// there is a second plan. A person then approves the hash of the first plan. This must not approve
-/// the second one.
+/// there is a second plan. A person then approves the hash of the first plan. This must not count
+/// as approval of the second plan.
 #[test]
 fn a_person_approves_an_earlier_plan() {
     let setup = approved(the_upgraded_node());
@@ -276,8 +276,8 @@ fn a_survivor_is_lost_and_the_first_lost_node_returns() {
     );
 }
 
-/// During a recovery, one of the two survivors is permanently lost, the node that was lost first
-/// may come back, and another operator takes over. The remaining nodes must end in one working
+/// During a recovery, one of the two survivors is permanently lost, and another operator takes
+/// over. The node that was lost first may come back. The remaining nodes must end in one working
 /// group.
 #[test]
 fn the_first_lost_node_returns_and_another_operator_takes_over() {
@@ -291,7 +291,7 @@ fn the_first_lost_node_returns_and_another_operator_takes_over() {
     );
 }
 
-/// During a recovery, one of the two survivors is permanently lost, the other one crashes, and the
+/// During a recovery, one of the two survivors is permanently lost, and the other one crashes. The
 /// node that was lost first may come back. The remaining nodes must end in one working group.
 #[test]
 fn the_first_lost_node_returns_and_the_last_survivor_crashes() {
@@ -307,7 +307,7 @@ fn the_first_lost_node_returns_and_the_last_survivor_crashes() {
 
 /// In this test, every recovery plan needs the approval of a person. A survivor is permanently lost
 /// during the recovery, so there is a second plan. The person may approve the hash of the first
-/// plan by mistake, which must not approve the second one.
+/// plan by mistake. This must not count as approval of the second plan.
 #[test]
 fn a_survivor_is_lost_and_a_person_approves() {
     let setup = approved(another_survivor(0b010));
@@ -325,8 +325,8 @@ pub fn another_survivor(lost_later: u8) -> Setup {
 }
 
 /// One of three nodes is lost before or while they form their first group 0, and may come back. A
-/// client changes the schema through gossip. The remaining nodes must end in one working group,
-/// with this change.
+/// client changes the schema through gossip. The remaining nodes must end up in one working group,
+/// and their schema must contain this change.
 #[test]
 fn one_node_is_lost_before_group_0_exists() {
     let setup = forming(0b100);

@@ -1,5 +1,6 @@
 //! Reconciles as an operator does: observes the nodes of the model, runs the real planner on this
-//! observation, and audits the plan. The journal with the plan is stored before the operator acts.
+//! observation, and audits the planner's output. The resulting journal is stored before the
+//! operator acts.
 
 use crate::{
     observation, person,
@@ -56,10 +57,11 @@ impl Operator {
     }
 }
 
-/// Runs the planner once. Returns its actions and the new journal, with the time of the last
-/// progress cleared. The model's clock jumps by many minutes whenever a node is lost or comes back,
-/// and otherwise stands still. With that time in the journal, the planner would report a stall
-/// after every jump. It does not need that time to report a permanent loss and begin a recovery.
+/// Runs the planner once. Returns its actions and the new journal, without the timestamp of the
+/// last progress. The model's clock jumps by many minutes whenever a node is lost or comes back,
+/// and otherwise stands still. If the journal kept the timestamp, the planner would report a stall
+/// after every jump. The planner does not need the timestamp to report a permanent loss and begin a
+/// recovery.
 fn decide(observed: &observation::ObservedState, before: &Journal) -> Decision {
     let (spec, observation, now) = (observed.spec(), observed.observation(), observed.now());
     let planned = plan(&spec, &observation, before, now);

@@ -1,5 +1,5 @@
-//! Models a person who approves recovery plans by their hash. The person may make mistakes: approve
-//! a text that is no hash, or the hash of an earlier plan.
+//! Models a person who approves recovery plans by their hash. By mistake, the person may enter text
+//! that is not a hash, or the hash of an earlier plan.
 
 use crate::world::{Bits, Hashed, Request, Rule, Setup, Violation, World};
 use group0_operator::plan::{Action, RecoveryStep, plan_hash};
@@ -58,9 +58,9 @@ pub fn approve(setup: &Setup, world: &mut World, approved: Approved) {
 }
 
 /// Returns the index of the current recovery plan if this plan still waits for approval. In some
-/// setups every plan needs approval. Otherwise a plan needs approval in only two cases: the
-/// survivor that was to provide the schema has been lost, or a host that the plan removes has come
-/// back.
+/// setups every plan needs approval. In the other setups, a plan needs approval in only two cases.
+/// Either the survivor chosen to provide the schema has been lost, or a host that the plan removes
+/// has come back.
 fn pending_plan(setup: &Setup, world: &World) -> Option<u8> {
     let recovery = world
         .journal

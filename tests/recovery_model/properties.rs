@@ -126,8 +126,8 @@ fn one_group_per_incarnation(_: &Search, world: &World) -> bool {
 }
 
 /// Checks that no acknowledged schema change is missing at the end of a recovery. If a majority was
-/// lost, only the changes that a survivor had must be there. If the former group continues without
-/// a recovery, it is enough that the log of one node has the change.
+/// lost, the check covers only the changes that a survivor had. If the former group continues
+/// without a recovery, it is enough that the log of one node has the change.
 fn no_acknowledged_change_lost(search: &Search, world: &World) -> bool {
     let setup = &search.setup;
     let required = if world.loses_a_minority(setup) {
@@ -182,8 +182,8 @@ fn remaining_nodes<'a>(setup: &'a Setup, world: &'a World) -> impl Iterator<Item
     indexes(!lost).map(|at| &world.nodes[at])
 }
 
-/// Whether the search has reached its goal: all remaining nodes have completed the upgrade and are
-/// in one group, this group has a majority, and no recovery plan is in progress.
+/// Whether the search has reached its goal. All remaining nodes must have completed the upgrade and
+/// be in one group. This group must have a quorum, and no recovery may be in progress.
 pub fn is_goal(setup: &Setup, world: &World) -> bool {
     let nodes = || remaining_nodes(setup, world);
     let is_open =

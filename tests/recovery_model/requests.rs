@@ -85,7 +85,7 @@ pub fn recover(
 }
 
 /// Returns the stored recovery plan for the state machine. If the rule `NoWithdrawalAfterReset` is
-/// switched off, hides that the node has deleted its group.
+/// switched off, the result hides the fact that the node has deleted its group.
 fn stored_record(setup: &Setup, world: &World, at: NodeIndex) -> Option<Record> {
     let record = Record::clone(world.nodes[at].plan.as_ref()?);
     if setup.enforces(Rule::NoWithdrawalAfterReset) {
@@ -106,7 +106,7 @@ fn enter(node: &mut Node) {
     }
 }
 
-/// Ends the recovery of a node, which takes effect at its next start. If the node has a stored
+/// Takes a node out of recovery mode, with effect from its next start. If the node has a stored
 /// group, it then continues in that group. Otherwise it begins the upgrade again.
 fn leave(node: &mut Node) {
     if node.upgrade_state == UpgradeState::Recovery {
@@ -118,8 +118,9 @@ fn leave(node: &mut Node) {
     }
 }
 
-/// Deletes the group of a node, which is the recovery's point of no return. Records a violation if
-/// the first such deletion happens while a survivor still takes part in the former group.
+/// Deletes the group of a node. This deletion is the recovery's point of no return. Records a
+/// violation if the first such deletion happens while a survivor still takes part in the former
+/// group.
 fn forget_group(setup: &Setup, world: &mut World, at: NodeIndex) {
     let has_reset =
         |other: NodeIndex| world.nodes[other].plan.as_ref().is_some_and(|record| record.is_reset);

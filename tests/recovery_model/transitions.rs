@@ -109,8 +109,8 @@ pub fn possible(setup: &Setup, world: &World) -> Vec<Transition> {
 }
 
 /// Whether this node accepts schema changes through gossip. A node does so while it is in recovery,
-/// and before the first group 0 exists. Nodes that will be lost before there is a group get no such
-/// changes in this model, because the changes would be lost with them.
+/// and before the first group 0 exists. In this model, a node that is going to be lost gets no
+/// changes before group 0 exists, because they would be lost with it.
 fn changes_by_gossip(setup: &Setup, node: &Node, at: NodeIndex) -> bool {
     let is_before =
         setup.is_forming && node.is_in_service() && node.upgrade_state == UpgradeState::PreRaft;

@@ -1,5 +1,5 @@
-//! The state of the model: three nodes, the Raft log of each, and the current operator with the
-//! requests that former operators have left behind.
+//! The state of the model: three nodes with their Raft logs, the current operator, and the requests
+//! from former operators that are still in flight.
 //!
 //! The schema of a node is a set of schema changes, with one bit for each. `transitions` defines
 //! the possible events.

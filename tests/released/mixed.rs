@@ -24,8 +24,8 @@ fn with(program: &Path, flag_and_hold: bool) -> Start {
     Start { flag_and_hold, program: Some(program.to_owned()), ..Start::default() }
 }
 
-/// Moves a cluster of each former release to group 0. The first `early` nodes get today's program
-/// before the move, and the other nodes after it.
+/// Moves a cluster of each former release to group 0. `early` is the number of nodes that get
+/// today's program before the move. The other nodes get it after the move.
 async fn nodes(early: usize) {
     for release in Release::all() {
         let Some(former) = release.programs() else { continue };
@@ -112,8 +112,9 @@ async fn todays_operator_completes_the_run_of_a_former_one() {
     }
 }
 
-/// The current operator begins an upgrade, and is downgraded to a former release in the middle of
-/// it. The nodes stay on the current release. The older operator must complete the upgrade.
+/// The current operator begins an upgrade, and is downgraded to a former release before the upgrade
+/// is complete. The nodes stay on the current release. The older operator must complete the
+/// upgrade.
 #[tokio::test]
 async fn a_former_operator_completes_the_run_of_todays() {
     for release in Release::all() {

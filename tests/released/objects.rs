@@ -2,9 +2,9 @@
 //! everything that the former operator had stored in them. There is one object for each phase of
 //! the upgrade.
 //!
-//! Comments at the top of each file say how the object was made, and list the stored facts, one a
-//! line. Only the function [`facts`] knows in which fields the operator stores these facts. If that
-//! changes, adapt this function, and leave the recorded facts as they are.
+//! Comments at the top of each file say how the object was made, and list the stored facts, one per
+//! line. Only the function [`facts`] knows in which fields the operator stores these facts. If the
+//! fields change, adapt this function, and leave the recorded facts as they are.
 
 use crate::release::Release;
 use group0_operator::{
@@ -21,8 +21,8 @@ use std::fs;
 /// Precedes each fact.
 const FACT: &str = "# remembered: ";
 /// The prefixes of the stored facts that a new operator may change. The epoch changes because the
-/// new operator claims its own. It also forgets those unfinished actions of the former operator
-/// that are harmless if they take effect late.
+/// new operator claims its own epoch. The new operator also forgets an unfinished action of its
+/// predecessor if a late effect of this action is harmless.
 const CHANGES: [&str; 2] = ["epoch ", "begun "];
 
 /// Everything that the operator has stored in this `Group0Upgrade`, except figures that it can

@@ -1,6 +1,6 @@
-//! Records the data of a release. Later releases use it to test their compatibility. The recorder
-//! is written as ignored tests; `tests/released/record COMMIT` runs it with the programs of that
-//! commit.
+//! Records the data of a release. Later releases use this data to test their compatibility. The
+//! recorder is written as ignored tests; `tests/released/record COMMIT` runs it with the programs
+//! of that commit.
 //!
 //! The recorder brings real clusters into each [`State`], kills all their processes and archives
 //! their folders. It also reads every version of the `Group0Upgrade` that the operator writes. For

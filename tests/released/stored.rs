@@ -3,9 +3,9 @@
 //!
 //! Each archive is the folder of a `group0-operator local` cluster after a power failure. It has
 //! the databases of the nodes, and the operator's status and template. Two text files beside it
-//! list the stored state of each node and the rows of the schema. The operator starts paused, so
-//! that the test can compare the running nodes with these files. Then the operator continues the
-//! upgrade.
+//! list the stored state of each node and the rows of the schema. The test starts the operator in
+//! paused mode, and compares the running nodes with these two files. Then the operator continues
+//! the upgrade.
 
 use crate::{
     harness::{Node, WAIT_MAX, same_schema},
@@ -153,8 +153,8 @@ async fn starts(local: &Local) -> Vec<(bool, u64)> {
 }
 
 /// Checks that the operator restarted exactly those nodes that did not have
-/// `consistent_cluster_management` enabled. For each node, `before` has this flag and the gossip
-/// generation, which grows with each start.
+/// `consistent_cluster_management` enabled. For each node, `before` contains the value of this flag
+/// and the node's gossip generation, which grows with each start.
 fn restarted_once(before: &[(bool, u64)], after: &[(bool, u64)]) {
     assert_eq!((before.len(), after.len()), (NODES, NODES));
     for (index, ((had_flag, before), (_, after))) in before.iter().zip(after).enumerate() {

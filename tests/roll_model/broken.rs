@@ -22,8 +22,8 @@ fn notices(setup: Setup, rule: Rule, property: &'static str) {
 }
 
 /// An eviction must fail if the pod has changed since the operator observed it. This test switches
-/// that rule off. The model checker must find that an operator which was replaced still evicts a
-/// pod, although the journal does not contain this action.
+/// that rule off. The model checker must find a case in which a former operator evicts a pod,
+/// although the journal does not contain this action.
 #[test]
 fn evictions_without_version_check_are_found() {
     notices(
@@ -33,9 +33,9 @@ fn evictions_without_version_check_are_found() {
     );
 }
 
-/// A node must refuse requests of an operator with an older epoch. This test switches that rule
-/// off. The model checker must find that a late request of an earlier operator starts the upgrade
-/// of a node, although the upgrade was cancelled meanwhile.
+/// A node must refuse requests from an operator with an older epoch. This test switches that rule
+/// off. The model checker must find that a late request from an earlier operator starts the upgrade
+/// on a node after the upgrade was cancelled.
 #[test]
 fn nodes_without_epoch_check_are_found() {
     let setup = Setup {

@@ -89,8 +89,9 @@ pub enum Asks {
     Write(Box<Journal>),
     /// Carry out this action, with this epoch.
     Act(Action, u64),
-    /// The reconcile has ended and makes no further request. Contains the state that the operator
-    /// keeps for its next reconcile, and whether it noticed that another operator has taken over.
+    /// The reconcile has ended and makes no further request. The first field is the state that the
+    /// operator keeps for its next reconcile. The second says whether it noticed that another
+    /// operator has taken over.
     Nothing(Operator, bool),
 }
 
@@ -105,8 +106,8 @@ pub struct Operators {
 impl Operators {
     /// Creates the operators of a search. `backup` sets `spec.backup.enabled`. With
     /// `forget_versions`, the operators do not remember the versions of the pods that they
-    /// observed, so there are fewer states. This is correct only if the operators never observe
-    /// outdated pods.
+    /// observed, so there are fewer states. This option is valid only if the operators never
+    /// observe outdated pods.
     pub fn new(backup: bool, forget_versions: bool) -> Self {
         Self { backup, forget_versions, ..Self::default() }
     }

@@ -115,8 +115,8 @@ fn writes_without_answer() {
 }
 
 /// The operator observes a pod or its node late: it sees the state from before the last restart.
-/// The upgrade must still complete, and the operator must not restart a pod before the pod that it
-/// restarted last is healthy again.
+/// The upgrade must still complete. The operator must not restart a pod until the previously
+/// restarted pod is healthy again.
 #[test]
 fn outdated_observations() {
     holds(
@@ -183,8 +183,8 @@ fn another_object_is_cancelled() {
     );
 }
 
-/// An earlier upgrade of this cluster was deleted together with its journal. Two actions of the
-/// earlier upgrade may still change a pod and the StatefulSet's template. The new upgrade must
+/// An earlier `Group0Upgrade` of this cluster was deleted together with its journal. Two actions of
+/// the earlier upgrade may still change a pod and the StatefulSet's template. The new upgrade must
 /// still complete.
 #[test]
 fn a_lost_record() {
@@ -198,9 +198,9 @@ fn a_lost_record() {
     holds("a lost record", setup);
 }
 
-/// An earlier upgrade of this cluster was deleted together with its journal, and then all nodes
-/// crash. So the new operator cannot learn the epoch of the earlier one: the journal is gone, and
-/// no node answers. The new upgrade must still complete.
+/// An earlier `Group0Upgrade` of this cluster is deleted together with its journal, and then all
+/// nodes crash. So the new operator cannot learn the epoch of the earlier operator: the journal is
+/// gone, and no node answers. The new upgrade must still complete.
 #[test]
 fn a_lost_record_in_an_outage() {
     let setup = Setup {

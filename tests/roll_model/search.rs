@@ -39,9 +39,9 @@ impl Search {
         Rules { setup: &self.setup, operators: &self.operators }
     }
 
-    /// Whether the upgrade ends if no further fault happens after this state. Pods that are down
-    /// come back, and the operators act in turn, even one that was paused. Actions that got no
-    /// answer never take effect.
+    /// Whether the upgrade ends if no further fault happens after this state. The check assumes
+    /// that every stopped pod comes back, and that the operators take turns, including any paused
+    /// operator. Actions that got no answer never take effect.
     pub fn ends_well(&self, world: &World) -> bool {
         if world.broken.is_some() {
             return true;

@@ -120,8 +120,8 @@ fn node(seen: &Seen, place: Place, view: &View) -> ObservedNode {
     }
 }
 
-/// Returns what the status of one node says about another node. In this model it always says that
-/// the other node is up, even if that node is down. It also says that the two have compared
+/// Returns what the node `of` reports about the node `other`. In this model, `other` is always
+/// reported as up, even if it is down. The report also says that the two nodes have compared
 /// schemas, unless one of them has just started or is not ready.
 fn peer(of: &View, other: &View) -> Peer {
     let is_exchanged =

@@ -81,7 +81,7 @@ fn take(world: &mut World, place: Place, action: &Action, uid: &str, version: Op
 
 /// Records a violation if an action takes effect and the stored journal does not contain it. An
 /// operator that takes over must learn from the journal which actions may still take effect. This
-/// rule applies only after the safety checks before the first restart have passed.
+/// rule does not apply until the preflight safety checks have passed.
 fn explained(world: &mut World, action: &Action, takes_place: bool) {
     let journal = world.object.as_ref().and_then(|object| object.journal.as_ref());
     let is_unknown = |journal: &Journal| {

@@ -52,9 +52,9 @@ pub struct Setup {
     pub is_record_lost: bool,
     /// Whether the search begins right before the operator sends the first `Proceed`.
     pub from_no_return: bool,
-    /// Whether to explore fewer states: a node compares schemas with the others in the same step in
-    /// which it starts, and harmless actions take effect at once. Setups without this option verify
-    /// that the result is the same.
+    /// Whether to explore fewer states. If set, a node starts and compares schemas with its peers
+    /// in a single step, and harmless actions take effect at once. Setups without this option
+    /// verify that the result is the same.
     pub lean: bool,
     /// The rule that is switched off, to prove that the checker notices it.
     pub off: Option<Rule>,
@@ -147,8 +147,8 @@ pub struct View {
     pub uid: u8,
     /// Grows when the pod is recreated or modified.
     pub version: u8,
-    /// Whether the pod has both Raft settings: the flag `consistent_cluster_management`, and the
-    /// hold, which keeps the node from starting the upgrade until it receives `Proceed`.
+    /// Whether the pod has both Raft settings: the flag `consistent_cluster_management` and the
+    /// hold. The hold keeps the node from starting the upgrade until it receives `Proceed`.
     pub flag: bool,
     /// Grows with each start of the process.
     pub generation: u8,

@@ -1,6 +1,6 @@
-//! Simulates ScyllaDB clusters that have lost nodes, and lets the real code of the operator carry
-//! out the recovery that a person has approved. Meanwhile, survivors crash and take long to start,
-//! lost nodes return, removals take hours, and the operator is killed.
+//! Simulates ScyllaDB clusters that have lost nodes. The operator's real code carries out the
+//! recovery after a person has approved it. Meanwhile, survivors crash and take long to start, lost
+//! nodes return, removals take hours, and the operator is killed.
 //!
 //! Each seed produces one cluster. `GROUP0_SCYLLA_SEEDS` sets the number of seeds. Each run counts
 //! the moments at which an operator without its safety checks would have done harm. Without such
@@ -31,8 +31,8 @@ use world::{Happening, Missing, SECOND, Trap, World};
 
 /// The last event happens before this time.
 const QUIET: Millis = 3_600 * SECOND;
-/// After [`QUIET`], a recovery must end within this time. Each of up to three removals may take six
-/// hours, and begins again if the node that carries it out has crashed.
+/// After [`QUIET`], a recovery must end within this time. A recovery removes up to three hosts.
+/// Each removal may take six hours, and starts over if the node that carries it out crashes.
 const PATIENCE: Millis = 30 * 3_600 * SECOND;
 /// A cluster with a majority is observed for this time.
 const WATCH: Millis = 600 * SECOND;

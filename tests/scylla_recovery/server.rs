@@ -1,6 +1,6 @@
-//! Simulates the parts of a ScyllaDB 6.0 cluster that matter after the loss of its majority: the
-//! system tables of each node, the mode in which its process runs, and the removal of hosts. The
-//! behaviour and the times were observed on a real cluster of release 6.0.4.
+//! Simulates the parts of a ScyllaDB 6.0 cluster that matter after the loss of its majority. These
+//! are the system tables of each node, the mode in which its process runs, and the removal of
+//! hosts. The behaviour and the times were observed on a real cluster of release 6.0.4.
 
 use group0_operator::{
     observe::Database,

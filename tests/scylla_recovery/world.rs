@@ -30,9 +30,8 @@ const HOUR: Millis = 60 * MINUTE;
 const POLL: Millis = 2 * SECOND;
 /// How long the operator waits for the answer to a request.
 const ANSWER_MAX: Millis = 5 * SECOND;
-/// The time that the operator has to notice that a node is alive although it was declared lost. A
-/// recovery request after this time counts as harm, unless a survivor has already deleted its
-/// group.
+/// How long the operator may take to notice that a supposedly lost node is alive. A recovery
+/// request sent after this time counts as harm, unless a survivor has already deleted its group.
 const NOTICED: Millis = 10 * SECOND;
 
 /// The statement by which a node that has left the recovery enters it again.

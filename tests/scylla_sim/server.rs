@@ -1,5 +1,5 @@
-//! Simulates the parts of a ScyllaDB 6.0 cluster on which the move of its topology to Raft depends.
-//! The times between events were measured on a real cluster of release 6.0.4.
+//! Simulates the parts of a ScyllaDB 6.0 cluster that matter when its topology moves to Raft. The
+//! times between events were measured on a real cluster of release 6.0.4.
 
 use group0_operator::{
     observe::{Database, Heartbeat, Heartbeats, HostId},
@@ -42,7 +42,7 @@ pub struct Host {
     pub former: (Process, Millis),
     /// The time at which the node was `NORMAL` for the first time. `None` while it joins.
     pub joined: Option<Millis>,
-    /// Whether this node is missing in the cluster's topology after the move to Raft. This can
+    /// Whether this node is missing from the cluster's topology after the move to Raft. This can
     /// happen to a node that joined just before the move.
     pub is_left_out: bool,
     /// Whether the node runs in a pod of the StatefulSet. The other nodes are in another data
@@ -109,9 +109,9 @@ impl Host {
 }
 
 impl Cluster {
-    /// Completes the move of the topology to Raft if two conditions are met: all nodes have been up
-    /// for [`UPGRADE_TAKES`], and the number of nodes is at least the replication factor of
-    /// `system_auth`.
+    /// Completes the move of the topology to Raft if two conditions are met. All nodes must have
+    /// been up for [`UPGRADE_TAKES`], and the number of nodes must be at least the replication
+    /// factor of `system_auth`.
     pub fn pass(&mut self, now: Millis) {
         let Topology::Building(since) = self.topology else { return };
         let members = self.hosts.iter().filter(|host| host.joined.is_some());
@@ -259,8 +259,8 @@ impl Cluster {
         .collect()
     }
 
-    /// Handles a request to move the topology to Raft, which arrives at the node `to`. Returns an
-    /// error if the request does permanent harm to the cluster.
+    /// Lets the node `to` handle a request to move the topology to Raft. Returns an error if the
+    /// request does permanent harm to the cluster.
     pub fn request(&mut self, to: usize, now: Millis) -> Result<(), &'static str> {
         if !self.hosts[to].is_normal(now) {
             return Err("the request has crashed a node that was starting");

@@ -23,11 +23,11 @@ pub const QUIET: Millis = 240_000;
 /// When the request to move the topology arrives, the proof that all members are alive may have at
 /// most this age.
 const PROOF_MAX: Millis = 10_000;
-/// The time that the operator has to notice a danger: a dead member, a repair or a rolling restart.
+/// How long the operator may take to notice a danger: a dead member, a repair or a rolling restart.
 /// Its request to move the topology counts as harm only if the danger is older than this when the
-/// request arrives. The operator proves that all members are alive by two heartbeat readings, and
-/// this proof may be [`PROOF_MAX`] old. Another 4 s are added because a member that dies halfway
-/// between the two readings still passes.
+/// request arrives. The operator uses two heartbeat readings to prove that all members are alive.
+/// This proof may be up to [`PROOF_MAX`] old. The extra 4 s cover a member that dies halfway
+/// between the two readings, and so still appears alive.
 const TOO_LATE: Millis = PROOF_MAX + 4_000;
 /// When all pods are ready, the controller of the StatefulSet waits for this time before it deletes
 /// the next pod.

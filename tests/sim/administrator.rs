@@ -166,8 +166,8 @@ impl Administrator {
         }
     }
 
-    /// Whether the script may restart this node now. It may do so if all other nodes are ready and
-    /// see all their peers up, or if it has waited long enough for that.
+    /// Whether the script may restart this node now. The script waits until all other nodes are
+    /// ready and see all their peers as up. If this takes too long, it restarts the node anyway.
     fn may_restart(&mut self, node: Pid, moment: Moment<'_>) -> bool {
         let since = *self.waiting_since.get_or_insert(moment.now);
         let patience = if self.hasty {

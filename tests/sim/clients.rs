@@ -2,8 +2,8 @@
 //! after another, and remembers the replies.
 //!
 //! Before the upgrade, changes made on different nodes have no order, so each client uses only its
-//! own node. One client is different: it waits for nodes to complete the upgrade, and then uses all
-//! nodes that have completed it. Every reply, and the final schema, must agree with what the client
+//! own node. One client is different: it waits for nodes to complete the upgrade, and then uses any
+//! node that has completed it. Every reply, and the final schema, must agree with what the client
 //! can expect ([`PossibleSchemas`]).
 
 use crate::{

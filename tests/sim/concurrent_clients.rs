@@ -1,5 +1,5 @@
 //! Simulates clients that change the same few tables through group 0. Each client sends every
-//! request to a random node, and reads the tables in between.
+//! request to a random node, and reads the tables between its changes.
 //!
 //! A client cannot predict the schema, because the other clients change it, too. The replies are
 //! therefore checked against the order of the changes in the log, and against the replies to the

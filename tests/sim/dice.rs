@@ -56,9 +56,9 @@ impl Dice {
         Duration::from_micros(self.within(micros(range.start)..micros(range.end)))
     }
 
-    /// Returns a random time below `longest`. Short times are far more likely than long ones: the
-    /// generator first halves `longest` between zero and eleven times, and then chooses any time
-    /// below the result.
+    /// Returns a random time below `longest`. Short times are far more likely than long ones. The
+    /// generator first halves `longest` a random number of times (0 to 11), and then chooses a
+    /// duration below the result.
     pub fn short_time(&mut self, longest: Duration) -> Duration {
         let scale = self.within(0..12);
         self.time(Duration::ZERO..longest.max(Duration::from_micros(2))) / (1 << scale)

@@ -2,9 +2,9 @@
 //! are atomic, even in a crash. A crash may lose the latest transactions if their sync was
 //! deferred.
 //!
-//! Most disks store the tables in a map in memory. The others use the database redb, as a real node
-//! does, on simulated storage that may lose unsynced writes in a crash. Such a disk also has a map,
-//! which shows the rows that redb must still have.
+//! Most disks store the tables in a map in memory. The other disks use the redb database, like a
+//! real node. There, redb runs on simulated storage that may lose unsynced writes in a crash. Such
+//! a disk also keeps a map of the rows that redb must still contain.
 
 use crate::{dice::Dice, storage::SimulatedStorage};
 use group0_core::io::{Image, Persist, Table, Write};
@@ -71,7 +71,7 @@ impl Store {
 
     /// Simulates a crash of the process. `during` is the transaction that was being written, if
     /// any. The transactions that are not yet synced, including `during`, survive up to a random
-    /// point, and the later ones are lost. Returns the number that survive.
+    /// point, and the later ones are lost. Returns how many of these transactions survive.
     pub fn crash(&mut self, during: Option<&Persist>, dice: &mut Dice) -> Result<usize, String> {
         let deferred = std::mem::take(&mut self.deferred);
         let open = deferred.iter().chain(during);

@@ -10,8 +10,8 @@ pub struct Events(BTreeMap<String, u64>);
 
 /// With at least this many seeds, all events in [`required`] must have occurred.
 const SEEDS_THAT_REACH_ALL: u64 = 800;
-/// With at least this many seeds, even the events in [`RARE`] must have occurred. Only one seed in
-/// 500 to 2,000 reaches each of these events.
+/// With at least this many seeds, even the events in [`RARE`] must have occurred. Each of these
+/// events occurs only once in 500 to 2,000 seeds.
 const SEEDS_THAT_REACH_THE_RARE: u64 = 15_000;
 const RARE: [&str; 5] = [
     "stall NodeLost",

@@ -120,8 +120,8 @@ impl Injector {
         Some((delay, injection))
     }
 
-    /// Sometimes returns a fault, and the delay after which it occurs. Replaces [`Self::aim`] after
-    /// nodes have been lost, when the regular faults have stopped.
+    /// Sometimes returns a fault, and the delay after which it occurs. Used instead of
+    /// [`Self::aim`] after a loss of nodes, when the regular faults have stopped.
     pub fn aftershock(&mut self, at: Pid) -> Option<(Duration, Injection)> {
         if self.aftershocks == 0 || !self.dice.chance(AFTERSHOCK) {
             return None;

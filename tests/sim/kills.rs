@@ -1,7 +1,7 @@
 //! Repeats a few scenarios without random faults, and kills one process in each run. Most runs kill
 //! the operator, at a different action each time. In scenarios that lose nodes, these kills begin
-//! once the recovery plan exists. Those scenarios also have runs that kill a survivor, at a
-//! different stored step of the recovery each time.
+//! once the recovery plan exists. In further runs of those scenarios, a survivor is killed while it
+//! stores a recovery step, a different step each time.
 //!
 //! Up to the kill, each run is identical to one without a kill. Afterwards the upgrade must still
 //! complete. No pod may be evicted twice, and no node may be restarted in place more often than
@@ -80,9 +80,9 @@ impl Scenario {
 
     /// Returns all runs of this scenario, given the outcome of the run without a kill:
     /// - one run in which no process is killed
-    /// - two runs for each action of the operator, which is killed when it has sent the request, or
-    ///   when the answer arrives. If nodes are lost, the actions before the recovery plan is stored
-    ///   are left out.
+    /// - two runs for each action of the operator. The operator is killed right after it sends the
+    ///   request, or when the answer arrives. If nodes are lost, this covers only the actions after
+    ///   the recovery plan has been stored.
     /// - two runs for each recovery step that a survivor stores. The survivor is killed before the
     ///   step is durable, or right afterwards.
     fn runs(self, outcome: &Outcome) -> Vec<Run> {

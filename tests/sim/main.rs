@@ -6,24 +6,25 @@
 //! searches for the smallest cluster in which the seed still fails, and prints the command for this
 //! cluster.
 //!
-//! [`setup`] draws the cluster and the faults of a seed. [`world`] runs them: a world is one
-//! simulated cluster with everything around it. It consists of processes ([`process`]):
+//! [`setup`] derives the cluster and the faults from a seed, and [`world`] runs the simulation. A
+//! world is one simulated cluster with everything around it. It consists of processes
+//! ([`process`]):
 //!
 //! - each [`node`], with its [`disk`] and its [`clock`]
 //! - [`clients`] with their [`possible_schemas`], and [`concurrent_clients`]
 //! - one or two [`operator`]s with the [`mailbox`] of their reconciles, [`kubernetes`] and
 //!   [`people`]; or an [`administrator`] instead of an operator
 //!
-//! The [`network`] connects the processes, and [`injector`] causes faults. [`invariants`] has the
-//! conditions that must always hold, and [`events`] the events that must have occurred. [`runner`]
-//! spreads the seeds over the CPU cores.
+//! The [`network`] connects the processes, and [`injector`] causes faults. [`invariants`] defines
+//! the conditions that must always hold. [`events`] lists the events that must have occurred.
+//! [`runner`] spreads the seeds over the CPU cores.
 //!
 //! Before the seeds, the simulator runs fixed scenarios:
 //!
-//! - [`replay`] plays scripts that tests also play on a real API server
-//! - [`scenarios`] simulate failures that other Kubernetes operators have had; `STORY=n` runs one
+//! - [`replay`] runs scripts that are also run on a real API server
+//! - [`scenarios`] simulates failures that other Kubernetes operators have had; `STORY=n` runs one
 //!   of them
-//! - [`kills`] kill the operator at its actions, and the survivors of a loss at the steps of their
+//! - [`kills`] kills the operator at one of its actions, or a survivor at one of the steps of a
 //!   recovery; `KILL=…` selects one kill
 
 #![allow(clippy::unwrap_used)]

@@ -1,5 +1,5 @@
-//! Simulates the maintenance of single nodes, in runs without an operator. People decommission a
-//! node, replace a node that was lost with its disk, or put a node into recovery for a while.
+//! Simulates the maintenance of individual nodes, in runs without an operator. People decommission
+//! a node, replace a node that was lost with its disk, or put a node into recovery for a while.
 
 use crate::{
     dice::Dice,
@@ -120,9 +120,9 @@ impl Task {
         let (received_at, status) = statuses.get(&self.node)?;
         let node = self.node;
         match &mut self.kind {
-            // The node has sent no status for a long time. It may have stored that it left the
-            // cluster, and then crashed before informing its peers. Such a node never starts again,
-            // so another node must remove it.
+            // The node has sent no status for a long time. It may have recorded its departure from
+            // the cluster, and then crashed before informing its peers. Such a node never starts
+            // again, so another node must remove it.
             TaskKind::Decommission if *received_at + DEAD_AFTER < now => Some(TaskAction::Order(
                 0,
                 AdminRequest::RemoveNode { order: None, host: status.host, ignore: vec![] },
@@ -190,8 +190,8 @@ fn recover(
     let is_there = status.upgrade_state == UpgradeState::Recovery;
     match *progress {
         RecoveryProgress::ToStore => return Some(cql(node, ENTER)),
-        // Cut the node off from the others for longer than it is in recovery. The others then do
-        // not receive the schema changes that it makes in recovery. So the node itself must submit
+        // Isolate the node until well after it has left recovery mode. Its peers then do not
+        // receive the schema changes that it makes in this mode. So the node itself must submit
         // them to group 0 when it returns.
         RecoveryProgress::Stored(before) if status.generation > before && is_there => {
             *progress = RecoveryProgress::InRecovery(now + stay);

@@ -3,8 +3,8 @@
 //!
 //! The network guarantees what the core of a node expects (see `group0_core::io`). It does not
 //! model connections, only their visible effects. For example, the answers to one watch arrive in
-//! their order. If a process dies, the requests that it has sent or received fail. They also fail
-//! if the process is paused or cut off for [`KEEP_ALIVE`].
+//! order. If a process dies, the requests that it has sent or received fail. They also fail if the
+//! process stays paused or isolated for the duration [`KEEP_ALIVE`].
 
 use crate::{
     dice::{CERTAIN, Dice},
@@ -288,9 +288,9 @@ impl Network {
         }
     }
 
-    /// Returns when a request or an answer arrives at the process `to`, or `None` if it gets lost.
-    /// After a loss, the caller either notices a broken connection, or notices nothing until its
-    /// timeout.
+    /// Returns the time at which a request or an answer reaches the process `to`, or `None` if it
+    /// gets lost. After a loss, the caller either notices a broken connection, or notices nothing
+    /// until its timeout.
     fn leg(
         &mut self,
         from: Pid,
@@ -314,13 +314,13 @@ impl Network {
         Some(now + self.delay(from, to, faults_occur))
     }
 
-    /// Delivers a request to the process that has the address `to` now, even if the caller no
+    /// Delivers a request to the process that currently has the address `to`, even if the caller no
     /// longer waits for the answer.
     ///
-    /// Requests of CQL clients are an exception, because such a client keeps a connection to one
+    /// Requests from CQL clients are an exception, because such a client keeps a connection to one
     /// process. If another process has the address now, the connection breaks, so that no change
-    /// reaches a node that the client did not choose. Nodes and operators must notice themselves
-    /// that another host answers.
+    /// reaches a node that the client did not choose. Nodes and operators get no such protection:
+    /// they must detect on their own that a different host is answering.
     pub fn request_arrives(
         &mut self,
         exchange_id: ExchangeId,

@@ -50,7 +50,7 @@ struct FaultRates {
 pub const NEWER: &str = "newer";
 
 /// Says at which write a node is killed during a recovery. Only writes that complete a step of a
-/// procedure are counted. The first one is the write that stores a recovery plan.
+/// procedure are counted. Counting starts at the write that stores a recovery plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NodeKill {
     pub node: Pid,
@@ -89,13 +89,14 @@ pub struct NodeProcess {
     former: Option<HostId>,
     /// The last host here.
     last: Option<HostId>,
-    /// The steps at which the node has crashed, each with whether the step was already durable. The
-    /// node crashes only once for each such pair, because a second crash there would add little.
+    /// The procedure steps at which the node has crashed. The flag says whether the step was
+    /// already durable. The node crashes only once for each such pair, because a second crash there
+    /// would add little.
     crashed_at: BTreeSet<(Point, bool)>,
     /// Until this time, the node reports the release [`NEWER`].
     pub newer_until: Duration,
-    /// Set only in fixed scenarios with a planned loss of nodes. Contains the write at which this
-    /// node is killed, if any, and the number of writes since the recovery began.
+    /// Set only in fixed scenarios with a planned loss of nodes. The first value is the write at
+    /// which this node is killed, if any. The second counts the writes since the recovery began.
     kill_plan: Option<(Option<NodeKill>, Option<u32>)>,
 }
 
@@ -198,8 +199,8 @@ impl NodeProcess {
         self.is_gone || self.core().is_some_and(Node::has_left)
     }
 
-    /// Checks that the members of group 0 equal the members of the ring, as this node sees both.
-    /// Nodes that have not completed the upgrade are not checked. The error names the differences.
+    /// Checks that, in this node's view, group 0 and the ring have the same members. Nodes that
+    /// have not completed the upgrade are not checked. The error names the differences.
     pub fn membership(&self) -> Result<(), String> {
         let Some(node) = self
             .core()

@@ -2,8 +2,8 @@
 //! simulated network, and the process may die at any of them.
 //!
 //! A reconcile is one Rust future, which continues whenever an answer arrives. If the process dies,
-//! the future is dropped at that point. Independently of reconciles, the process watches the status
-//! of every node, also requests it regularly, and renews its lease.
+//! the future is dropped at that point. Independently of reconciles, the process watches and
+//! regularly polls the status of every node. It also renews its lease.
 
 use crate::{
     clock::Clock,
@@ -221,8 +221,9 @@ impl OperatorProcess {
                     } else {
                         until.clamp(DEBOUNCE, RETRY_AFTER * 10)
                     };
-                // A status change normally brings the next reconcile forward. After an action it
-                // must not, because the effect of the action has to become visible first.
+                // A status change normally brings the next reconcile forward. After an action, keep
+                // the planned time instead, because the effect of the action has to become visible
+                // first.
                 life.reconcile_at =
                     if plan.actions.is_empty() { life.reconcile_at.min(then) } else { then };
                 self.complete =

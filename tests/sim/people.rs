@@ -1,6 +1,6 @@
 //! Simulates people who use the cluster. They create the `Group0Upgrade`, change its settings,
-//! delete and drain pods, and break the template of the StatefulSet. In the end they repair
-//! everything that the status complains about.
+//! delete and drain pods, and break the template of the StatefulSet. In the end they repair every
+//! problem that the status of the `Group0Upgrade` reports.
 
 use crate::{
     dice::Dice,
@@ -245,8 +245,8 @@ impl People {
     /// Removes the lost hosts from the ring and replaces them. Group 0 continues without these
     /// hosts, so no recovery is needed.
     fn replace_lost(&mut self, moment: Moment<'_>, status: &Group0UpgradeStatus, out: &mut Outbox) {
-        // Identify lost hosts by their ids, because other hosts may run in their pods by now. Send
-        // the request to remove them to a random node. This node may be down, so people repeat the
+        // Identify lost hosts by their ids, because other hosts may run in their pods by now. Ask a
+        // random node to remove the lost hosts. This node may be down, so people repeat the
         // request.
         let is_named =
             |host: &str| status.stall.as_ref().is_some_and(|stall| stall.evidence.contains(host));
@@ -269,9 +269,9 @@ impl People {
         }
     }
 
-    /// Declares lost hosts as dead in the spec of the `Group0Upgrade`. People know which machines
-    /// are destroyed, even if the cluster has forgotten the hosts on them. As long as a lost host
-    /// may still return, people declare nothing.
+    /// Declares lost hosts dead in the spec of the `Group0Upgrade`. People know which machines are
+    /// destroyed, even if the cluster has forgotten the hosts on them. As long as a lost host may
+    /// still return, people declare nothing.
     fn confirm_dead(&self, spec: &mut Group0UpgradeSpec, status: &Group0UpgradeStatus) {
         if self.follow_ups.iter().any(|(_, change)| matches!(change, ManualChange::Return(_))) {
             return;
@@ -371,8 +371,9 @@ impl People {
                 }
             }
             // Sometimes people override one of these two safety checks, because it might never
-            // pass. `TemplateChanged` never passes if the upgrade began with the broken template.
-            // `DonorBehindKnownCommit` never passes if only dead hosts had the missing changes.
+            // pass. `TemplateChanged` never passes if the StatefulSet's template was broken when
+            // the upgrade began. `DonorBehindKnownCommit` never passes if some committed schema
+            // changes existed only on dead hosts.
             (_, "TemplateChanged" | "DonorBehindKnownCommit") if self.dice.chance(250_000) => {
                 let expires_at = Time(Timestamp::MAX);
                 spec.overrides = vec![GuardOverride {

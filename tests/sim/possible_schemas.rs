@@ -1,10 +1,10 @@
-//! Tracks in which states a client's keyspace can be, given the replies that the client has
+//! Tracks the possible states of a client's keyspace, given the replies that the client has
 //! received.
 //!
 //! If the outcome of a change is unknown, the change may take effect at any later time, or never.
 //! For example, it may sit in the log of a leader without a majority, or wait at a paused node.
-//! This uncertainty ends when a later change of the same client succeeds, provided that it began at
-//! least [`LATE_EFFECT_MAX`] later. The earlier change can then no longer take effect.
+//! This uncertainty ends when the same client succeeds with a change that began at least
+//! [`LATE_EFFECT_MAX`] after the uncertain one. The earlier change can then no longer take effect.
 
 use crate::history::Reply;
 use std::{
@@ -106,10 +106,10 @@ impl Change {
         Effect::Changes(Some(after))
     }
 
-    /// Returns the result of merging two definitions of the same table: the one that this change
-    /// creates on one node, and the one in `tables` on another node. The merged table has the
-    /// columns of both. Returns `None` if this change creates no table, if `tables` lacks the
-    /// table, or if the merge changes nothing.
+    /// Merges two definitions of the same table. This change creates the first definition on one
+    /// node, and `tables` contains the second, from another node. The merged table has the columns
+    /// of both. Returns `None` if this change creates no table, if `tables` lacks the table, or if
+    /// the merge changes nothing.
     fn merged_with(self, tables: &Tables) -> Option<Tables> {
         let (Self::Create { table, column, .. }, Some(tables)) = (self, tables) else {
             return None;
@@ -142,9 +142,9 @@ pub struct PossibleSchemas {
     possible: BTreeSet<Possibility>,
     /// Changes of unknown outcome, each with the time at which it began.
     unknown: Vec<(Change, Duration)>,
-    /// Whether a node may be in recovery for a while in this run. Such a node changes the schema
-    /// alone. When it leaves recovery, its changes are merged with those that were made through
-    /// group 0 meanwhile.
+    /// Whether a node may be in recovery for a while in this run. Such a node changes its schema
+    /// locally, without group 0. When it leaves recovery, its changes are merged with those that
+    /// were made through group 0 meanwhile.
     merges: bool,
 }
 

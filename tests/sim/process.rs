@@ -3,7 +3,7 @@
 //!
 //! Processes are nodes, clients, operators and others. They communicate only by messages over the
 //! simulated network, which take time and may get lost. No process calls another one directly. So
-//! when a process dies, exactly those effects remain that it has already sent.
+//! when a process dies, the only effects that remain are those that it has already sent.
 
 use crate::{
     clock::Clock,
@@ -154,9 +154,9 @@ pub enum Order {
     Start {
         node: Pid,
         after: Duration,
-        /// The Raft settings with which the node starts: the flag `consistent_cluster_management`,
-        /// and the hold, which keeps the node from starting the upgrade. If `None`, the settings of
-        /// the last start remain.
+        /// The Raft settings with which the node starts: the flag `consistent_cluster_management`
+        /// and the hold. The hold keeps the node from starting the upgrade. If `None`, the settings
+        /// of the last start remain.
         environment: Option<(bool, bool)>,
     },
     /// Kill it and destroy its disk. The next node there replaces `host`.

@@ -224,8 +224,8 @@ pub fn outcome_of(make: impl FnOnce() -> World) -> Outcome {
 }
 
 /// Searches for the smallest simulated cluster with which this seed still violates the same
-/// invariant. To find it, removes one fault, node or change after another, as long as the violation
-/// remains.
+/// invariant. The search removes faults, nodes and schema changes one at a time, as long as the
+/// violation still occurs.
 fn shrink(seed: u64, limits: &Limits) -> (Limits, Violation) {
     let Some(violation) = outcome(seed, limits, false).violation else {
         let detail = "it did not fail again".to_owned();

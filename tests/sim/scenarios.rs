@@ -23,9 +23,9 @@ struct Scenario {
     name: &'static str,
     setup: Setup,
     script: Vec<Step>,
-    /// The extra delays to try before each step of the scenario, one delay per run. The failure
-    /// matters only if it hits a certain moment, and that moment depends on the speed of the
-    /// cluster. So only some of the runs hit it.
+    /// The extra delays to try before each step of the scenario, one delay per run. The simulated
+    /// failure matters only at a certain moment, which depends on the speed of the cluster. So only
+    /// some of the runs hit this moment.
     later: Vec<Duration>,
     judge: fn(&Outcome) -> Result<(), String>,
 }
@@ -274,8 +274,8 @@ fn of_networks() -> Vec<Scenario> {
         |from, to| fault(After::Taken(3), Duration::ZERO, Injection::Cut(from, to, seconds(90)));
     let complete = first("phase Complete");
     // The nodes are far apart, so messages between them take long. A client can therefore change
-    // the schema of one node at a critical moment: after the node has pulled the schema for the
-    // last time, and before it stops changes through gossip.
+    // the schema of one node at a critical moment. At this moment, the node has pulled the schema
+    // for the last time, but still accepts changes through gossip.
     let late_change = |node| Step {
         after: first("phase Forming"),
         delay: Duration::from_millis(400),
@@ -531,7 +531,7 @@ fn scenarios() -> Vec<Scenario> {
 
 impl Scenario {
     /// Runs the scenario once with each delay. Fails if any run violates an invariant. Also fails
-    /// if no run satisfies `judge`. The error has the reason and the last lines of the log.
+    /// if no run satisfies `judge`. The error contains the reason and the last lines of the log.
     fn run(self, prints: bool) -> Result<(), (String, Vec<String>)> {
         let mut judged = None;
         for later in &self.later {

@@ -202,9 +202,10 @@ impl Setup {
     /// A quiet world with this number of nodes, in which only the nodes in `lost` are lost.
     pub fn with_loss(seed: u64, nodes: usize, lost: Vec<usize>, is_early: bool) -> Self {
         let planned_loss = Some(Disaster { lost, is_early, another: None, returns: None });
-        // For a loss during the upgrade, `Sites` puts the nodes far apart, so that the upgrade is
-        // slow enough. For a loss after the upgrade, people must approve the recovery. `Disaster`
-        // is set for that: without it, the simulated people ask for an automatic recovery.
+        // If nodes are to be lost during the upgrade, `Sites` puts the nodes far apart, which slows
+        // the upgrade enough for the loss to hit it. If they are lost after the upgrade, people
+        // must approve the recovery. `Disaster` ensures this: without it, the simulated people ask
+        // for an automatic recovery.
         let unusual: &[Fault] = if is_early { &[Fault::Sites] } else { &[Fault::Disaster] };
         Self { nodes, planned_loss, ..Self::quiet(seed, 1, unusual, None) }
     }

@@ -45,8 +45,8 @@ impl SimulatedStorage {
     }
 
     /// Makes the storage available again after a crash. If only the process had died, all written
-    /// data is there. After a power failure, each sector that was not synced has its old or its new
-    /// content.
+    /// data is there. After a power failure, each sector that was not synced has either its old or
+    /// its new content.
     pub fn revive(&self, dice: &mut Dice) {
         let lost_power = dice.coin();
         self.state(|state| {

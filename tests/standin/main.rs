@@ -1,6 +1,6 @@
-//! Compares `group0-node` with ScyllaDB 6.0.4, which it can imitate. The requests and the answers
-//! of ScyllaDB were recorded. The test sends the same requests to a `group0-node`. Every difference
-//! between the answers must have a reason.
+//! Compares `group0-node` with ScyllaDB 6.0.4, which it can imitate. Requests to ScyllaDB were
+//! recorded together with its answers. The test sends the same requests to a `group0-node`. Every
+//! difference between the answers must have a reason.
 
 #[path = "../harness/mod.rs"]
 mod harness;
@@ -20,8 +20,8 @@ const UPGRADE: &str = "/storage_service/raft_topology/upgrade";
 
 const UNUSED: &str = "no tool that is tested with this node needs it";
 
-/// The known differences from ScyllaDB. Each entry has the beginning of a request, and the reason
-/// why `group0-node` answers with another code or another kind of value.
+/// The known differences from ScyllaDB. Each entry contains the beginning of a request, and the
+/// reason why `group0-node` answers with a different status code or kind of value.
 const DIFFERENCES: [(&str, &str); 5] = [
     ("POST /raft/read_barrier", "this node offers it, for tests"),
     ("SELECT DISTINCT key, upgrade_state, version, fence_version", UNUSED),
@@ -85,9 +85,9 @@ async fn compare(node: &Node, used: &mut BTreeSet<&str>) -> Vec<String> {
     wrong
 }
 
-/// Compares the answers in three states: before the topology moves to Raft, first with all nodes up
-/// and then with one down, and after the move. ScyllaDB answered with the same codes and kinds of
-/// values in all three, so one recording is enough.
+/// Compares the answers three times: with all nodes up, with one node down, and finally after the
+/// topology has moved to Raft. ScyllaDB answered with the same status codes and kinds of values in
+/// all three situations, so one recording is enough.
 #[tokio::test]
 async fn it_answers_what_scylla_answers_or_there_is_a_reason() {
     let mut cluster = Cluster::new(3);

@@ -8,8 +8,8 @@ use crate::source::code_of;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns complaints about circular imports among the modules in `folder`, such as `src/plan/`.
-/// For each module, only the shortest circle through it is reported. `files` has the text of each
-/// Rust file by its path.
+/// For each module, only the shortest cycle through it is reported. `files` maps the path of each
+/// Rust file to its text.
 pub fn imports(folder: &str, files: &BTreeMap<String, String>) -> Vec<String> {
     let modules: BTreeMap<Vec<String>, String> = files
         .iter()

@@ -18,7 +18,7 @@ const OF_NODES: [&str; 10] = [
 ];
 
 /// Returns a complaint for each REST path that the document mentions but no node serves. `sources`
-/// has the source files that define the routes.
+/// contains the source files that define the routes.
 pub fn unrouted(path: &str, text: &str, sources: &[&str]) -> Vec<String> {
     let routes: Vec<&str> = sources.iter().flat_map(|source| routes(source)).collect();
     let lines = (1_usize..).zip(text.lines());
@@ -98,8 +98,8 @@ const OF_THE_CHART: [&str; 14] = [
 ];
 
 /// Compares the configuration keys of a node with the keys that the chart accepts in its value
-/// `config`. Returns complaints about keys that only one of the two has, apart from
-/// [`OF_THE_CHART`].
+/// `config`. Returns a complaint for each key that is in only one of the two sets. The node's keys
+/// listed in [`OF_THE_CHART`] are left out.
 pub fn differing_chart_keys(source: &str, schema: &str) -> Vec<String> {
     let taken = schema
         .split_once("\"propertyNames\": {\"enum\": [")

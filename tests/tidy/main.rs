@@ -1,11 +1,11 @@
-//! Tests the repository itself: the size of files, dead files, forbidden imports in the core and in
-//! the planner, the direction of dependencies, generated files, the patches that plant bugs, the
-//! tables of scenarios and of failures of other operators, and whether the documents agree with the
-//! programs.
+//! Tests the repository itself. The checks cover file sizes, unused files, generated files and the
+//! direction of dependencies. They look for forbidden imports in the core and the planner. They
+//! also cover the patches that plant bugs, the table of scenarios, and the table of other
+//! operators' failures. Finally, the documents must agree with the programs.
 //!
-//! [`source`] reads the files. Each other module checks one topic, and tests its checks with wrong
-//! examples. A check returns one complaint for each error. The tests in this file run all checks on
-//! this repository.
+//! [`source`] reads the files. Each other module checks one topic, and tests its checks on
+//! deliberately faulty examples. A check returns one complaint for each error. The tests in this
+//! file run all checks on this repository.
 
 mod book;
 mod circles;

@@ -1,5 +1,5 @@
-//! Checks that the patches in `tests/mutants`, which plant bugs, still apply. The slow check that a
-//! test catches each bug is left to `make mutants`.
+//! Checks that the patches in `tests/mutants`, which plant bugs, still apply. Verifying that each
+//! bug is caught by a test is slow, and is left to `make mutants`.
 
 use crate::source::root;
 use std::{fs, path::Path, process::Command};

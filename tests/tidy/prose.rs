@@ -1,5 +1,5 @@
-//! Checks the documents for people: each piece of inline code must end on its line, and every link
-//! must lead to an existing file and heading.
+//! Checks the documentation: each piece of inline code must end on its line, and every link must
+//! lead to an existing file and heading.
 
 use crate::dead::{folder_of, join};
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,8 +21,8 @@ pub fn broken_spans(path: &str, text: &str) -> Vec<String> {
     found
 }
 
-/// Returns complaints about links to files or headings that do not exist. `documents` has the files
-/// whose headings can be checked, and `paths` has all files.
+/// Returns complaints about links to files or headings that do not exist. `documents` contains the
+/// files whose headings can be checked. `paths` lists all files.
 pub fn dead_links(
     path: &str,
     text: &str,

@@ -1,7 +1,7 @@
 //! Checks that the core and the planner stay pure, by searching their code for forbidden names. The
 //! core must not access the operating system, and the planner must not use an API client.
 //!
-//! The check first writes out the paths in `use` trees, so that `use std::{fs, io}` counts as
+//! The check first expands `use` trees into full paths, so that `use std::{fs, io}` counts as
 //! `std::fs`.
 
 use crate::source::code_of;

@@ -27,9 +27,9 @@ const STORIES: &str = "tests/e2e/stories/";
 /// networks and volumes, or from Kubernetes itself, so a simulation proves too little.
 const ON_KUBERNETES: [usize; 17] = [1, 2, 4, 6, 8, 10, 12, 14, 15, 18, 24, 25, 28, 29, 30, 31, 34];
 
-/// Returns what is wrong with the rows of the table. `paths` has all files of the repository.
-/// `simulator` has the source of the simulator, because rows quote the names of its scenarios and
-/// events.
+/// Returns what is wrong with the rows of the table. `paths` lists all files of the repository.
+/// `simulator` is the simulator's source code, which is needed because rows quote the names of its
+/// scenarios and events.
 pub fn complaints(table: &str, paths: &BTreeSet<String>, simulator: &[&str]) -> Vec<String> {
     let rows: Vec<_> = table.lines().filter_map(row).collect();
     let numbers = rows.iter().map(|(number, _)| *number);
@@ -66,8 +66,8 @@ fn on_one_line(text: &str) -> String {
     first.chain(parts.map(str::trim_start)).collect()
 }
 
-/// Returns a complaint if rows are missing, and one about each row in [`ON_KUBERNETES`] that names
-/// no test on Kubernetes.
+/// Complains if the table has the wrong number of rows. Also complains about each row in
+/// [`ON_KUBERNETES`] that names no test on Kubernetes.
 pub fn incomplete(table: &str, paths: &BTreeSet<String>) -> Vec<String> {
     let rows: Vec<_> = table.lines().filter_map(row).collect();
     let miscounted =

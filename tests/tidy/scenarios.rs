@@ -55,8 +55,8 @@ fn unshown(number: u32, shown: &str, files: &BTreeMap<String, String>) -> Vec<St
         .collect()
 }
 
-/// Returns the path and the name of each test in a cell. All names after a path belong to this
-/// path, up to the next path.
+/// Returns the path and the name of each test in a cell. Each test name belongs to the nearest path
+/// before it.
 fn tests_in(shown: &str) -> Vec<(&str, &str)> {
     let (mut path, mut tests) = ("", Vec::new());
     for word in shown.split('`').skip(1).step_by(2) {

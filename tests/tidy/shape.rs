@@ -23,8 +23,8 @@ pub fn lacks_module_doc(path: &str, text: &str) -> Option<String> {
     (!documented).then(|| format!("{path}: its first lines do not say what it is for (//!)"))
 }
 
-/// Returns complaints about macros that mark unfinished code, and about notes on missing work that
-/// give no reason.
+/// Returns complaints about macros that mark unfinished code, and about to-do comments that give no
+/// reason.
 pub fn undone(path: &str, text: &str) -> Vec<String> {
     let code = code_of(text);
     let calls = ["todo!", "unimplemented!", "dbg!"];

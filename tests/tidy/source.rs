@@ -99,8 +99,8 @@ fn collect(folder: &Path, found: &mut Vec<Source>) {
     }
 }
 
-/// Replaces the contents of comments, strings and characters in Rust text by blanks. The number of
-/// lines stays the same.
+/// Replaces the contents of comments, string literals and character literals in Rust source with
+/// spaces. The number of lines stays the same.
 pub fn code_of(text: &str) -> String {
     let mut code = String::with_capacity(text.len());
     let mut rest = text;

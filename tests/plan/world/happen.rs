@@ -152,7 +152,7 @@ impl World {
     }
 
     /// Restarts the process of a pod. In this simulation, the UID of the pod is also the generation
-    /// of its process, so it changes as well.
+    /// of its process, so the restart changes the UID as well.
     pub fn restart(&mut self, name: &str) {
         let uid = self.pod(name).uid.parse::<u64>().unwrap() + 1;
         self.pod(name).uid = uid.to_string();

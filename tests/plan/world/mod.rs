@@ -1,6 +1,7 @@
 //! Simulates a minimal cluster for the transcripts that test the planner. Nodes are plain values,
-//! which change only by the commands of a transcript. `edit` has the commands for what people do,
-//! `happen` those for events on a node, and `recover` has the effects of a recovery.
+//! which change only by the commands of a transcript. The module `edit` implements the commands for
+//! what people do, and `happen` the commands for events on a node. `recover` implements the effects
+//! of a recovery.
 
 mod edit;
 mod happen;
@@ -206,8 +207,8 @@ impl World {
     }
 
     /// Runs the planner and carries out its actions, until a certain action or blocker comes next.
-    /// `next` is the code of the blocker, or the name of the action. The name of a node may follow
-    /// the name of the action. Prints nothing.
+    /// `next` is the code of the blocker, or the name of the action. An action's name may be
+    /// followed by a node's name. Prints nothing.
     fn until(&mut self, next: &str) {
         let is_next = |action: &Action| {
             let node = action.pod().map_or("", |pod| pod.name.as_str());
@@ -289,7 +290,7 @@ impl World {
     }
 
     /// Brings the cluster to the state right after the point of no return. Every node is then a
-    /// voter of group 0, and its upgrade procedure runs.
+    /// voter of group 0, and is running its upgrade procedure.
     fn form(&mut self) {
         self.roll();
         self.plan(false);

@@ -19,9 +19,9 @@ use std::{
 pub const NEW_GROUP: GroupId = GroupId::of(0x601);
 
 impl World {
-    /// Sends a request for the next step of a recovery to a survivor, which decides like a real
-    /// node whether to accept it. Panics if the survivor refuses the request, because the planner
-    /// must not send such a request.
+    /// Sends a request for the next step of a recovery to a survivor. The survivor accepts or
+    /// refuses the request just as a real node would. Panics if the survivor refuses the request,
+    /// because the planner must not send such a request.
     pub fn recover(&mut self, name: &str, number: u64, verb: RecoveryStep) {
         let plan = self.journal.recovery.as_ref().map(|recovery| recovery.plan.clone());
         let node = self.node(name);
@@ -83,8 +83,9 @@ impl World {
         stored.plan.text = format!("plan: {number}\n");
     }
 
-    /// Sets the state of a node after a restart in place. If the state `recovery` is stored, the
-    /// node is then in recovery. Otherwise it continues in its stored group, if it has one.
+    /// Sets the state of a node after a restart in place. If the node's stored upgrade state is
+    /// `recovery`, it starts in recovery mode. Otherwise it continues in its stored group, if it
+    /// has one.
     pub fn start_as_stored(&mut self, name: &str) {
         let (was_inside, is_recovery_stored) = {
             let node = self.node(name);

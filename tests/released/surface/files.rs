@@ -1,5 +1,5 @@
-//! Collects the names that users depend on from files: the CRD, the charts, the `.proto` files, and
-//! the reference tables under `docs/`.
+//! Reads files to collect the names that users depend on. The files are the CRD, the charts, the
+//! `.proto` files, and the reference tables under `docs/`.
 //!
 //! These tables can be trusted, because `tests/tidy` and `tests/plan` compare them with the source.
 

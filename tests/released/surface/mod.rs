@@ -1,8 +1,9 @@
 //! Collects the names that users, scripts and other programs depend on, such as flags, routes and
 //! metrics. Each release must accept every name of all earlier releases.
 //!
-//! Today's names come from three sources: the programs' arguments and configuration ([`programs`]),
-//! a running node ([`node`]), and the CRD, charts, `.proto` files and reference tables ([`files`]).
+//! Three modules collect today's names. [`programs`] reads the programs' arguments and
+//! configuration, and [`node`] queries a running node. [`files`] reads the CRD, the charts, the
+//! `.proto` files and the reference tables.
 
 mod files;
 mod node;
@@ -57,8 +58,8 @@ fn read(text: &str) -> Surface {
     surface
 }
 
-/// Returns a complaint about each released item that is gone. Also returns one about each item that
-/// has newly become required in a released command or field.
+/// Returns a complaint for each name that the release had and that no longer exists. Also complains
+/// if a command or field of the release now requires an additional argument or subfield.
 fn broken(commit: &str, released: &Surface, today: &Surface) -> Vec<String> {
     let none = BTreeSet::new();
     let mut complaints = Vec::new();

@@ -1,7 +1,7 @@
-//! Checks that the operator passes the point of no return only after a person has approved this
-//! upgrade, if `spec.mode` is `Supervised`. Also checks that the journal never forgets that the
-//! point was passed. If the `Group0Upgrade` is deleted and created again, the operator may record
-//! the point once more without approval.
+//! Checks that the operator does not pass the point of no return of a `Supervised` upgrade without
+//! a person's approval. Also checks that the journal never loses its record of this point. If the
+//! `Group0Upgrade` is deleted and created again, the operator may record the point once more
+//! without approval.
 
 use super::{Act, ClusterState, Invariant, Verdict};
 use crate::events::Events;

@@ -1,6 +1,7 @@
-//! Checks that no node completes the upgrade too early. The first node may complete it only when
-//! every other member has reached `synchronize`, and when it has all their schema rows. After that,
-//! any other node may complete it. This is invariant S2 in `ARCHITECTURE.md`.
+//! Checks that no node completes the upgrade too early. The first node to complete it must wait
+//! until every other member has reached `synchronize`. This node must also have the schema rows of
+//! all members. After that, the other nodes may complete the upgrade at any time. This is invariant
+//! S2 in `ARCHITECTURE.md`.
 
 use super::{Invariant, Turn, Verdict};
 use crate::events::Events;
@@ -17,7 +18,7 @@ pub struct EveryoneSeen {
     /// The greatest upgrade state that each host has reached in its present group.
     states: BTreeMap<HostId, UpgradeState>,
     /// Hosts that were in recovery and are still in the same group. Such a host may have changed
-    /// the schema alone, and submits these changes to group 0 later. The check therefore ignores
+    /// its schema locally, and submits these changes to group 0 later. The check therefore ignores
     /// its schema rows.
     recovered: BTreeSet<HostId>,
     /// Hosts that have forgotten their group. In the next group, their upgrade state begins anew.

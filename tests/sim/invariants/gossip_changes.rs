@@ -1,6 +1,6 @@
 //! Checks that after a node has completed the upgrade, no other node changes the schema through
-//! gossip. Only nodes in recovery, and nodes that have deleted their group for a recovery, are
-//! allowed to do this. This is invariant S6 in `ARCHITECTURE.md`.
+//! gossip. The only exceptions are nodes in recovery mode, and nodes that have deleted their group
+//! for a recovery. This is invariant S6 in `ARCHITECTURE.md`.
 
 use super::{Invariant, Turn, Verdict};
 use crate::events::Events;
@@ -31,9 +31,10 @@ impl Invariant for GossipChanges {
             self.forgotten.insert(turn.host, turn.incarnation);
         }
         // A host that was never in a group has incarnation 0. It is checked like a member of the
-        // first group (incarnation 1): once a member has completed the upgrade, this host must not
-        // change the schema by gossip either. These tests in `tests/model/traces.rs` show how it
-        // could miss the upgrade: `trace_53_a_joining_node_that_founds_a_group`,
+        // first group (incarnation 1). Once any member of that group has completed the upgrade,
+        // this host must not change the schema by gossip either. These tests in
+        // `tests/model/traces.rs` show how such a host could miss the upgrade:
+        // `trace_53_a_joining_node_that_founds_a_group`,
         // `trace_71_a_join_approval_that_is_not_recorded` and
         // `trace_71_a_join_approval_that_comes_too_late`.
         let era = turn.incarnation.max(Incarnation(1));

@@ -6,9 +6,9 @@ use super::{Act, ClusterState, Invariant, Verdict};
 use crate::events::Events;
 use std::time::Duration;
 
-/// The time for which an earlier action may still take effect after the `Group0Upgrade` was deleted
-/// and recreated. The new journal does not contain such actions, so the check ignores them during
-/// this time.
+/// How long an earlier action may still take effect after the `Group0Upgrade` was deleted and
+/// recreated. The new journal does not contain such actions, so the check ignores them during this
+/// time.
 const LATE_EFFECT_MAX: Duration = Duration::from_mins(1);
 
 #[derive(Default)]

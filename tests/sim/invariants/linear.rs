@@ -27,7 +27,7 @@ pub struct Linear {
     /// The groups that have a history, and whether each of them began with an empty schema.
     groups: Vec<(GroupId, bool)>,
     /// Whether a recovery has founded a new group. The new group begins with the schema of the
-    /// survivors. Some of this schema may be in no group's history.
+    /// survivors. Parts of this schema may not appear in the history of any group.
     has_recovered: bool,
     /// The operations of all clients, each with the group that the answering node was in at the
     /// time.

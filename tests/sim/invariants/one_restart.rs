@@ -1,8 +1,8 @@
-//! Checks that an operator restarts one node at a time. While a node that an operator has restarted
-//! is still down, the operator must not restart another node that serves clients.
+//! Checks that an operator restarts one node at a time. After restarting a node, the operator must
+//! wait for it to come back before restarting another node that serves clients.
 //!
-//! The operator may always evict a pod that serves no clients. Until this pod is ready again, two
-//! cases differ:
+//! The operator may always evict a pod that serves no clients. What it may do until this pod is
+//! ready again depends on the pod:
 //!
 //! * If the pod already matched the template of its StatefulSet, the check ignores the eviction,
 //!   and the operator may restart any other node.
@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 
 #[derive(Default)]
 pub struct OneRestart {
-    /// The nodes that an operator has restarted and that do not serve clients again yet. The value
+    /// The nodes that an operator has restarted and that are not yet serving clients. The value
     /// says whether the node served clients before the restart.
     taken: BTreeMap<Pid, bool>,
 }

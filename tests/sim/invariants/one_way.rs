@@ -3,8 +3,8 @@
 //! pass through all states in one transaction, because no other node has to see them.
 //!
 //! A node enters `recovery` only if a person or a recovery plan orders it. Afterwards the node
-//! returns to the state that it had before, or to `synchronize` if it had completed the upgrade. A
-//! node that has deleted its group begins the upgrade again.
+//! returns to its previous state. If it had already completed the upgrade, it returns to
+//! `synchronize` instead. A node that has deleted its group begins the upgrade again.
 
 use super::{Invariant, Turn, Verdict};
 use crate::events::Events;

@@ -1,5 +1,5 @@
-//! Checks that a recovery removes only hosts whose machines were lost, or that people have declared
-//! dead. A recovery must never remove a host that is merely unreachable.
+//! Checks that a recovery removes a host only if its machine was lost or a person has declared the
+//! host dead. A recovery must never remove a host that is merely unreachable.
 //!
 //! Also checks that a recovery never deletes a group that still works, because such a group can
 //! replace its lost members. A group still works if a majority of its voters have survived and have

@@ -1,6 +1,6 @@
 //! Checks that the operator begins no action while `spec.paused` or `spec.dryRun` is set. The
-//! operator records each action in the journal before it begins. So the journal must contain no new
-//! intents.
+//! operator records an intent in the journal before each action, so no new intent may appear during
+//! this time.
 
 use super::{Act, ClusterState, Invariant, Verdict};
 use crate::events::Events;

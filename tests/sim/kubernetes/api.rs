@@ -1,6 +1,7 @@
 //! The requests to the simulated API server, and its answers. When an operator changes an object,
-//! it sends the version or the UID that it has read as a precondition. The API server refuses the
-//! change if the object no longer matches. Changes by people have no precondition.
+//! the request includes a precondition: the version or the UID that the operator has read. The API
+//! server refuses the change if the object no longer matches. Changes by people have no
+//! precondition.
 
 use crate::process::Pid;
 use group0_operator::{

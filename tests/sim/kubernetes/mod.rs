@@ -1,10 +1,10 @@
-//! Simulates the parts of Kubernetes on which the operator depends: the `Group0Upgrade` in etcd,
-//! StatefulSets with the policies `OnDelete` and `Parallel`, their pods, a disruption budget, a
-//! lease, and caches that return old versions. The simulated API server never fails, but the
-//! network to it may.
+//! Simulates the parts of Kubernetes on which the operator depends. The objects are the
+//! `Group0Upgrade`, StatefulSets (with the policies `OnDelete` and `Parallel`), their pods, a
+//! disruption budget and a lease. Caches may return old versions of objects. The simulated API
+//! server never fails, but the network to it may.
 //!
-//! [`api`] has the requests, and [`object`] the `Group0Upgrade`. [`past`] has the old versions that
-//! caches return, and [`pods`] the StatefulSet controller and the kubelets.
+//! [`api`] defines the requests. [`object`] stores the `Group0Upgrade`. [`past`] keeps the old
+//! versions that caches return. [`pods`] simulates the StatefulSet controller and the kubelets.
 
 pub mod api;
 mod object;

@@ -41,8 +41,8 @@ use std::{
 pub use survivor_data::COMMIT_KNOWN_TO_LOST;
 use survivor_data::SurvivorData;
 
-/// How long the upgrade may take after the last fault. It may have to wait for several of the
-/// longest back-offs of the upgrade procedure, one after another.
+/// How long the upgrade may take after the last fault. The upgrade procedure may have to wait out
+/// its longest back-off several times in a row.
 const PATIENCE: Duration = Duration::from_secs(150);
 /// How long the upgrade may take after the last fault, if an operator performs it. The operator
 /// must first restart every node, perhaps twice.
@@ -136,8 +136,9 @@ pub struct World {
     had_disaster: bool,
     /// Whether a recovery has passed its point of no return.
     has_recovered: bool,
-    /// Whether a lost host has returned. If a recovery has removed several hosts that return, they
-    /// may form the former cluster again, without the survivors, and still answer clients.
+    /// Whether a lost host has returned. If several hosts return after a recovery has removed them,
+    /// they may form the former cluster again and answer clients. The survivors are not part of
+    /// that cluster.
     has_returned: bool,
     /// The nodes that are lost at this moment.
     lost: BTreeSet<Pid>,
@@ -345,8 +346,8 @@ impl World {
         self.violation.get_or_insert(Violation { what: what.to_owned(), detail });
     }
 
-    /// Whether the replies to clients can still be checked at the end of the run. There are two
-    /// exceptions:
+    /// Whether the replies to clients can still be checked at the end of the run. They cannot be
+    /// checked in two cases:
     ///
     /// * If only lost hosts had an acknowledged change, the change is lost.
     /// * If lost hosts return after a recovery, they may form the former cluster again and answer

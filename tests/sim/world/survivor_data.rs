@@ -1,6 +1,6 @@
-//! Reads the data that must survive a loss of nodes, because a survivor has it: schema rows, and
-//! committed commands in its log that it has not applied yet. A recovery must not lose this data.
-//! It is read from the survivors' disks, so it does not matter which nodes are running.
+//! Reads the data that a recovery must not lose. This is each survivor's schema rows, plus the
+//! committed commands in its log that it has not applied yet. The data is read from the survivors'
+//! disks, so it does not matter which nodes are running.
 
 use group0_core::{
     group0::{Command, History, HistoryRow},
@@ -11,8 +11,8 @@ use group0_core::{
 };
 use std::collections::BTreeSet;
 
-/// The name of an event that is counted. It means that a survivor has a committed entry in its log,
-/// but only lost hosts knew that the entry is committed.
+/// The name of an event that the simulator counts. The event means that a survivor has a committed
+/// entry in its log, but only lost hosts knew that the entry is committed.
 pub const COMMIT_KNOWN_TO_LOST: &str =
     "a survivor has an entry that only lost nodes knew to be committed";
 
@@ -132,9 +132,9 @@ fn without(rows: &Rows, others: &Rows) -> Rows {
 }
 
 impl SurvivorData {
-    /// Records that the nodes with the disks `lost` are lost, and computes which data the
-    /// `survivors` must keep. Returns whether a survivor has a committed log entry that only lost
-    /// hosts knew to be committed.
+    /// Records a loss of nodes, and computes which data the survivors must keep. `lost` and
+    /// `survivors` are the disks of the two sets of nodes. Returns whether a survivor has a
+    /// committed log entry that only lost hosts knew to be committed.
     pub fn lose(&mut self, lost: &[DiskData], survivors: &[DiskData]) -> bool {
         let is_known =
             |group, entry: &Entry| survivors.iter().any(|disk| disk.shows_committed(group, entry));
