@@ -25,13 +25,14 @@ use std::{
 use tokio::{net::TcpListener, task::spawn_blocking};
 use tonic::{Request, Response, Status, transport::Server};
 
-/// The maximum size in bytes of one message in the answer to `GetSchema`. A line of the schema that
-/// is longer gets a message of its own. gRPC clients accept 4 MiB by default.
+/// The maximum size in bytes of one message in the answer to `GetSchema`. Any schema line that
+/// exceeds this size gets a message of its own. gRPC clients accept 4 MiB by default.
 const SCHEMA_MESSAGE_BYTES: usize = 1 << 20;
 /// The maximum length of the text of a recovery plan in bytes. Every survivor stores it.
 const PLAN_TEXT: usize = 64 << 10;
-/// The interval of keep-alive pings on an idle connection of an operator, and the time limit for
-/// the reply to a ping. The pings detect that the machine of the operator has vanished.
+/// The interval between keep-alive pings on an idle connection from an operator. It is also the
+/// time limit for the reply to a ping. The pings detect when the operator's machine has
+/// disappeared.
 const KEEP_ALIVE: Duration = Duration::from_secs(20);
 /// The maximum length of a run id in characters, as in the `Group0Upgrade` object. Run ids are
 /// logged.
@@ -118,7 +119,8 @@ fn order(epoch: u64, run_id: String) -> Result<Order, Status> {
 
 /// Checks the generation in a restart request. The generation identifies the process that must end.
 /// The value 0 is refused, because it means that the client omitted the field. If 0 were accepted,
-/// the node would mistake it for an earlier process, and report that the restart is already done.
+/// the node would mistake it for the generation of an earlier process, and report that the restart
+/// is already done.
 fn generation(asked: u64) -> Result<Generation, Status> {
     let forgotten = || {
         Status::invalid_argument(
@@ -145,7 +147,7 @@ fn recover(
 ) -> Result<AdminRequest, Status> {
     if number == 0 && step != RecoveryStep::LiftFence {
         return Err(Status::invalid_argument(
-            "the number of the plan is missing; nothing was changed",
+            "the number of the recovery plan is missing; nothing was changed",
         ));
     }
     Ok(AdminRequest::Recover { order: order(epoch, run_id)?, number, step, plan })
@@ -154,7 +156,7 @@ fn recover(
 fn recovery_plan(asked: &v1::RecoveryPlan) -> Result<RecoveryPlan, Status> {
     if asked.text.len() > PLAN_TEXT {
         return Err(Status::invalid_argument(format!(
-            "the text of the plan has more than {PLAN_TEXT} bytes; nothing was changed"
+            "the text of the recovery plan exceeds {PLAN_TEXT} bytes; nothing was changed"
         )));
     }
     Ok(asked.try_into()?)

@@ -1,6 +1,6 @@
 //! Connects the CQL server with the rest of the node. The node listens for CQL clients while it is
-//! ready. Their statements go to the driver loop of the node. Changes that the node applies are
-//! sent to the clients as events.
+//! ready. Their statements go to the driver loop of the node. When the node applies a change, it
+//! notifies the clients with an event.
 
 use crate::{
     config::Config,
@@ -26,8 +26,8 @@ use tokio_util::sync::CancellationToken;
 /// reconnects and reads the current state of the cluster.
 const EVENTS: usize = 1024;
 
-/// How long [`Clients::close`] waits until all connections are closed. Connections that need longer
-/// for their pending requests close later, in the background.
+/// How long [`Clients::close`] waits until all connections are closed. If a connection needs more
+/// time to answer its pending requests, it closes later, in the background.
 const CLOSING: Duration = Duration::from_secs(1);
 
 /// Opens and closes the CQL listener.
@@ -52,9 +52,9 @@ pub struct Listener {
 }
 
 impl Listener {
-    /// Returns the listeners for CQL clients. As in ScyllaDB, TLS applies only to
-    /// `native_transport_port_ssl` if that is set to a separate port. Otherwise TLS, if enabled,
-    /// applies to `native_transport_port`.
+    /// Returns the listeners for CQL clients. As in ScyllaDB, if `native_transport_port_ssl` names
+    /// a separate port, only that port uses TLS. Otherwise `native_transport_port` uses TLS,
+    /// provided that TLS is enabled.
     pub fn all(config: &Config, tls: Option<Server>) -> Vec<Self> {
         let plain = Self { address: config.cql, keys: CQL_KEYS, tls: None };
         match (tls, config.cql_tls_port.filter(|port| *port != config.cql.port())) {

@@ -1,11 +1,12 @@
 //! The node's store: one redb database with a few tables that map bytes to bytes, behind a
-//! write-ahead log ([`wal`]). The node reads the whole store at its start, and only writes afterwards.
+//! write-ahead log ([`wal`]). The node reads the whole store at startup. After that, it only
+//! writes.
 //!
 //! The node refuses a database that fails its checksums. It also refuses a database that has lost
-//! transactions, which it detects with a counter in a separate file ([`witness`]). It never repairs
-//! a database: a Raft member that has lost durable entries must not continue under its identity,
-//! because others may have counted its votes or acknowledgements. The error tells people what to do
-//! instead.
+//! transactions. A counter in a separate file ([`witness`]) reveals such a loss. The node never
+//! repairs a database. A Raft member that has lost durable entries must not continue under the same
+//! identity, because other members may have counted its votes or acknowledgements. The error tells
+//! people what to do instead.
 
 mod space;
 mod tables;
@@ -33,7 +34,7 @@ pub const FILE: &str = "group0.redb";
 /// The name of a new database until it is complete.
 const UNFINISHED: &str = "group0.redb.new";
 /// The maximum size of redb's page cache in bytes. A small cache is enough, because the node reads
-/// the file only once, at its start.
+/// the file only once, at startup.
 const CACHE_BYTES: usize = 16 << 20;
 /// The format of a database without a write-ahead log. Release 0.1.0 writes it.
 const FORMAT_WITHOUT_WAL: u64 = 1;
@@ -80,8 +81,8 @@ pub enum DiskError {
     },
     /// A release with another format wrote the database.
     #[error(
-        "the database {path} has format {found}, this release reads formats up to {FORMAT}: start \
-         the release that wrote it"
+        "the database {path} has format {found}, but this release reads only formats up to \
+         {FORMAT}. Start the release that wrote the database"
     )]
     Format {
         /// The file.
@@ -186,8 +187,8 @@ impl Disk {
         sync(&unfinished).map_err(|error| io_error(path, &error))
     }
 
-    /// Opens or creates a store without write-ahead log on a storage backend that is not a file.
-    /// `name` is its path in errors.
+    /// Opens or creates a store on a storage backend other than a file. The store has no
+    /// write-ahead log. Error messages show `name` as the store's path.
     pub fn on(storage: impl StorageBackend, name: &Path) -> Result<Self, DiskError> {
         Self::recover(database_on(storage, name)?, None, name, None)
     }
@@ -203,10 +204,10 @@ impl Disk {
 
     /// Verifies the database, and moves the transactions of the write-ahead log into it.
     ///
-    /// Refuses a store with fewer transactions than `witnessed`, the count from a separate file.
-    /// The check is needed because both the database and the log silently drop a transaction that
-    /// fails its checksums, as if a crash had interrupted the write. The node may already have
-    /// acknowledged that transaction to others.
+    /// Refuses a store with fewer transactions than `witnessed`, the count from a separate file. If
+    /// a transaction fails its checksums, both the database and the log silently drop it, as if a
+    /// crash had interrupted the write. But the node may already have acknowledged that transaction
+    /// to others.
     fn recover(
         database: Database,
         wal: Option<Box<dyn StorageBackend>>,
@@ -231,7 +232,7 @@ impl Disk {
         let commits = stored.commits + logged.unwrap_or(0);
         if let Some(witnessed) = witnessed.filter(|witnessed| commits < *witnessed) {
             return Err(disk.corrupt(&format!(
-                "only {commits} of the {witnessed} transactions that were made durable are left"
+                "it contains only {commits} of the {witnessed} transactions that were made durable"
             )));
         }
         let mut progress = Progress { wal, meta: Meta { format, commits, ..stored } };
@@ -342,8 +343,8 @@ fn open_error(path: &Path, error: DatabaseError) -> DiskError {
     }
 }
 
-/// Whether this I/O error means that the database is damaged. redb reports an I/O error also for a
-/// truncated file, and for a file that is not a database.
+/// Whether this I/O error means that the database is damaged. redb also uses I/O errors to report a
+/// file that is truncated or is not a database.
 fn is_damage(error: &io::Error) -> bool {
     matches!(error.kind(), ErrorKind::InvalidData | ErrorKind::UnexpectedEof)
 }

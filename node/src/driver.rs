@@ -3,9 +3,9 @@
 //! `persist`, `send`, `apply`, `reply`.
 //!
 //! The loop has its own thread, so that a slow transaction delays nothing else. If a transaction
-//! fails, the loop drops the remaining effects of this turn (one batch of inputs), and the state
-//! machine makes no further changes. The process stays alive to report the reason and to answer
-//! reads.
+//! fails, the loop drops the remaining effects of the current turn (one batch of inputs). The state
+//! machine then makes no further changes. The process stays alive to report the reason and to
+//! answer reads.
 
 use crate::{
     cost::{RoundTrips, Window},
@@ -31,8 +31,8 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 /// The maximum number of inputs that the driver loop processes in one turn. All inputs of a turn
-/// share one disk transaction, which saves time. But the first of them must wait until the whole
-/// turn is processed.
+/// share one disk transaction, which saves time. But the first input must wait until the whole turn
+/// is processed.
 const TURN: usize = 256;
 /// Once the answers to CQL clients in one turn have this many rows, the remaining inputs wait for
 /// the next turn. Otherwise 256 queries of a large table would fill the memory with their answers:
@@ -46,9 +46,9 @@ pub trait Machine: std::marker::Send + 'static {
     /// Processes an input at that time and returns its effects.
     fn step(&mut self, now: Now, input: Input) -> Effects;
 
-    /// Answers a request after the store has failed. A query of a CQL client and `GetStatus` get
-    /// their result. Any other request gets a refusal that contains `failure`. Returns `None` for
-    /// an input that is no request. The state machine does not change.
+    /// Answers a request after the store has failed. CQL queries and `GetStatus` are answered
+    /// normally. Any other request gets a refusal that contains `failure`. Returns `None` for an
+    /// input that is not a request. The state machine does not change.
     fn read(&self, _input: &Input, _failure: &str) -> Option<Reply> {
         None
     }
@@ -174,8 +174,9 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
         }
     }
 
-    /// Answers reads and refuses all other requests, after the store has failed. Requests that were
-    /// pending at that time get no answer, because their changes may not be durable.
+    /// Runs after the store has failed: answers reads and refuses all other requests. Requests that
+    /// were pending at the time of the failure get no answer, because their changes may not be
+    /// durable.
     async fn answer_reads(mut self, failure: &str) {
         self.askers.clear();
         self.wake_at = None;
@@ -216,9 +217,9 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
         Some(inputs)
     }
 
-    /// Passes the inputs to the state machine, and returns their combined effects. Before them,
-    /// passes the inputs that are due at this time: [`Input::Measured`] and [`Input::Wake`]. Once
-    /// the answers have [`ROWS_MAX`] rows, keeps the remaining inputs for the next turn.
+    /// Passes the inputs to the state machine, and returns their combined effects. First passes
+    /// [`Input::Measured`] and [`Input::Wake`], if they are due. Once the answers to CQL clients
+    /// contain [`ROWS_MAX`] rows, keeps the remaining inputs for the next turn.
     fn turn(&mut self, inputs: Vec<Delivery>) -> Effects {
         let now = self.io.clock.now();
         let wake = self.wake_at.is_some_and(|at| at <= now.elapsed) || inputs.is_empty();
@@ -333,9 +334,9 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
         });
     }
 
-    /// Sends one answer to the client or peer that made the request `id`. If a client watches a
-    /// status and an update cannot be delivered, its channel is closed. That ends the request, and
-    /// the loop then receives [`Input::Gone`].
+    /// Sends one answer to the client or peer that made the request `id`. If a status update cannot
+    /// be delivered to a watching client, this function closes the client's channel. That ends the
+    /// request, and the loop then receives [`Input::Gone`].
     fn answer(&mut self, id: RequestId, is_last: bool, deliver: impl FnOnce(&Answers) -> bool) {
         let Some(asker) = self.askers.get_mut(&id) else { return };
         let was_delivered = deliver(&asker.answers);

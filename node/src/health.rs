@@ -7,8 +7,8 @@ use std::{
 };
 use tokio::{sync::watch, time::Instant};
 
-/// The duration of a disk transaction after which the node reports a stalled disk. Some volumes
-/// stall without returning an error.
+/// If a disk transaction takes this long, the node reports a stalled disk. Some volumes stall
+/// without returning an error.
 const TRANSACTION_MAX: Duration = Duration::from_secs(15);
 
 /// The health of one node. Clones share it.

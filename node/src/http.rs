@@ -1,10 +1,9 @@
 //! The REST API and the metrics endpoint. This file has the routes that read the node's status.
-//! Routes that change something or belong to one topic are in [`ring`], [`raft`], [`scylla`],
-//! [`nodetool`], [`logger`] and [`injection`].
+//! Routes that change something, and routes for specific topics, are in [`ring`], [`raft`],
+//! [`scylla`], [`nodetool`], [`logger`] and [`injection`].
 //!
-//! A route that ScyllaDB also has returns the same status codes and error texts as there. As in
-//! ScyllaDB, each path may end with `/`, and both an unknown path and a wrong method are answered
-//! with 404.
+//! If a route also exists in ScyllaDB, it returns ScyllaDB's status codes and error texts. As in
+//! ScyllaDB, each path may end with `/`. An unknown path or a wrong method is answered with 404.
 
 mod injection;
 mod logger;
@@ -180,7 +179,7 @@ impl Failed {
     }
 
     /// The 404 response, for an unknown path, a wrong method, or a path that is not available yet.
-    /// Most paths are available only once the store is open. This imitates ScyllaDB, which
+    /// Most paths become available only after the store is open. This imitates ScyllaDB, which
     /// registers its paths one by one while it starts.
     fn not_found() -> Self {
         Self(StatusCode::NOT_FOUND, "Not found".to_owned())
@@ -201,10 +200,10 @@ impl IntoResponse for Failed {
 
 type Answer = Result<Json<Value>, Failed>;
 
-/// Answers the readiness probe. A node that knows that its schema is out of date is not ready, so
-/// that Kubernetes sends clients to other nodes. If schemas differ but it is unclear which node is
-/// behind, the node stays ready and adds a warning. Otherwise Kubernetes might take all nodes out
-/// of service.
+/// Answers the readiness probe. If the node knows that its schema is out of date, it reports itself
+/// as not ready, so that Kubernetes sends clients to other nodes. If schemas differ but it is
+/// unclear which node is behind, the node stays ready and adds a warning. Otherwise Kubernetes
+/// might take all nodes out of service.
 async fn readyz(State(sources): State<Sources>) -> Response {
     let lagging = sources.health.lagging();
     let ready = sources.health.ready().and_then(|()| match &lagging {

@@ -24,8 +24,8 @@ pub struct Injections {
 }
 
 impl Injections {
-    /// Enables the injections that `error_injections_at_startup` names, and logs unknown names.
-    /// `is_open` says whether injections can also be changed while the node runs.
+    /// Enables the injections listed in `error_injections_at_startup`, and logs a message for any
+    /// unknown name. `is_open` says whether injections can also be changed while the node runs.
     pub fn new(names: BTreeSet<String>, is_open: bool) -> Self {
         let injections = Self { is_open, ..Self::default() };
         for name in names {
@@ -58,8 +58,9 @@ impl Injections {
         self.lock().insert(name.to_owned(), strikes);
     }
 
-    /// Returns an enabled injection that applies to one of these steps, if there is any. `when` is
-    /// `before` or `after`: the moment relative to the transaction that makes the steps durable.
+    /// Returns an enabled injection that applies to one of these steps, if there is any. `when`
+    /// says whether the injection fires `before` or `after` the transaction that makes the steps
+    /// durable.
     fn at(&self, when: &str, points: &[Point]) -> Option<String> {
         self.lock()
             .keys()

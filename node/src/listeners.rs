@@ -1,5 +1,5 @@
 //! Opens the listeners of a node, except the one for CQL. The REST listener opens first, so that
-//! the node can report there why its startup is stuck.
+//! the node can report the reason there if its startup gets stuck.
 
 use crate::config::Config;
 use futures::StreamExt as _;
@@ -74,7 +74,7 @@ impl Front {
 
 impl Back {
     /// Opens the listeners for peers and operators. The CQL listener opens later, when the node can
-    /// serve clients. But its address is tested here, so that a new node with an unusable address
+    /// serve clients. Its address is still tested here, so that a new node with an unusable address
     /// fails before it founds or joins a cluster.
     pub async fn open(config: &Config) -> Result<Self, ListenError> {
         drop(listen(config.cql, CQL_KEYS).await?);

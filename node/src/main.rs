@@ -17,8 +17,9 @@ use std::{
 };
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-/// mimalloc returns freed memory to the operating system. The allocator of glibc keeps it for each
-/// thread, so a node's memory use would stay doubled after several reads of a large schema.
+/// mimalloc returns freed memory to the operating system. The glibc allocator keeps freed memory in
+/// per-thread pools. With glibc, a node's memory use would stay doubled after several reads of a
+/// large schema.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
@@ -100,8 +101,8 @@ async fn run(path: Option<PathBuf>, program: &Program) -> Exit {
     }
 }
 
-/// Waits until the node ends by itself, and returns how it ended. Returns `None` if a signal asks
-/// the process to end first.
+/// Waits until the node ends by itself, and returns how it ended. Returns `None` if a termination
+/// signal arrives first.
 async fn attend(
     running: &Running,
     signals: &mut Signals,
@@ -117,8 +118,8 @@ async fn attend(
     }
 }
 
-/// Stops the node, and starts the program again in the same process. Returns only if that fails, or
-/// if a termination signal has arrived meanwhile. In both cases the process must end.
+/// Stops the node, and starts the program again in the same process. Returns only if the restart
+/// fails, or if a termination signal has arrived meanwhile. In both cases the process must end.
 async fn restart(running: Running, end: &mut End, program: &Program) -> Exit {
     tracing::info!(program = %program.path().display(), "restarting in place");
     running.stop().await;
@@ -152,8 +153,8 @@ fn read(path: Option<&Path>) -> Result<Config, ConfigError> {
 }
 
 /// Reads the configuration again after the signal SIGHUP, and logs the changed keys. Changes take
-/// effect only at the next start. Returns the new configuration. If it is invalid, logs the error
-/// and returns the old one.
+/// effect only at the next start. Returns the new configuration. If the new configuration is
+/// invalid, logs the error and returns the old one.
 fn read_again(path: Option<&Path>, old: Config) -> Config {
     match read(path) {
         Ok(new) => {

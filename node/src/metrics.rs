@@ -94,7 +94,7 @@ macro_rules! gauges {
 gauges! {
     ready: "Whether CQL is usable",
     upgrade_step: "Current or failed step of the upgrade procedure, 0 to 9; otherwise -1",
-    upgrade_step_seconds: "How long the upgrade procedure has been in its step",
+    upgrade_step_seconds: "How long the upgrade procedure has been in its current step",
     upgrade_failed: "Whether the upgrade procedure has failed",
     raft_term: "Term of group 0",
     raft_commit_index: "Commit index of group 0",
@@ -131,7 +131,7 @@ impl Default for Metrics {
         registry.register("rpc_calls", "Calls to peers, by verb and result", metrics.calls.clone());
         registry.register(
             "rpc_refusals",
-            "Requests of other nodes that this node has refused, by reason",
+            "Peer requests that this node has refused, by reason",
             metrics.refusals.clone(),
         );
         registry.register_with_unit(
@@ -163,7 +163,7 @@ impl Default for Metrics {
         );
         registry.register(
             "upgrade_state",
-            "1 for the upgrade state of the node, 0 for all others",
+            "1 for the node's current upgrade state, 0 for all other states",
             metrics.states.clone(),
         );
         metrics.gauges.register(&mut registry);

@@ -66,8 +66,8 @@ pub enum Ended {
     /// It was asked to stop, but could not announce its shutdown.
     Undrained,
     /// The process must start again, for one of two reasons. Either a restart was requested and the
-    /// node has announced its shutdown, or the store failed on a full disk that now has space
-    /// again.
+    /// node has announced its shutdown, or the store failed because the disk was full, and space is
+    /// now available.
     Restart,
     /// The core stopped it, for this reason.
     Fatal(String),
@@ -186,7 +186,7 @@ fn serve_front(tasks: &mut JoinSet<()>, front: Front, sources: &Sources) {
 }
 
 /// Restarts the node once a full disk has free space again. The restart is needed because the store
-/// cannot continue after a failed transaction. It loses no change that the node has confirmed.
+/// cannot continue after a failed transaction. No change that the node has acknowledged is lost.
 async fn restart_after_full_disk(
     health: Health,
     workdir: PathBuf,

@@ -1,5 +1,5 @@
-//! The only source of randomness in the core. The generator is part of this project, not of a
-//! library. So the same seed gives the same bytes in every release.
+//! The only source of randomness in the core. The generator is implemented here rather than taken
+//! from a library, so the same seed gives the same bytes in every release.
 
 use crate::ids::{HostId, Micros, TimeUuid};
 use std::{convert::Infallible, ops::Range};

@@ -2,10 +2,10 @@
 //! which state of the plan, and what the step does.
 //!
 //! A survivor first stores the plan (`PrepareFence`), and then ignores the hosts that the plan
-//! excludes (`Fence`). In recovery, it merges the schema of the survivor with the longest log
-//! (`RollForward`). Up to here, the plan can be withdrawn, and the cluster continues with its old
-//! group. `ResetGroup0` deletes that group. From then on, only this plan or a later one can
-//! complete the recovery. Every step is idempotent.
+//! excludes (`Fence`). In recovery mode, it merges in the schema of the survivor that has the
+//! longest Raft log (`RollForward`). Up to this point, the plan can be withdrawn, in which case the
+//! cluster keeps its old group 0. `ResetGroup0` deletes that group. From then on, only this plan or
+//! a later one can complete the recovery. Every step is idempotent.
 //!
 //! This module has no side effects. A node carries out the returned actions in [`crate::node`]; the
 //! model checker does so in a simulated cluster.
@@ -18,8 +18,8 @@ use crate::{
 };
 use std::collections::BTreeSet;
 
-/// Whether this process is in recovery. A change of the stored state takes effect only at the next
-/// start of the process.
+/// Whether this process is in recovery mode. Setting or clearing the stored `recovery` state takes
+/// effect only at the next start of the process.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Mode {
     /// Not in recovery.
@@ -225,9 +225,8 @@ fn fence(record: Record, view: &View<'_>) -> Result<Vec<Action>, Refused> {
 
 /// Withdraws the recovery plan. Only its number stays in effect: the next plan needs a higher one.
 ///
-/// Clears the stored `recovery` state only if this plan set it and the node can continue in its
-/// group. If the node cannot continue there, it stays in recovery, and the other survivors continue
-/// without it.
+/// Clears the stored `recovery` state only if this plan set it and the node can return to its Raft
+/// group. A node that cannot return stays in recovery, and the other survivors continue without it.
 fn lift_fence(record: Record, view: &View<'_>) -> Result<Vec<Action>, Refused> {
     if record.is_reset {
         return Err("this node has already deleted its group 0, so the recovery plan cannot be \
@@ -240,8 +239,8 @@ fn lift_fence(record: Record, view: &View<'_>) -> Result<Vec<Action>, Refused> {
 }
 
 /// Clears a stored `recovery` state that a person has set and that belongs to no plan. After its
-/// next start, the node continues in its group. Returns an error if the state belongs to a plan, or
-/// if the node could not continue in its group.
+/// next start, the node returns to its Raft group. Fails if the state belongs to a recovery plan,
+/// or if the node would be unable to return to its group.
 fn clear_stray_recovery_state(
     record: Option<&Record>,
     view: &View<'_>,
@@ -288,10 +287,10 @@ fn is_in_recovery(view: &View<'_>) -> Result<(), Refused> {
     }
 }
 
-/// Brings this node's schema up to date with the Raft log of the donor, the survivor with the
-/// longest log. That log may contain changes that were acknowledged to clients but are not applied
-/// yet. The donor applies its own log. Every other survivor then pulls and merges the donor's
-/// schema.
+/// Brings this node's schema up to date with the donor's Raft log. The donor is the survivor with
+/// the longest log. That log may contain changes that were acknowledged to clients but are not
+/// applied yet. The donor applies its own log. Every other survivor then pulls and merges the
+/// donor's schema.
 fn roll_forward(record: Record, view: &View<'_>, donor: HostId) -> Result<Vec<Action>, Refused> {
     match record.stored.state {
         PlanState::Withdrawn => {
@@ -317,9 +316,9 @@ fn roll_forward(record: Record, view: &View<'_>, donor: HostId) -> Result<Vec<Ac
     })
 }
 
-/// Returns the updated plan record, which the caller stores when it merges the donor's schema.
-/// Returns an error if the donor was not in recovery when it sent the schema. The caller must then
-/// not merge it.
+/// Returns the updated record of the recovery plan, which the caller stores when it merges the
+/// donor's schema. Returns an error if the donor was not in recovery when it sent the schema. In
+/// that case, the caller must not merge the schema.
 pub fn rolled_forward(
     record: Option<&Record>,
     number: u64,
@@ -430,9 +429,9 @@ mod tests {
         step(record, view, number, verb).expect_err("it is done")
     }
 
-    /// The table shows the outcome of each step in each state of the plan, in the order of
-    /// [`PlanState::ALL`]. The step returns actions (`acts`), has nothing left to do (`done`), or
-    /// is refused (`-`).
+    /// The table shows the outcome of each step in each state of the recovery plan. The states are
+    /// in the order of [`PlanState::ALL`]. The step returns actions (`acts`), has nothing left to
+    /// do (`done`), or is refused (`-`).
     #[test]
     fn each_step_is_allowed_only_in_its_states() {
         let donor = HostId::of(1);

@@ -120,7 +120,7 @@ pub struct PeerStatus {
     /// The schema version of the host. `None` until this node has received it by gossip since its
     /// start.
     pub schema_version: Option<Uuid>,
-    /// The generation that the host had when this node last exchanged schemas with it; a host's
+    /// The host's generation at the time of its last schema exchange with this node. A host's
     /// generation grows with each restart. An exchange is a completed pull of the host's schema, or
     /// a comparison that found no difference. `None` if there was no exchange since this node
     /// started.

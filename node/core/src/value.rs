@@ -78,8 +78,8 @@ pub enum CqlType {
 #[error("no CQL type: {0}")]
 pub struct UnknownType(pub String);
 
-/// The types without parameters, by name. `varchar` is another name of `text`. The first name of a
-/// type is used for output, so `text` must come before `varchar`.
+/// The types without parameters, by name. `varchar` is an alias of `text`. Output uses the first
+/// name listed for a type, so `text` must come before `varchar`.
 const NATIVE: [(&str, CqlType); 21] = [
     ("ascii", CqlType::Ascii),
     ("bigint", CqlType::Bigint),
@@ -145,8 +145,8 @@ impl fmt::Display for CqlType {
 }
 
 /// The maximum nesting of lists, sets and maps in a decoded value. Columns of system tables need
-/// two or three levels. Without a limit, a faulty value from a peer or from the log could exhaust
-/// the stack. If the value is in the log, the process would then crash again at each start.
+/// two or three levels. Without a limit, a faulty value from a peer or from the Raft log could
+/// overflow the stack. A faulty value in the log would crash the process again at each start.
 const NESTING_MAX: u8 = 64;
 
 /// A value of a column of a system table.

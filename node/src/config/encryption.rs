@@ -65,9 +65,9 @@ pub fn admin(keys: &mut Keys) -> Result<Option<Files>, ConfigError> {
     if options.optional("enabled")? == Some(true) { files(&options).map(Some) } else { Ok(None) }
 }
 
-/// Reads `client_encryption_options`. Returns `None` if they are not enabled. As in ScyllaDB, CQL
-/// clients need a certificate only with `require_client_auth: true`. Otherwise, no truststore is
-/// needed.
+/// Reads `client_encryption_options`. Returns `None` if client encryption is not enabled. As in
+/// ScyllaDB, CQL clients need a certificate only with `require_client_auth: true`. Otherwise, no
+/// truststore is needed.
 pub fn cql(keys: &mut Keys) -> Result<Option<Cql>, ConfigError> {
     let known = ["enabled", "certificate", "keyfile", "truststore", "require_client_auth"];
     let options = keys.section(CQL, &known)?;
@@ -96,8 +96,9 @@ fn files(options: &Section) -> Result<Files, ConfigError> {
     })
 }
 
-/// Returns the path of one file: the certificate, the private key or the truststore. If this option
-/// is missing, returns an error that lists all required options. `needs` is that list.
+/// Returns the path of one file: the certificate, the private key or the truststore. If the option
+/// for that file is missing, returns an error that quotes `needs`, the list of all required
+/// options.
 fn path(options: &Section, part: Part, needs: &str) -> Result<PathBuf, ConfigError> {
     let key = part.to_string();
     let missing = || options.bad(&key, format!("is missing; encryption needs {needs}"));

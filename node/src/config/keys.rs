@@ -138,8 +138,8 @@ impl Keys {
     }
 
     /// Returns the configured seeds: the value of `seeds`, or else that of
-    /// `seed_provider[0].parameters[0].seeds`. A provider without this key is an error, because a
-    /// node without seeds would found a cluster of its own.
+    /// `seed_provider[0].parameters[0].seeds`. A `seed_provider` without the nested `seeds` key is
+    /// an error, because a node without seeds would found a cluster of its own.
     pub fn seeds(&mut self) -> Result<Vec<String>, ConfigError> {
         let provider = self.given("seed_provider");
         let nested = |provider: Value| {
@@ -164,8 +164,9 @@ impl Keys {
         Ok(seeds)
     }
 
-    /// Returns the host that this node replaces (`replace_node_first_boot`), with the other dead
-    /// hosts (`ignore_dead_nodes_for_replace`). Returns `None` if this node replaces no host.
+    /// Returns the host that this node replaces (`replace_node_first_boot`), together with the
+    /// other dead hosts (`ignore_dead_nodes_for_replace`). Returns `None` if this node replaces no
+    /// host.
     pub fn replaces(&mut self) -> Result<Option<Replacement>, ConfigError> {
         let ignore = self.hosts("ignore_dead_nodes_for_replace")?;
         let host = self.optional::<HostId>("replace_node_first_boot")?;

@@ -1,7 +1,7 @@
-//! Finds configuration keys that enable security or safety features of ScyllaDB that this release
-//! lacks. The node must not ignore these keys: people would wrongly believe that clients need a
-//! password, or that a dead node is being replaced. An empty `seeds` string is reported in the same
-//! way.
+//! This release lacks some of ScyllaDB's security and safety features. This module finds
+//! configuration keys that ask for them. The node must not ignore these keys: people would wrongly
+//! believe that clients need a password, or that a dead node is being replaced. An empty `seeds`
+//! string is reported in the same way.
 
 use super::keys::{ConfigError, Keys};
 

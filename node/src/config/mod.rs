@@ -2,8 +2,8 @@
 //! layer (this crate).
 //!
 //! Values come from the YAML file and from environment variables with names such as `GROUP0_SEEDS`.
-//! The environment overrides the file. [`layers`] merges both. [`keys`] converts the value of a key
-//! to its type and remembers the effective value. Host names are resolved later, by
+//! The environment overrides the file. [`layers`] merges the two sources. [`keys`] converts the
+//! value of a key to its type and remembers the effective value. Host names are resolved later, by
 //! [`crate::seeds`].
 
 mod encryption;
@@ -46,7 +46,7 @@ const FAILURE_DETECTOR_TIMEOUT_MS: u64 = 20_000;
 const RAFT_OPERATION_TIMEOUT_MS: u64 = 60_000;
 /// The default length of a Raft tick. A voter starts an election after 10 to 20 ticks without a
 /// leader, which is half a second to a second. A leader sends no heartbeat during a disk
-/// transaction, so 10 ticks must take longer than a transaction. Even on a busy disk, the slowest
+/// transaction, so 10 ticks must last longer than a transaction. Even on a busy disk, the slowest
 /// measured transactions took much less than 10 ticks.
 const RAFT_TICK_MS: u64 = 50;
 
@@ -68,9 +68,8 @@ pub struct Config {
     pub cql_encryption: Option<Cql>,
     /// `native_transport_port_ssl`: the port for TLS, if `native_transport_port` stays unencrypted.
     pub cql_tls_port: Option<u16>,
-    /// One message for each configuration key that enables a security or safety feature that this
-    /// release lacks. Each message says what to do instead. A new node starts only if this list is
-    /// empty.
+    /// One message for each configuration key that asks for an unsupported security or safety
+    /// feature. Each message says what to do instead. A new node starts only if this list is empty.
     pub missing: Vec<String>,
     /// The address that the node announces to CQL clients: `broadcast_rpc_address`.
     pub broadcast_rpc: IpAddr,
@@ -89,8 +88,8 @@ pub struct Config {
     pub seeds: Vec<String>,
     /// `replace_node_first_boot`, `ignore_dead_nodes_for_replace`
     pub replaces: Option<Replacement>,
-    /// `recovery_leader`: the host that founds a new group 0, after a person has deleted the id of
-    /// the old one on each node.
+    /// `recovery_leader`: the host that founds a new group 0, after a person has deleted the old
+    /// group's id on each node.
     pub recovery_leader: Option<HostId>,
     /// `scylla_release`: the ScyllaDB release that the node imitates in tests of tools.
     pub scylla_release: Option<String>,

@@ -1,4 +1,4 @@
-//! Converts values of the configuration to types. Numbers and booleans may also be written as text,
+//! Parses configuration values into Rust types. Numbers and booleans may also be written as text,
 //! because values from environment variables are always text, and some people write `'True'`.
 
 use group0_core::ids::HostId;

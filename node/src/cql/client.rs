@@ -20,7 +20,7 @@ use tokio_util::codec::FramedRead;
 const NO_STREAM: i16 = -1;
 
 /// A client's connection to a node. It cannot be used any more after a transport error, or after
-/// one of its futures was dropped before it completed. Make a new connection then.
+/// one of its futures was dropped before it completed. In either case, open a new connection.
 #[derive(Debug)]
 pub struct CqlClient {
     frames: FramedRead<OwnedReadHalf, FrameDecoder>,

@@ -69,8 +69,8 @@ impl Compression {
         }
     }
 
-    /// Compresses the body of a complete frame. Returns the frame unchanged if that would not make
-    /// it shorter, as with the empty body of READY.
+    /// Compresses the body of a complete frame. Returns the frame unchanged if compression would
+    /// not make it shorter, as with the empty body of READY.
     pub fn pack(self, frame: Vec<u8>) -> Vec<u8> {
         let Some((head, body)) = frame.split_at_checked(HEADER_LEN) else { return frame };
         let compressed = self.compress(body).filter(|compressed| compressed.len() < body.len());

@@ -36,8 +36,9 @@ use tracing::debug;
 /// refuses a client's version of the protocol, CQL drivers expect the error under this id.
 const CONNECTION_STREAM: i16 = 0;
 
-/// An uncompressed frame that waits to be written. It holds its reserved memory and, if it answers
-/// a read, that read's concurrency permit. Both are released once the frame is written.
+/// An uncompressed frame that is waiting to be written. It holds a memory reservation. The answer
+/// to a read also holds that read's concurrency permit. Both are released once the frame is
+/// written.
 struct Outgoing {
     frame: Vec<u8>,
     _taken: Option<Taken>,
@@ -71,8 +72,8 @@ pub(super) async fn run<B: Backend>(
     tokio::select! {
         () = &mut writer => {}
         () = &mut reader => {
-            // Wait until the answers in the queue are written. The time for this is limited,
-            // because the client may have stopped reading.
+            // Wait until the answers in the queue are written. The wait has a time limit, because
+            // the client may have stopped reading.
             let _ = time::timeout(DRAIN_MAX, writer).await;
         }
     }

@@ -1,6 +1,6 @@
-//! Receives the frames of one CQL client, and decompresses their bodies. All clients share a limit
-//! for the memory that large frames take. The body of a large frame is read and decompressed only
-//! once its memory can be reserved within this limit.
+//! Receives the frames of one CQL client, and decompresses their bodies. Large frames from all
+//! clients share one memory limit. The node reserves memory within this limit before it reads and
+//! decompresses the body of a large frame.
 
 use super::{
     BODY_TIME_MAX, SMALL_FRAME_MAX,
@@ -56,8 +56,9 @@ pub(super) fn frames(
 }
 
 /// Decompresses the body of a frame if it is compressed. `taken` is the memory that was reserved
-/// for a large frame and its decompressed body. For a small frame, no memory was reserved. If its
-/// decompressed body is large, this function first waits until memory can be reserved.
+/// for a large frame and its decompressed body. For a small frame, no memory was reserved. If a
+/// small frame decompresses to a large body, this function first waits until memory can be
+/// reserved.
 async fn unpack(
     Frame { header, body }: Frame,
     mut taken: Option<Room>,
@@ -137,9 +138,9 @@ impl Decoder for Announcing {
     fn decode(&mut self, bytes: &mut BytesMut) -> Result<Option<Part>, FrameError> {
         let Some(header) = head(bytes)? else { return Ok(None) };
         if header.length > SMALL_FRAME_MAX && !mem::replace(&mut self.is_announced, true) {
-            // The length of the decompressed body is known only once the compressed body has
-            // arrived. So reserve the maximum now. If frames reserved more memory later, two of
-            // them could wait for each other forever.
+            // The length of the decompressed body is unknown until the compressed body has arrived.
+            // So reserve the maximum now. If frames reserved more memory later, two of them could
+            // wait for each other forever.
             let decompressed = if header.flags & flags::COMPRESSION == 0 { 0 } else { BODY_MAX };
             return Ok(Some(Part::Announced(permits(header.length + decompressed))));
         }

@@ -31,10 +31,10 @@ mod traces;
 
 pub use server::{Backend, Counts, CqlServer};
 
-/// The maximum number of client connections of a node. Each connection takes a socket and some
-/// kilobytes, and a driver opens a few connections. The node also accepts at most half as many
-/// connections as the process may open files. The other half is for connections to peers and
-/// operators, and for the database.
+/// The maximum number of client connections of a node. Each connection takes a socket and a few
+/// kilobytes of memory, and a CQL driver opens a few connections. Client connections are also
+/// limited to half of the process's file descriptors. The other half is for connections to peers
+/// and operators, and for the database.
 pub const CONNECTIONS_MAX: usize = 4096;
 
 /// The maximum number of unanswered requests on one connection. At this limit, the node stops
@@ -55,26 +55,25 @@ const SMALL_FRAME_MAX: usize = 4 * 1024;
 /// The time limit for receiving the body of a large frame.
 const BODY_TIME_MAX: std::time::Duration = std::time::Duration::from_secs(30);
 
-/// The maximum number of finished answers on one connection that wait to be written. Tasks that
-/// finish further answers wait until some of these are written.
+/// The maximum number of answers in the write queue of one connection. While the queue is full, a
+/// task with a finished answer must wait.
 const ANSWERS_QUEUED_MAX: usize = 64;
 
-/// The maximum number of reads on one connection that are in progress. A read is in progress until
-/// its answer is written. Further reads wait before they begin, because an answer may take
-/// megabytes.
+/// The maximum number of reads in progress on one connection. A read is in progress until its
+/// answer is written. Further reads wait before they begin, because an answer may take megabytes.
 const READS_MAX: usize = 64;
 
 /// The maximum total size in bytes of the answers that clients have not read yet. A request whose
-/// answer does not fit is refused. Answers of at most [`SMALL_FRAME_MAX`] do not count, so that
-/// slow readers of large results do not keep other clients from connecting. The limit allows two
-/// results of the maximum size.
+/// answer does not fit is refused. Answers of at most [`SMALL_FRAME_MAX`] bytes do not count. So a
+/// client that is slow to read large results cannot keep other clients from connecting. The limit
+/// allows two results of the maximum size.
 const ANSWERS_BYTES_MAX: usize = 2 * group0_core::cql::select::RESULT_BYTES_MAX;
 
 /// The same limit for the answers of one connection. A single answer may be larger.
 const CLIENT_ANSWERS_BYTES_MAX: usize = 32 * 1024 * 1024;
 
-/// The time limit for a client to accept the next [`WRITTEN_BYTES`] of an answer. After it, the
-/// node closes the connection.
+/// The time limit for a client to accept the next [`WRITTEN_BYTES`] bytes of an answer. If the
+/// client takes longer, the node closes the connection.
 const WRITE_MAX: std::time::Duration = std::time::Duration::from_secs(30);
 
 /// See [`WRITE_MAX`].
@@ -84,8 +83,8 @@ const WRITTEN_BYTES: usize = 1024 * 1024;
 /// statement again.
 pub const PREPARED_MAX: usize = 10_000;
 
-/// The maximum memory in bytes of all prepared statements that the node remembers. 10,000 typical
-/// statements take half of it.
+/// The memory limit in bytes for all prepared statements that the node caches. 10,000 typical
+/// statements take half of this limit.
 const PREPARED_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// A client must send STARTUP within this time after it connected. Otherwise the node closes the

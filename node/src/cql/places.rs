@@ -122,9 +122,9 @@ impl Places {
         false
     }
 
-    /// Refuses a client at the connection limit: sends an error and closes the connection. Only a
-    /// few clients at a time get the error, because each keeps a socket open meanwhile. Further
-    /// clients are disconnected without it.
+    /// Refuses a client because the node is at its connection limit: sends an error and closes the
+    /// connection. Only a limited number of clients at a time get the error, because sending it
+    /// keeps a socket open. Further clients are disconnected without an error message.
     pub async fn refuse(&self, socket: TcpStream, tls: Option<tls::Server>) {
         if let Some(connections) = self.log_limit.count() {
             tracing::warn!(
@@ -158,8 +158,8 @@ impl Places {
             trace: None,
         };
         let why = format!(
-            "this node has {} connections of clients, which is the limit. Use another node, or try \
-             again later",
+            "this node has {} connections from clients, which is the limit. Use another node, or \
+             try again later",
             self.max
         );
         let error = Response::Error(ErrorBody::Cql(CqlError::Overloaded(why)));

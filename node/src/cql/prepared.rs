@@ -42,9 +42,9 @@ const TOKEN_BYTES: usize = 128;
 /// The memory of a column of the result, in bytes: its type, and two strings on the heap.
 const COLUMN_BYTES: usize = size_of::<(String, CqlType)>() + 64;
 
-// Checks `TOKEN_BYTES` against the worst case, a list of selected columns. Each column has only two
-// tokens (its name and a comma), but needs a whole `SelectItem`. The vector of items may have twice
-// the capacity that it needs, and each name is on the heap.
+// Checks that `TOKEN_BYTES` covers the worst case, which is the column list of a `SELECT`. Each
+// column has only two tokens (its name and a comma), but needs a whole `SelectItem`. The vector of
+// items may have twice the capacity that it needs, and each name is on the heap.
 const _: () = assert!(2 * size_of::<SelectItem>() + 32 <= 2 * TOKEN_BYTES);
 
 impl Remembered {
@@ -136,8 +136,8 @@ pub(super) async fn describe<B: Backend>(
     Ok(body)
 }
 
-/// Returns for each column of the partition key the position of its bind marker. The list is empty
-/// unless every column of the key has a marker.
+/// Returns the position of the bind marker for each partition key column. The list is empty unless
+/// every column of the key has a marker.
 fn key_markers(key: &[String], markers: &[(String, CqlType)]) -> Vec<u16> {
     let marker_of = |column: &String| {
         let position = markers.iter().position(|(name, _)| name == column)?;
@@ -165,8 +165,8 @@ impl<B: Backend> Ask<'_, B> {
         }
     }
 
-    /// Runs a `SELECT` without its markers, to learn the columns of its result. The query has a
-    /// limit of one row, because the caller does not need the rows.
+    /// Runs a `SELECT` without its bind markers, to learn the columns of its result. The query has
+    /// a limit of one row, because the caller does not need the rows.
     async fn columns_of(&self, select: &Select) -> Result<ResultSet, CqlError> {
         let limit = Some(Term::Number("1".to_owned()));
         let select = Select { filter: Vec::new(), partition_limit: None, limit, ..select.clone() };

@@ -18,7 +18,8 @@ const DRIVER_CHARS_MAX: usize = 128;
 type Row = BTreeMap<&'static str, Value>;
 
 /// One row per connection, keyed by the client's address and by whether it uses TLS. The address
-/// alone is not unique: a client may use one source port for both the TLS and the plain listener.
+/// alone is not unique: a client may use one source port for both the TLS listener and the
+/// plaintext listener.
 type Rows = BTreeMap<(SocketAddr, bool), Row>;
 
 /// The open connections of all listeners.

@@ -25,8 +25,8 @@ use std::{
 };
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// The options that the node offers. The options whose names begin with `SCYLLA` make drivers treat
-/// the node as a ScyllaDB node with one shard, and open one connection to it.
+/// The options that the node offers. The `SCYLLA…` options make drivers treat the node as a
+/// ScyllaDB node with one shard. Drivers then open one connection to it.
 const SUPPORTED: [(&str, &[&str]); 8] = [
     ("COMPRESSION", &Compression::NAMES),
     ("CQL_VERSION", &["3.4.5"]),
@@ -173,8 +173,9 @@ impl<B: Backend> Session<B> {
         Ok(Response::Ready)
     }
 
-    /// Registers the client for events of these kinds, in addition to earlier ones. If one of the
-    /// kinds is unknown, returns an error and registers the client for none of them.
+    /// Registers the client for events of these kinds, in addition to the kinds that it registered
+    /// for earlier. If one of the kinds is unknown, returns an error and registers the client for
+    /// none of them.
     fn register(&self, kinds: Vec<String>) -> Result<Response, ErrorBody> {
         if let Some(unknown) = kinds.iter().find(|kind| !Event::KINDS.contains(&kind.as_str())) {
             return Err(ErrorBody::Protocol(format!("Invalid event type: {unknown}")));
@@ -219,8 +220,8 @@ impl<B: Backend> Session<B> {
         self.run(request, parameters, remembered.columns.as_deref(), read).await
     }
 
-    /// Runs a statement and returns its answer. `known` has the columns of the result as the node
-    /// reported them when the client prepared the statement.
+    /// Runs a statement and returns its answer. For a prepared statement, `known` holds the result
+    /// columns that the node reported when the client prepared it.
     async fn run(
         &self,
         request: ClientRequest,
@@ -232,8 +233,8 @@ impl<B: Backend> Session<B> {
             return Err(invalid(&format!("{what} is not supported by a metadata node")));
         }
         // Limit the number of concurrent reads, because their answers may need much memory. Schema
-        // changes do not count, because their answers are short. If they counted, changes that wait
-        // for other nodes for a long time would keep reads from running.
+        // changes do not count, because their answers are short. A schema change may also wait a
+        // long time for other nodes, and it must not block reads meanwhile.
         let read = read.filter(|_| !request.statement.is_schema_change());
         let response = self.ask(request, parameters, known).await?;
         Ok(Answer { response, read })

@@ -1,5 +1,5 @@
-//! Stores the traces of recent requests, and answers queries of the keyspace `system_traces` from
-//! them. Each node has only the traces of its own requests.
+//! Stores the traces of recent requests, and uses them to answer queries on the keyspace
+//! `system_traces`. Each node has only the traces of its own requests.
 
 use group0_core::{
     cql::{ast::Select, function::Moment, select},

@@ -1,5 +1,5 @@
-//! The write-ahead log (WAL) of the store. A transaction costs one write here, and about ten in the
-//! database.
+//! The write-ahead log (WAL) of the store. A transaction costs one disk write in this log, compared
+//! with about ten in the database.
 //!
 //! The file has a fixed size, so that a sync need not update its metadata. When the file is full, a
 //! *checkpoint* moves its transactions into the database, and the next record starts at offset 0.

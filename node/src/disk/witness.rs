@@ -1,9 +1,9 @@
 //! Counts the durable transactions in a file beside the database. The count reveals whether the
 //! database has lost transactions.
 //!
-//! If the last transaction fails its checksums, redb assumes that a crash interrupted it, and
-//! returns to the transaction before. But the node may already have acknowledged the lost
-//! transaction to others. It must then not continue.
+//! If the last transaction fails its checksums, redb assumes that a crash interrupted it, and rolls
+//! back to the previous transaction. But the node may already have acknowledged the lost
+//! transaction to others. In that case, the node must not continue.
 //!
 //! The count is written after each transaction, without waiting for the disk. After a power failure
 //! the count may be too low, so that a loss goes unnoticed. It is never too high.

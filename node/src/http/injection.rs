@@ -39,7 +39,7 @@ impl Sources {
         let points: Vec<_> = Point::ALL.iter().map(|point| point.name()).collect();
         let points = points.join(", ");
         let why = format!(
-            "there is no injection '{name}', only {BEFORE_SYNCHRONIZE}, and before_POINT and \
+            "there is no injection '{name}'. Use {BEFORE_SYNCHRONIZE}, before_POINT or \
              after_POINT, where POINT is one of: {points}"
         );
         Err(Failed(StatusCode::BAD_REQUEST, why))
@@ -58,8 +58,8 @@ async fn read(State(sources): State<Sources>, Path(name): Path<String>) -> Answe
 
 #[derive(Deserialize)]
 struct Often {
-    /// The query parameter that says whether to inject the error only once. `true` in upper or
-    /// lower case means yes, and any other text means no. Clients of ScyllaDB send it as text.
+    /// The query parameter that says whether to inject the error only once. ScyllaDB clients send
+    /// this parameter as text. `true` (case-insensitive) means yes, and any other text means no.
     #[serde(default)]
     one_shot: String,
 }

@@ -20,7 +20,7 @@ pub(super) fn routes() -> Router<Sources> {
 
 fn loggers() -> Result<&'static Loggers, Failed> {
     telemetry::loggers().ok_or_else(|| {
-        Failed::unavailable("this process has no log whose levels can be read or changed")
+        Failed::unavailable("the log levels of this process cannot be read or changed")
     })
 }
 

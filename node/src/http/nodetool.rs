@@ -1,5 +1,5 @@
-//! REST routes that `nodetool` needs to describe the cluster and this node. Figures about data are
-//! 0, because a metadata node stores none.
+//! REST routes that `nodetool` needs to describe the cluster and this node. All statistics about
+//! stored data are 0, because a metadata node stores no user data.
 
 use super::{Answer, Failed, Sources, tables::Location};
 use axum::{
@@ -165,8 +165,8 @@ fn shares(tokens: &BTreeMap<i64, IpAddr>) -> BTreeMap<IpAddr, f64> {
     let mut shares = BTreeMap::new();
     let Some(mut previous) = tokens.keys().next_back().copied() else { return shares };
     for (token, address) in tokens {
-        // The number of tokens from the previous one to this one. For the first token, this range
-        // goes over the end of the ring.
+        // The size of the token range from the previous token to this one. For the first token,
+        // this range wraps around the end of the ring.
         let range = token.wrapping_sub(previous).cast_unsigned() as f64;
         let range = if tokens.len() == 1 { RING } else { range };
         *shares.entry(*address).or_default() += range / RING;
@@ -175,7 +175,7 @@ fn shares(tokens: &BTreeMap<i64, IpAddr>) -> BTreeMap<IpAddr, f64> {
     shares
 }
 
-/// Answers that each node owns the whole keyspace. Each node has the whole schema, whatever the
+/// Reports that each node owns the whole keyspace. Each node has the whole schema, whatever the
 /// replication of the keyspace is.
 async fn effective_ownership(
     State(sources): State<Sources>,

@@ -1,5 +1,5 @@
 //! REST routes for group 0. Paths and answers are those of ScyllaDB. Only clients on the node's own
-//! machine may make the leader step down or trigger a snapshot.
+//! machine may trigger a snapshot or make the leader step down.
 
 use super::{Answer, Failed, Sources, change, ring::FromHere};
 use axum::{
@@ -34,7 +34,7 @@ struct Group {
 }
 
 /// Answers with the host id of the leader of group 0. If the node knows no leader, the answer is an
-/// empty text. A node that imitates ScyllaDB answers with the nil UUID instead.
+/// empty string. A node that imitates ScyllaDB answers with the nil UUID instead.
 async fn leader(State(sources): State<Sources>, Query(asked): Query<Group>) -> Answer {
     let status = sources.status().await?;
     if let Some(asked) = asked.group_id {

@@ -21,7 +21,7 @@ pub(super) fn routes() -> Router<Sources> {
 }
 
 /// Proves that a request comes from the node's own machine. Requests through `kubectl port-forward`
-/// count as such.
+/// count as local.
 pub(super) struct FromHere;
 
 impl<S: Sync> FromRequestParts<S> for FromHere {

@@ -1,6 +1,5 @@
 //! REST routes by which tools observe a ScyllaDB node. In tests, a node can imitate ScyllaDB
-//! (`scylla_release` in its configuration). Only such a node has the routes that concern the
-//! topology.
+//! (`scylla_release` in its configuration). The topology routes exist only on such a node.
 
 use super::{Answer, Failed, Sources, address, change, ring::FromHere, tables::Location};
 use axum::{
@@ -161,8 +160,9 @@ fn seconds_silent(status: &Status, host: HostId) -> u64 {
     status.evidence.heard.get(&host).map_or(u64::MAX, std::time::Duration::as_secs)
 }
 
-/// Returns the heartbeat version of a host for tools that expect ScyllaDB: the second in which this
-/// node last received a message from the host. The version stops growing as soon as the host stops.
+/// Returns the heartbeat version of a host for tools that expect ScyllaDB: the Unix time, in
+/// seconds, of the last message that this node received from the host. The version stops growing as
+/// soon as the host stops.
 fn heartbeat_version(status: &Status, silent_seconds: u64) -> u64 {
     u64::try_from(status.clock.0 / 1_000_000).unwrap_or_default().saturating_sub(silent_seconds)
 }

@@ -9,7 +9,7 @@ use crate::ids::HostId;
 use bytes::Bytes;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Everything that the calls to a Raft member have caused since the last [`super::Group::take`].
+/// The combined effects of all calls to a Raft member since the last [`super::Group::take`].
 ///
 /// If there is a `snapshot`, it must be applied before the commands in `committed`.
 #[must_use]
@@ -20,7 +20,7 @@ pub struct Output {
     /// way.
     pub ahead: Vec<RaftMessage>,
     /// The writes to the disk, in order. They must be durable before any message in `send` leaves.
-    /// The changes that result from applying `committed` belong in the same transaction.
+    /// The caller must store the results of applying `committed` in the same transaction.
     pub persist: Vec<RaftWrite>,
     /// Whether `persist` changes the entries of the log, the term or the vote.
     pub changes_log: bool,
@@ -43,7 +43,7 @@ pub struct Output {
     /// Term, leader and own role, if one of them has changed.
     pub role: Option<Role>,
     /// Whether this member has lost leadership since the last output. Commands that it proposed may
-    /// then be lost. The field is true even if the member leads again by now.
+    /// then be lost. The field is true even if the member has become leader again.
     pub lost_leadership: bool,
     /// Whether a heartbeat from the leader proves that this member has lost acknowledged log
     /// entries. The member may also have lost its stored vote, so it must stop taking part in the

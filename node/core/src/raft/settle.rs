@@ -33,9 +33,9 @@ impl Group {
         mem::take(&mut self.output)
     }
 
-    /// If `raft-rs` has log entries that it does not consider durable yet, processes everything
-    /// that is ready. This must happen before each election, because `raft-rs` panics if an
-    /// election begins while there are such entries.
+    /// Processes all pending `Ready` batches if `raft-rs` has log entries that it does not consider
+    /// durable yet. This must happen before each election, because `raft-rs` panics if an election
+    /// begins while there are such entries.
     pub(super) fn settle_log(&mut self) {
         let log = &self.node.raft.raft_log;
         if !log.unstable_entries().is_empty() || log.unstable_snapshot().is_some() {
@@ -96,8 +96,9 @@ impl Group {
     }
 
     /// Adds the member's own messages to the output, and drops messages of other members. In
-    /// `raft-rs`, a follower passes on messages that were meant for the leader. If two followers
-    /// took each other for the leader, they would pass such a message back and forth forever.
+    /// `raft-rs`, a follower passes on messages that were meant for the leader. If each of two
+    /// followers believed the other to be the leader, they would pass such a message back and forth
+    /// forever.
     fn send(&mut self, messages: Vec<eraftpb::Message>) {
         let me = self.node.raft.id;
         for message in messages.into_iter().filter(|message| message.from == me) {
@@ -107,10 +108,10 @@ impl Group {
         }
     }
 
-    /// Whether a message may be sent before the writes of this output are durable. Only a leader's
-    /// appends and heartbeats may, and only once its term and vote are durable. Also, the commit
-    /// index in the message must not cover an entry that is not durable yet: if the leader is the
-    /// only voter, no other member has that entry.
+    /// Whether a message may be sent before the writes of this output are durable. This is allowed
+    /// only for a leader's appends and heartbeats, and only after the leader's term and vote are
+    /// durable. Also, the commit index in the message must not cover an entry that is not durable
+    /// yet: if the leader is the only voter, no other member has that entry.
     fn may_precede_writes(&self, message: &eraftpb::Message) -> bool {
         let is_of_leader =
             matches!(message.get_msg_type(), MessageType::MsgAppend | MessageType::MsgHeartbeat);

@@ -76,8 +76,8 @@ impl Stored {
     }
 
     /// The initial state of a joining member. The member has no configuration and waits for the
-    /// leader's snapshot. The term is 1 because `raft-rs` panics if it must refuse a vote in term
-    /// 0.
+    /// leader's snapshot. The term starts at 1, because `raft-rs` panics when it has to refuse a
+    /// vote in term 0.
     pub fn joining() -> Self {
         Self { hard: HardState { term: 1, ..HardState::default() }, ..Self::default() }
     }

@@ -1,4 +1,4 @@
-//! The data of Raft as types of this project. Peers, the disk and the rest of the core use these
+//! This project's own types for Raft data. Peers, the disk and the rest of the core use these
 //! types, so that nothing else depends on `raft-rs` and protobuf 2.
 
 use crate::ids::HostId;
@@ -10,7 +10,7 @@ use std::{
 };
 
 /// The maximum number of members in a group. With this many members, the leader can still send each
-/// one a heartbeat in every tick, and one change can add all of them.
+/// one a heartbeat in every tick, and one configuration change can add all of them.
 pub const MAX_MEMBERS: usize = 100;
 
 /// A member of a group. The address is only a hint: it dates from the change that added the member.

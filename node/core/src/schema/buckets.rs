@@ -1,7 +1,8 @@
 //! Finds the rows in which two schemas differ, so that nodes need not send whole schemas.
 //!
 //! Each row belongs to a bucket, and all rows of a table belong to the same one. A node sends the
-//! digest of each bucket, and gets the rows of the buckets whose digests differ.
+//! digest of each bucket to a peer. The peer replies with the rows of the buckets whose digests
+//! differ from its own.
 
 use super::{RowKey, Rows, Schema};
 use imbl::OrdMap;
@@ -38,15 +39,16 @@ impl Schema {
         &self.digests
     }
 
-    /// Returns the rows of each bucket whose digest differs in `other`, the digests of another
-    /// schema. Merging these rows into that schema has the same effect as merging all rows.
+    /// Returns the rows of each bucket in which this schema differs from another one. `other` holds
+    /// the digests of that schema. Merging the returned rows into that schema has the same effect
+    /// as merging all rows.
     pub fn rows_differing_from(&self, other: &Digests) -> Rows {
         self.rows_in(|bucket| self.digests.differs(other, bucket))
     }
 
     /// Returns the rows of this schema that a peer lacks. `sent` is this schema as it was when its
-    /// digests were sent to the peer. The peer answered with its own digests, `peer`, and with its
-    /// rows of the buckets that differed, `differing`.
+    /// digests were sent to the peer. The peer's answer has two parts: `peer` holds its digests,
+    /// and `differing` holds its rows from the buckets that differed.
     pub fn rows_missing_from_peer(&self, sent: &Self, peer: &Digests, differing: &Rows) -> Rows {
         let changed_since = sent.rows_in(|bucket| {
             !sent.digests.differs(peer, bucket) && self.digests.differs(peer, bucket)

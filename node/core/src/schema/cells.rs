@@ -8,8 +8,8 @@ use std::{collections::BTreeMap, fmt, sync::Arc};
 /// The cells of a row, by column name. Clones share their memory.
 ///
 /// A schema has hundreds of thousands of cells, and most of them are rarely read. So they are kept
-/// encoded, and decoded for each read. The bytes are those of a `BTreeMap<String, Cell>` in
-/// postcard, which is the format of the store and of the messages between nodes.
+/// encoded, and decoded for each read. The encoding is that of a `BTreeMap<String, Cell>` in the
+/// postcard format. The store and the messages between nodes use the same format.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Cells(Arc<[u8]>);
 

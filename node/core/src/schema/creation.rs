@@ -1,9 +1,9 @@
-//! Turns a schema into the statements that create it. `DESCRIBE` returns these statements, and the
-//! backup of the schema before an upgrade consists of them.
+//! Turns a schema into the statements that create it. `DESCRIBE` returns these statements. They
+//! also form the schema backup that is taken before an upgrade.
 //!
 //! If the statements are executed on an empty schema, the result has the same rows, except for
-//! timestamps and versions. With [`Ids::Hidden`], the ids of tables and the dropped columns differ
-//! as well.
+//! timestamps and versions. With [`Ids::Hidden`], the result also has different table ids and lacks
+//! the records of dropped columns.
 
 use super::{
     Column, ColumnRole, DroppedColumn, Index, RowKey, Schema, SchemaTable, Table,
@@ -18,8 +18,8 @@ use std::{
     fmt::Write as _,
 };
 
-/// Whether the statements for a table contain the id of the table and its dropped columns, as with
-/// `DESCRIBE … WITH INTERNALS`.
+/// Whether the statements for a table include the table's id and dropped columns, as with `DESCRIBE
+/// … WITH INTERNALS`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ids {
     /// With `WITH ID = …`, for a backup.
@@ -281,8 +281,8 @@ fn column_text(column: &Column) -> String {
     format!("{} {}{suffix}", quote_name(&column.name), column.kind)
 }
 
-/// Returns the name and type of a dropped column. A user type is written as frozen: since the drop,
-/// it may have gained fields that only a frozen type can have.
+/// Returns the name and type of a dropped column. A user type is written as frozen. After the
+/// column was dropped, the type may have gained fields that only a frozen type can have.
 fn dropped_text(column: &DroppedColumn) -> String {
     let name = quote_name(&column.name);
     match &column.kind {

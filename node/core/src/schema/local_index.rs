@@ -1,5 +1,6 @@
-//! The target of an index that is local to each partition, as `system_schema.indexes` stores it. It
-//! is JSON, with the partition key and the indexed column: `{"pk":["a","b"],"ck":["c"]}`.
+//! The target of a local (per-partition) index, in the format of `system_schema.indexes`. The
+//! target is a JSON object with the partition key and the indexed column:
+//! `{"pk":["a","b"],"ck":["c"]}`.
 
 use super::json;
 

@@ -1,4 +1,4 @@
-//! Reads schema rows as tables with their columns, views, user types and indexes.
+//! Interprets schema rows as tables, columns, views, user types and indexes.
 //!
 //! If two nodes have changed the schema at the same time, its rows may contradict each other for a
 //! while. Columns of a missing table are then ignored, and a type that cannot be parsed counts as a

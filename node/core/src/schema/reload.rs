@@ -15,9 +15,10 @@ const TYPES: [&str; 3] = ["address", "phone", "\"count\""];
 #[derive(Clone, Debug)]
 enum Step {
     Statement(String),
-    /// Creates a view of table number `table`. The view's key consists of the table's key columns
-    /// and, if the table has regular columns, regular column number `other`. If `all` is set, the
-    /// view selects every column of the table. Otherwise it selects only its own key columns.
+    /// Creates a view of table number `table`. The view's key contains the table's key columns. If
+    /// the table has regular columns, the key also contains the one with index `other`. If `all` is
+    /// set, the view selects every column of the table. Otherwise it selects only its own key
+    /// columns.
     View {
         name: &'static str,
         table: usize,
@@ -214,8 +215,8 @@ fn world_of(steps: Vec<Step>) -> World {
     world
 }
 
-/// Checks that the generated schemas contain all kinds of elements. The property below would prove
-/// nothing about a missing kind.
+/// Checks that the generated schemas contain all kinds of elements. The property test below would
+/// prove nothing about a kind that is never generated.
 #[test]
 fn generated_schemas_have_all_elements() {
     let mut runner = proptest::test_runner::TestRunner::deterministic();

@@ -2,10 +2,10 @@
 //!
 //! [`Rows`] represents a whole schema as well as a change to one. It is a join-semilattice under
 //! [`Rows::merge`], which is associative, commutative and idempotent. In each cell, the last write
-//! wins. Among writes of the same time, a tombstone wins over any value, and the larger value wins
-//! over the smaller one. The deletion of a key covers every cell at or below this key, unless the
-//! cell is newer than the deletion. Covered cells are dropped, so that equal schemas have equal
-//! rows and equal [`Rows::digest`]s.
+//! wins. Among writes with the same timestamp, a tombstone wins over any value, and the larger
+//! value wins over the smaller one. The deletion of a key covers every cell at or below this key,
+//! unless the cell is newer than the deletion. Covered cells are dropped, so that equal schemas
+//! have equal rows and equal [`Rows::digest`]s.
 //!
 //! This module does not interpret the rows. [`super::Schema`] keeps the digest of a whole schema up
 //! to date.
@@ -70,8 +70,8 @@ pub struct Cell {
 
 /// Schema rows and deletions.
 ///
-/// [`Rows::merge`] keeps them in canonical form. Every row has at least one cell. No deletion
-/// covers a cell or a narrower deletion.
+/// [`Rows::merge`] keeps them in canonical form: every row has at least one cell. Cells and
+/// deletions are removed once a deletion of their row, or of a parent key, supersedes them.
 ///
 /// Cloning is as cheap as copying a pointer, whatever the size of the schema. The two copies share
 /// each row until one of them changes it.
@@ -242,8 +242,8 @@ impl Rows {
         self.cells.insert(key.clone(), row);
     }
 
-    /// Merges `other` into these rows. Returns the parts of `other` that were newer, and what they
-    /// replaced.
+    /// Merges `other` into these rows. Returns the parts of `other` that were newer, together with
+    /// the cells and deletions that those parts replaced.
     ///
     /// `other` may come from a peer, and need not be in canonical form.
     pub fn merge(&mut self, other: &Self) -> Merged {
@@ -382,9 +382,9 @@ impl Rows {
         bytes.extend(encoded(&self.deletions));
     }
 
-    /// The size of all cells and deletions in bytes, each encoded with its key. A transfer is
-    /// smaller, because it encodes the key only once per row. The size is a sum like
-    /// [`Rows::digest`], so that [`super::Schema::merge`] can update it.
+    /// The total size in bytes of all cells and deletions, each encoded with its key. A transfer to
+    /// a peer is smaller, because it encodes the key only once per row. Like [`Rows::digest`], the
+    /// size is a sum, so [`super::Schema::merge`] can update it incrementally.
     pub fn bytes(&self) -> usize {
         let cells = self.cells.iter().flat_map(|(key, cells)| {
             let key = encoded_size(key);
@@ -420,8 +420,8 @@ impl Rows {
         })
     }
 
-    /// Splits the rows into pieces, each of at most `max_bytes` when encoded. A piece is larger
-    /// only if it consists of a single larger cell. The pieces may be merged in any order.
+    /// Splits the rows into pieces, each of at most `max_bytes` when encoded. A piece exceeds this
+    /// limit only if it consists of a single oversized cell. The pieces may be merged in any order.
     pub fn split(self, max_bytes: usize) -> Vec<Self> {
         let mut pieces = Pieces { max_bytes, done: Vec::new(), last: Self::default(), size: 0 };
         for (key, at) in self.deletions {

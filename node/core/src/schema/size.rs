@@ -4,8 +4,8 @@ use super::{Rows, Schema};
 use crate::io::CqlError;
 
 /// The maximum size of a schema in bytes, as [`Rows::bytes`] counts it. Deletions count, too.
-/// 10,000 tables with eight columns take less than half of it. The limit exists because a node that
-/// joins or returns copies the whole schema and the history of group 0, and that transfer has a
+/// 10,000 tables with eight columns take less than half of it. A joining or returning node must
+/// copy the whole schema and the history of group 0. The limit exists because that transfer has a
 /// maximum size.
 ///
 /// The limit applies only to schema changes from clients. Rows from other nodes are always merged,
@@ -25,8 +25,8 @@ impl Schema {
         self.size_after(change, accepted, BYTES_MAX).map_or(Ok(()), |bytes| {
             Err(CqlError::Invalid(format!(
                 "Cannot change the schema: it would take {bytes} bytes, and the limit is \
-                 {BYTES_MAX}, so that other nodes can copy it. Nothing was changed. Drop tables or \
-                 types that you do not need, or shorten their comments"
+                 {BYTES_MAX}. Other nodes might be unable to copy a larger schema. Nothing was \
+                 changed. Drop tables or types that you do not need, or shorten their comments"
             )))
         })
     }

@@ -1,5 +1,5 @@
-//! The schema on disk. The store has one entry for each schema row, with the cells and the deletion
-//! of this row. The entries are sorted by the key of the row.
+//! The schema on disk. The store has one entry for each schema row. The entry holds the row's cells
+//! and its deletion (tombstone), if any. The entries are sorted by the key of the row.
 
 use super::{Cells, Merged, RowKey, Rows, Schema, SchemaTable, rows::encoded};
 use crate::{

@@ -2,7 +2,7 @@
 //!
 //! Drivers and cqlsh expect the columns and types of ScyllaDB and Cassandra 3. Drivers query
 //! `system.peers_v2` and `system_virtual_schema` first, but do not need them: after an error, they
-//! use the older tables. So these two are missing on purpose.
+//! use the older tables. So `system.peers_v2` and `system_virtual_schema` are omitted on purpose.
 
 use crate::{
     cql::{ast::Statement, parse::parse},
@@ -17,8 +17,8 @@ use uuid::Uuid;
 /// The system keyspaces.
 pub const KEYSPACES: [&str; 3] = ["system", "system_schema", "system_traces"];
 
-/// The schema of the system keyspaces. It never changes. It is separate from the schema of the
-/// users, and is neither stored nor sent to other nodes.
+/// The schema of the system keyspaces. It never changes. It is separate from the user schema, and
+/// is neither stored nor sent to other nodes.
 pub fn system_schema() -> &'static Schema {
     static SCHEMA: OnceLock<Schema> = OnceLock::new();
     SCHEMA.get_or_init(build)

@@ -2,9 +2,8 @@
 //! user keyspaces and system keyspaces.
 //!
 //! [`catalog`] defines the tables, [`schema_rows`] builds the rows, and [`read`] answers statements
-//! from them. The rows of the keyspace
-//! `system` are not built here: they show the state of the node, and each part of the node builds
-//! the rows that show its own state.
+//! from them. The rows of the keyspace `system` are not built here, because they show the state of
+//! the node. Each component of the node builds the rows that show its own state.
 
 use crate::{
     cql::select::{self, TableData},

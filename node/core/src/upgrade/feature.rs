@@ -6,7 +6,7 @@ use super::UpgradeState;
 use crate::gossip::Endpoint;
 use std::collections::BTreeSet;
 
-/// The cluster feature that starts the upgrade, called the Raft feature. A node advertises it if
+/// The Raft feature: the cluster feature that starts the upgrade. A node advertises it if
 /// `consistent_cluster_management` is on and `consistent_cluster_management_hold` does not hold the
 /// upgrade back.
 pub const SUPPORTS_RAFT_CLUSTER_MANAGEMENT: &str = "SUPPORTS_RAFT_CLUSTER_MANAGEMENT";
@@ -67,17 +67,17 @@ impl Flag {
         self.is_on() && !self.is_held()
     }
 
-    /// Whether a starting node must forget that it received `Proceed`, the operator's signal that
-    /// releases the hold. This is so if `consistent_cluster_management` was switched off again
-    /// before the Raft feature was enabled.
+    /// Whether a starting node must forget that it received `Proceed`, the operator's request to
+    /// release the hold on the upgrade. The node must do so if `consistent_cluster_management` was
+    /// switched off again before the Raft feature was enabled.
     pub const fn erases_proceed(self) -> bool {
         self.proceed && !self.is_on() && !self.enabled
     }
 }
 
 /// Whether the Raft feature can be enabled in the cluster. This node and every known member must
-/// advertise the feature. If the endpoint of a member is unknown (`None`), the member counts as not
-/// advertising it.
+/// advertise the feature. A member whose endpoint is unknown (`None`) counts as not advertising the
+/// feature.
 pub fn can_enable<'a>(flag: Flag, members: impl IntoIterator<Item = Option<&'a Endpoint>>) -> bool {
     let advertised =
         |endpoint: Option<&Endpoint>| endpoint.is_some_and(|known| has(&known.features));
@@ -99,8 +99,8 @@ pub enum JoinDecision {
     Group,
 }
 
-/// Decides whether and how a host may join the ring, from the upgrade state of this node. While the
-/// upgrade runs, a host may join only if this node had recorded it as a peer before the Raft
+/// Decides whether and how a host may join the ring, based on the upgrade state of this node. While
+/// the upgrade runs, a host may join only if this node had recorded it as a peer before the Raft
 /// feature was enabled. The first step of the upgrade waits for all recorded peers, so such a host
 /// must be able to join.
 pub const fn decide_join(

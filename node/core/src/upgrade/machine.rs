@@ -1,9 +1,9 @@
 //! The upgrade procedure of a node as a state machine. The steps are numbered as in
 //! [`UpgradeStep`].
 //!
-//! [`step`] takes the state of the procedure, an event, and the present state of the node
-//! ([`View`]). It returns the next state and the actions for the caller. The caller must never
-//! report an answer to a call of an earlier step or attempt. So it drops all open calls on
+//! [`step`] takes the state of the procedure, an event, and a [`View`] of the node. It returns the
+//! next state of the procedure and the actions for the caller. The caller must never report an
+//! answer to a request from an earlier step or attempt. It therefore drops all pending requests on
 //! [`Action::Abort`].
 
 use super::{UpgradeState, UpgradeStep, View, WaitingOn};
@@ -24,7 +24,7 @@ pub struct Upgrade {
     synchronized: BTreeSet<HostId>,
     /// Members that were still joining the cluster when they reported their upgrade state. The
     /// upgrade does not wait for them: they may be unable to continue until another member has
-    /// completed it.
+    /// completed the upgrade.
     joining: BTreeSet<HostId>,
     /// Why the current attempt has failed. Set until the back-off before the next attempt ends.
     failure: Option<String>,
@@ -49,7 +49,8 @@ pub enum Phase {
     /// Step 6. Step 5 is complete.
     AwaitMembers,
     /// Steps 6 and 7 of the upgrade. Every member has reported the state `synchronize`. The node
-    /// now passes a read barrier, and compares its schema with every member at the same time.
+    /// now does two things concurrently: it runs a read barrier, and it compares its schema with
+    /// that of every member.
     Confirm(Confirm),
     /// The early finish: another member has already completed the upgrade. This node compares its
     /// schema only with that member, and then completes its own upgrade.
@@ -78,8 +79,8 @@ pub struct Confirm {
     logged: Logged,
 }
 
-/// Whether the Raft log contains all schema rows that the members have compared. Rows that a member
-/// created in recovery mode are missing from the log until this node submits them. The missing rows
+/// Whether the Raft log contains all schema rows that the members have compared. If a member
+/// created rows in recovery mode, the log lacks them until this node submits them. The missing rows
 /// matter only to a host that is joining the group. Such a host takes no part in the schema
 /// comparison, and receives only a snapshot and the log entries after it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -112,8 +113,8 @@ pub enum Comparison {
     Equal(UpgradeState),
     /// The versions differed. Merging the member's rows changed our schema.
     Pulled,
-    /// The schema versions differ, but only because the member lacks rows that this node has. Holds
-    /// the upgrade state of the member at that time.
+    /// The schema versions differ, but only because the member lacks rows that this node has. The
+    /// value is the member's upgrade state at the time of the comparison.
     Behind(UpgradeState),
 }
 
@@ -137,8 +138,8 @@ pub enum Event {
     VersionChanged(HostId),
     /// A read barrier passed, or failed for that reason.
     Barrier(Result<(), String>),
-    /// The schema of a member that has completed the upgrade is merged into the schema of this
-    /// node. The value is true if that member lacks some rows of this node.
+    /// This node has merged in the schema of a member that has completed the upgrade. The value is
+    /// true if that member lacks some of this node's rows.
     Reconciled(bool),
     /// Group 0 has committed the submitted rows, and this node has applied them.
     MissingRowsCommitted,
@@ -175,8 +176,8 @@ pub enum Action {
     /// Submit all rows. [`Event::MissingRowsCommitted`] or [`Event::MissingRowsFailed`] follows.
     SubmitSchema,
     /// Store the upgrade state `to`, but only if the stored state is `from`. In the same turn of
-    /// the driver loop, the caller reports [`Event::Entered`], or [`Event::StateConflict`] if
-    /// another state is stored.
+    /// the driver loop, the caller reports the outcome: [`Event::Entered`] on success, or
+    /// [`Event::StateConflict`] if the stored state is not `from`.
     Enter {
         /// The state that must be stored.
         from: UpgradeState,
@@ -208,8 +209,9 @@ impl Upgrade {
         })
     }
 
-    /// Whether schema rows from other nodes must be kept aside for now instead of being merged. The
-    /// schema must not change between its comparison with other members and the end of the upgrade.
+    /// Whether schema rows from other nodes must be kept aside for now instead of being merged.
+    /// After this node has compared its schema with other members, the schema must not change until
+    /// the upgrade ends.
     pub const fn defers_rows(&self) -> bool {
         matches!(self.phase, Phase::Confirm(_) | Phase::Early(_))
     }
@@ -406,9 +408,9 @@ impl Upgrade {
         }
     }
 
-    /// Ends the present attempt: the caller must drop its open calls and its back-off. Also clears
-    /// the recorded error of the attempt. Normally the end of the back-off clears the error, but a
-    /// dropped back-off never ends.
+    /// Ends the current attempt: the caller must drop its pending requests and cancel its back-off
+    /// timer. Also clears the recorded error of the attempt. Normally the error is cleared when
+    /// that timer fires, but a cancelled timer never fires.
     fn end_attempt(&mut self, actions: &mut Actions) {
         self.failure = None;
         actions.push(Action::Abort);
@@ -434,8 +436,9 @@ impl Upgrade {
         if comparison == Comparison::Behind(UpgradeState::PostRaft) {
             // `host` has completed the upgrade, so it no longer pulls the rows that it lacks. This
             // node must submit them to group 0 in `Phase::Early`, which begins only if `upgraded`
-            // is not empty. Add `host` here, because an earlier failure of that phase may have
-            // removed it from `upgraded`, and it will not report an unchanged state again.
+            // is not empty. An earlier failure of that phase may have removed `host` from
+            // `upgraded`. Add it again here, because a host does not report an unchanged upgrade
+            // state a second time.
             self.upgraded.insert(host);
         }
         match (&mut self.phase, comparison) {
@@ -453,8 +456,8 @@ impl Upgrade {
             }
             (Phase::Confirm(_), _) if !self.upgraded.is_empty() => {
                 // Another member has completed the upgrade, so clients can change the schema again.
-                // The schemas of all members may then never be equal at the same time. Continue
-                // with `Phase::Early`, which compares schemas with that member alone.
+                // From now on, there may never be a moment when all members have the same schema.
+                // Continue with `Phase::Early`, which compares schemas with that member alone.
                 self.phase = Phase::AwaitMembers;
                 self.end_attempt(actions);
             }
@@ -522,8 +525,8 @@ impl Upgrade {
     }
 
     /// Records that group 0 has committed the schema rows that this node submitted. The upgrade is
-    /// then complete if nothing else is missing. Does nothing if another part of the same attempt
-    /// has failed: the next attempt checks everything again.
+    /// then complete if it is waiting for nothing else. Does nothing if another part of the same
+    /// attempt has failed: the next attempt checks everything again.
     fn missing_rows_committed(&mut self, view: &View<'_>, actions: &mut Actions) {
         if let Phase::Confirm(confirm) = &mut self.phase
             && confirm.logged == Logged::InProgress
@@ -583,9 +586,9 @@ impl Upgrade {
 
     /// Takes every step whose condition now holds.
     fn advance(&mut self, view: &View<'_>, actions: &mut Actions) {
-        // After a failure, wait for the end of the back-off. `Phase::Confirm` is an exception: a
-        // failed part does not stop its other parts, and late answers may complete the attempt
-        // before the back-off ends.
+        // After a failure, wait for the end of the back-off. `Phase::Confirm` is an exception: if
+        // one of its concurrent requests fails, the others continue. Their late answers may
+        // complete the attempt before the back-off ends.
         if self.failure.is_some() && !matches!(self.phase, Phase::Confirm(_)) {
             return;
         }
@@ -611,7 +614,8 @@ impl Upgrade {
                 if round.is_complete(&view.others()) {
                     actions.extend([Action::Abort, Action::ResetBackoff]);
                     // A member that reports an equal schema also reports its upgrade state. So if
-                    // all schemas were equal in this attempt, step 4 is already complete.
+                    // all schemas were equal in this attempt, step 4 (asking each member for its
+                    // upgrade state) is already complete.
                     let round = if view.others().is_subset(&round.equal) {
                         std::mem::take(round)
                     } else {
@@ -670,8 +674,8 @@ impl Upgrade {
     /// Switches to `Phase::Early` once a member of the same group has completed the upgrade. In
     /// that phase, this node completes its upgrade with the help of that member alone.
     fn start_early_finish(&mut self, view: &View<'_>, actions: &mut Actions) {
-        // Do not interrupt `Phase::Confirm`, because it is closer to its end than `Phase::Early`
-        // would be. If `Phase::Confirm` fails, `Phase::Early` begins after it.
+        // Do not interrupt `Phase::Confirm`, because it would finish sooner than a newly started
+        // `Phase::Early`. If `Phase::Confirm` fails, `Phase::Early` begins after it.
         let waiting = matches!(
             self.phase,
             Phase::AwaitPeers | Phase::Pull(_) | Phase::AskMembers(_) | Phase::AwaitMembers

@@ -1,5 +1,5 @@
-//! The upgrade procedure. It moves the cluster from schema changes that spread by gossip to schema
-//! changes that group 0 decides. The procedure runs once, and again after a recovery.
+//! The upgrade procedure. Before it, schema changes spread by gossip. After it, they go through
+//! group 0. The procedure runs once, and again after a recovery.
 //!
 //! [`machine`] is the procedure as a state machine without time, random ids or side effects.
 //! [`crate::node`] carries out its actions. The model checker explores the same state machine with
@@ -86,7 +86,7 @@ impl fmt::Display for WaitingOn {
             Self::SchemaAgreement(host) => {
                 write!(f, "the schema of {host} to become equal to that of this node")
             }
-            Self::Discovery => f.write_str("discovery to find group 0, or the host that founds it"),
+            Self::Discovery => f.write_str("discovery to find either group 0 or its founder"),
             Self::GroupMembership(group) => {
                 write!(f, "group 0 {group} to add this host and send it a snapshot")
             }

@@ -221,9 +221,9 @@ fn a_read_waits_for_the_first_entry_of_a_new_leader() {
     assert_eq!(members.seen(2).iter().flat_map(|output| output.reads.clone()).count(), 1);
 }
 
-/// A joining member must refuse a snapshot whose configuration does not contain the member, such as
-/// the founder's first snapshot. It must still accept a later snapshot whose configuration contains
-/// it.
+/// A joining member must refuse a snapshot whose configuration does not list the member, such as
+/// the first snapshot of the group's founder. The member must still accept a later snapshot that
+/// does list it.
 #[test]
 fn a_joining_member_installs_only_a_snapshot_that_contains_it() {
     let mut members = Members::new(2);

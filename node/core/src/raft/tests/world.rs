@@ -1,6 +1,6 @@
 //! A simulated Raft group of a few members, with random faults. Messages are lost, duplicated or
 //! delayed, and connections are cut. Members crash before or after their writes are durable, and
-//! return from their stored rows. The membership changes all the time.
+//! restart from their stored state. The membership changes all the time.
 
 use super::{
     super::{Corrupt, Group, Member, Output, RaftMessage, Stored},
@@ -258,8 +258,8 @@ impl World {
         }
     }
 
-    /// Handles a snapshot message as a node does: it pulls the current state of the sender. In one
-    /// of five cases, the pull fails.
+    /// Handles a snapshot message as a node does: the receiver pulls the sender's current state.
+    /// One pull in five fails.
     fn pull(&mut self, mut message: RaftMessage) -> Option<RaftMessage> {
         if message.snapshot.is_none() {
             return Some(message);
@@ -379,8 +379,8 @@ impl World {
     }
 
     /// Ends all faults, and checks that the group recovers. After 6 seconds without faults, the
-    /// group must commit new entries within 4 more seconds. At the end, it must have a leader, and
-    /// every member must have applied all entries of the first 6 seconds.
+    /// group must commit new entries within 4 more seconds. At the end, the group must have a
+    /// leader. Every member must have applied all entries from the first 6 seconds.
     pub fn heal(&mut self) {
         self.faults =
             Faults { lost_of_100: 0, doubled_of_100: 0, delay_millis: 20, disasters: false };

@@ -211,8 +211,8 @@ fn drop(
 }
 
 /// Refuses to drop a column that an index or a view needs. If a view's key consists only of key
-/// columns of the base table, the view needs every regular column, because these decide whether a
-/// view row exists.
+/// columns of the base table, the view needs every regular column of that table. Those columns
+/// determine whether a view row exists.
 fn check_unused(draft: &Draft, table: &Table, column: &Column) -> Result<(), CqlError> {
     let name = &column.name;
     let is_key = |name: &str| table.column(name).is_some_and(|column| column.role.is_key());
@@ -331,9 +331,9 @@ fn retype(draft: &mut Draft, table: &Table, name: &str, kind: &CqlType) -> Resul
     Ok(())
 }
 
-/// Checks whether `column` of `table` can get the type `kind`. Every stored value must be a valid
-/// value of the new type. In a clustering column, the values must also keep their order. `table`
-/// may be a view, in which the column can have another role than in the base table.
+/// Checks whether `column` of `table` can be changed to the type `kind`. Every stored value must be
+/// a valid value of the new type. In a clustering column, the values must also keep their order.
+/// `table` may be a view, in which the column can have a different role than in the base table.
 fn check_retyped(
     draft: &Draft,
     table: &Table,

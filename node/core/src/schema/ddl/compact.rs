@@ -38,8 +38,8 @@ pub(super) fn layout(columns: &[Column]) -> Result<Layout, CqlError> {
     }
 }
 
-/// The columns as `system_schema.columns` has them. With compact storage, they include columns that
-/// CQL does not show.
+/// The table's columns as listed in `system_schema.columns`. With compact storage, they include
+/// columns that CQL does not show.
 pub(super) fn stored(table: &Table) -> Vec<Column> {
     let mut columns = table.columns.clone();
     let is_taken = |name: &str| table.column(name).is_some();

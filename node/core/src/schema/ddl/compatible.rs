@@ -8,7 +8,7 @@ pub(super) struct Comparison<'a> {
     schema: &'a Schema,
     keyspace: &'a str,
     /// The pairs of types that were already visited. Each pair is compared only once, because
-    /// nested user types can contain the same type very many times.
+    /// nested user types can contain the same type a huge number of times.
     seen: BTreeSet<(CqlType, CqlType, bool)>,
 }
 

@@ -1,5 +1,6 @@
-//! Checks the options of ScyllaDB that depend on the table or on its keyspace: change data capture
-//! (CDC) and `tombstone_gc`. ScyllaDB creates a log table for CDC. A node creates none.
+//! Checks the ScyllaDB table options whose validity depends on the table or on its keyspace: change
+//! data capture (CDC) and `tombstone_gc`. Unlike ScyllaDB, a metadata node creates no log table for
+//! CDC.
 
 use super::{Draft, invalid, misconfigured, option_values, options};
 use crate::{
@@ -26,7 +27,8 @@ pub(super) fn check(
         && replicas(draft, &table.keyspace) == 1
     {
         return misconfigured(format!(
-            "tombstone_gc with mode = repair needs more than one replica, and keyspace {} has one",
+            "tombstone_gc with mode = repair needs more than one replica, but keyspace {} has \
+             only one",
             table.keyspace
         ));
     }

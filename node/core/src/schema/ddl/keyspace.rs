@@ -93,8 +93,8 @@ fn write_options(
     Ok(())
 }
 
-/// The stored properties of a keyspace before the statement. The default is for a keyspace that
-/// does not exist yet.
+/// The stored properties of a keyspace before the statement. The default value represents a
+/// keyspace that does not exist yet.
 #[derive(Default)]
 struct Keyspace {
     exists: bool,
@@ -225,9 +225,9 @@ fn check_factor(factor: &str) -> Result<(), CqlError> {
     misconfigured(format!("Replication factor must be numeric and non-negative, found '{factor}'"))
 }
 
-/// Stores whether the keyspace has tablets, and their initial number. Only a keyspace with
-/// `NetworkTopologyStrategy` can have tablets. An existing keyspace can neither get nor lose
-/// tablets.
+/// Stores whether the keyspace uses tablets, and the initial number of tablets. Only a keyspace
+/// with `NetworkTopologyStrategy` can have tablets. Tablets cannot be enabled or disabled for an
+/// existing keyspace.
 fn write_tablets(
     draft: &mut Draft,
     name: &str,

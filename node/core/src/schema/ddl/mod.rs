@@ -1,8 +1,8 @@
 //! Schema changes: turns a DDL statement into the schema rows to write.
 //!
 //! [`prepare`] has no side effects. It validates a statement against a schema and returns the
-//! change. The caller chooses the write timestamp, which must be later than everything in the
-//! schema, and merges or proposes the rows.
+//! change. The caller chooses the write timestamp, which must be later than every timestamp in the
+//! schema. The caller also merges the rows into the schema or proposes them to group 0.
 
 mod alter;
 mod compact;
@@ -219,8 +219,8 @@ impl Draft<'_> {
         self.rows.deletions.insert(RowKey::new(table, parts), self.context.at);
     }
 
-    /// Sets the version of a changed table. If the change has no version, removes the stored
-    /// version, because it is outdated.
+    /// Sets the version of a changed table. If the schema change carries no version, removes the
+    /// table's stored version, which is now outdated.
     fn touch(&mut self, keyspace: &str, table: &str) {
         let key = RowKey::new(SchemaTable::ScyllaTables, [keyspace, table]);
         match self.context.version {

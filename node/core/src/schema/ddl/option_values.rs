@@ -1,4 +1,4 @@
-//! Checks the values of table options that are stored as maps or texts.
+//! Checks the values of table options that are stored as maps or strings.
 //!
 //! The rules are those of ScyllaDB. Values in a schema that was exported from Cassandra are valid,
 //! too.

@@ -1,5 +1,5 @@
 //! The options of tables and views (`WITH …`): their names, and the cells that store them. This
-//! module checks values that are numbers. Module `option_values` checks maps and texts.
+//! module checks numeric values. The module `option_values` checks maps and strings.
 
 use super::{Draft, invalid, misconfigured, option_values};
 use crate::{

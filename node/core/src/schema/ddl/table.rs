@@ -13,12 +13,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 /// The maximum number of tables and views together. Every node keeps the whole schema in memory.
-/// Cassandra and ScyllaDB do not work properly with more tables, either.
+/// Cassandra and ScyllaDB also do not work properly with more tables than this.
 pub const TABLES_MAX: usize = 10_000;
 
 /// The maximum number of columns in a table, of fields in a type, and of columns or fields that a
-/// statement lists. Some checks compare each item with every other one, so they would take too long
-/// for more items.
+/// statement lists. Some checks compare each item with every other one, so longer lists would take
+/// too long to check.
 pub const COLUMNS_MAX: usize = 1_500;
 
 /// Checks the number of columns or fields. Must run before all checks whose duration grows with
@@ -263,8 +263,8 @@ fn check_key_type(column: &Column) -> Result<(), CqlError> {
     }
 }
 
-/// `CLUSTERING ORDER BY` must list the first clustering columns, in their order. The other
-/// clustering columns are in ascending order.
+/// `CLUSTERING ORDER BY` must list a prefix of the clustering key, in key order. Clustering columns
+/// that it omits are sorted in ascending order.
 fn check_order(clustering: &[String], order: &[(String, bool)]) -> Result<(), CqlError> {
     if order.len() > clustering.len() {
         return invalid("Only clustering key columns can be defined in CLUSTERING ORDER directive");

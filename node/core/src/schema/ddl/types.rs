@@ -128,8 +128,9 @@ pub(super) fn drop(mut draft: Draft, drop: &Drop) -> Outcome {
     Ok(Some(draft.done(SchemaChange::Dropped, SchemaTarget::Type, &keyspace, name)))
 }
 
-/// The maximum length in bytes of a dropped column's type name, after its dropped user types are
-/// replaced by tuples. A longer type is stored as `blob`, which accepts every value.
+/// The maximum length in bytes of a dropped column's type name. The length is measured after any
+/// dropped user types in that name have been replaced by tuples. A longer type is stored as `blob`,
+/// which accepts every value.
 const DROPPED_TYPE_MAX: usize = 10_000;
 
 /// Replaces the user type `name` by a tuple wherever the type of a dropped column mentions it. The
@@ -198,9 +199,9 @@ fn check_keys(
     Ok(())
 }
 
-/// Refuses to add a field of type `kind` to the user type `name` if `kind` is an unfrozen
-/// collection and some column uses the user type unfrozen. `CREATE TABLE` refuses such a column, so
-/// the output of `DESCRIBE` could no longer recreate the table.
+/// Refuses to add a non-frozen collection field (of type `kind`) to the user type `name` if a
+/// column uses that user type without `frozen`. `CREATE TABLE` refuses such a column, so the output
+/// of `DESCRIBE` could no longer recreate the table.
 fn check_unfrozen(
     draft: &Draft,
     keyspace: &str,
@@ -212,7 +213,7 @@ fn check_unfrozen(
     match all_tables(draft, keyspace).find(is_user).filter(|_| is_collection(kind)) {
         Some(table) => invalid(format!(
             "Non-frozen UDTs with nested non-frozen collections are not supported: table \
-             {keyspace}.{} has type {keyspace}.{name}",
+             {keyspace}.{} has a column of type {keyspace}.{name}",
             table.name
         )),
         None => Ok(()),

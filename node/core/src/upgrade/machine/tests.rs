@@ -359,7 +359,7 @@ fn a_restart_in_synchronize_continues_at_step_6() {
 /// The upgrade must not wait for a host that is still joining, because that host waits until a
 /// member has completed the upgrade. Once the host is in the ring, the upgrade waits for it as
 /// well. (Found by seed 910499 of the simulator: the only upgraded member went into recovery while
-/// it added a host.)
+/// it was adding a host.)
 #[test]
 fn the_upgrade_does_not_wait_for_a_joining_host() {
     let joining_host = id(9);
@@ -388,9 +388,9 @@ fn the_upgrade_does_not_wait_for_a_joining_host() {
 }
 
 /// While another host is joining, a member must submit all compared schema rows to the log before
-/// it completes the upgrade. The joining host may have a snapshot that lacks rows which were
-/// created in recovery later, and receives only the log after the snapshot (seed 74164 of the
-/// simulator).
+/// it completes the upgrade. The joining host receives only a snapshot and the log entries after
+/// it. That snapshot lacks any rows that were created later in recovery mode. (Found by seed 74164
+/// of the simulator.)
 #[test]
 fn compared_rows_are_logged_for_a_joining_host() {
     let joining_host = id(9);

@@ -1,5 +1,5 @@
 //! Tests with schemas of well-known applications. Each test uses the features that one application
-//! needs, but not the text of its schema.
+//! needs, but does not copy that application's schema.
 
 use super::World;
 
