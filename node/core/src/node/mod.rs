@@ -1,31 +1,32 @@
 //! Implements one node of the cluster. [`Node::step`] takes one input and returns its effects.
 //!
-//! A step first passes the [`Input`] to the module that handles it. Then the other modules react to
-//! what has changed, until nothing changes any more. The modules:
+//! Each step first passes the [`Input`] to the module that handles it. Then the other modules react
+//! to what has changed, until nothing changes any more. The modules:
 //! - the process: [`start`] builds a node from its store, [`shutdown`] ends it, [`failed`] answers
 //!   requests after the store has failed;
 //! - the cluster: [`cluster`] keeps the gossip state and `system.peers`, and enables the cluster
-//!   feature that starts the upgrade; [`boot`] lets this node join the ring, [`departure`] lets it
-//!   leave or removes other hosts;
-//! - the schema: [`operations`] carries out the changes of clients, [`ordering`] puts them in order
-//!   on the leader, [`agreement`] delays their answers; [`sync`] exchanges schemas with other nodes,
-//!   [`lag`] reports if that fails, [`purge`] removes old deletions, [`tables`] answers `SELECT`;
+//!   feature that starts the upgrade; [`boot`] lets this node join the ring; [`departure`] handles
+//!   the decommission of this node and the removal of other hosts;
+//! - schema changes: [`operations`] carries them out for clients, [`ordering`] puts them in order
+//!   on the leader, [`agreement`] delays the answer until the live nodes have the change;
+//! - the schema: [`sync`] exchanges it with other nodes, [`lag`] reports failed exchanges,
+//!   [`purge`] removes old tombstones, [`tables`] answers `SELECT`;
 //! - the upgrade to group 0: [`upgrade`] and [`joining`] carry out the actions of the state
 //!   machines, [`founding`] starts the group;
 //! - group 0: [`group`] holds this node's member of the Raft group; [`raft_output`] carries out the
-//!   output of Raft, with [`membership_change`], [`snapshot`] and [`barrier`];
+//!   output of Raft, helped by [`membership_change`], [`snapshot`] and [`barrier`];
 //! - quorum loss: [`recovery`] lets a person or the operator recover the node after group 0 has
 //!   lost hosts that it needs;
-//! - requests: [`serve`] answers peers and [`admin`] the operator; [`calls`] sends the requests of
-//!   this node and handles their answers;
-//! - tests of tools: [`standin`] imitates a ScyllaDB node;
+//! - requests: [`serve`] answers peers, [`admin`] answers the operator, [`calls`] sends this node's
+//!   own requests and handles the answers;
+//! - testing: [`standin`] imitates a ScyllaDB node, so that tools can be tested against it;
 //! - helpers: [`local`] and [`peers`] are durable tables, [`timers`] wake the node, [`figures`]
 //!   measures the upgrade, [`inspect`] shows the state of the node to simulators, [`deferral`]
 //!   decides which steps need not wait for the disk.
 //!
-//! A node must not store the upgrade state `synchronize` in the middle of a schema change through
-//! gossip. This needs no lock. A single step checks the upgrade state, validates the change and
-//! merges its rows, and the upgrade state cannot change in between.
+//! A node must not store the upgrade state `synchronize` while it is making a schema change through
+//! gossip. No lock is needed to ensure this: a single call of [`Node::step`] checks the upgrade
+//! state, validates the change and merges its rows.
 
 mod admin;
 mod agreement;
@@ -164,8 +165,8 @@ impl Node {
     }
 
     /// Returns the time at which the node must run again, even if no input arrives. Returns `None`
-    /// if the node has nothing to do without input. That happens after a shutdown, once the node
-    /// has stopped gossip and Raft.
+    /// if the node has nothing to do without input. That is the case when a shutdown has stopped
+    /// gossip and Raft.
     fn wake_at(&self) -> Option<Duration> {
         let raft = self
             .group0
@@ -177,9 +178,9 @@ impl Node {
         (next != Duration::MAX).then(|| next.max(self.now.elapsed))
     }
 
-    /// Returns the schema version that this node reports. After the upgrade, this is the state id
-    /// of the last command that took effect in group 0. Before the first such command, and until
-    /// the upgrade is complete, it is a digest of the schema rows.
+    /// Returns the schema version that this node reports. After the upgrade, the version is the
+    /// state id of the last command that took effect in group 0. Until the upgrade is complete and
+    /// such a command exists, the version is a digest of the schema rows.
     fn schema_version(&self) -> Uuid {
         match (self.upgrade_state(), self.history.last()) {
             (UpgradeState::PostRaft, Some(state)) => state.0,

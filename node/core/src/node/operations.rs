@@ -1,5 +1,6 @@
-//! Carries out the schema changes of clients. Before the upgrade, a change spreads through gossip.
-//! In the state `synchronize`, it is refused. After the upgrade, it goes through group 0.
+//! Carries out the schema changes that clients request. Before the upgrade, a change spreads
+//! through gossip. In the state `synchronize`, it is refused. After the upgrade, it goes through
+//! group 0.
 //!
 //! Each schema change through group 0 is an [`Operation`]. This node validates the change and
 //! proposes its command. The leader puts the commands of all nodes in order: see [`super::ordering`].
@@ -38,18 +39,17 @@ const RESUBMIT_AFTER: Duration = Duration::from_millis(500);
 /// The maximum number of schema changes in progress at this node, over all connections.
 const OPERATIONS_MAX: usize = 4_096;
 
-/// The maximum number of commands that this node has proposed and not seen applied. Further changes
+/// The maximum number of commands that this node has proposed but not yet applied. Further changes
 /// wait at this node, so that one node cannot fill the queue of the leader.
 const IN_FLIGHT_MAX: usize = 64;
 
 /// The maximum size, in bytes, of the encoded rows in a command that only merges schema rows. This
-/// is half of the maximum size of a command. The other half is reserved for the other fields, and
-/// for errors of the estimated size.
+/// is half of the maximum size of a command. The other half is reserved for the command's other
+/// fields, and as a margin because the size of the rows is an estimate.
 const MERGE_BYTES_MAX: usize = MAX_COMMAND_BYTES / 2;
 
-/// The maximum number of bytes of a statement that `system.group0_history` stores as the
-/// description of a change. Each row of that table stays in memory for a week and is part of every
-/// snapshot.
+/// `system.group0_history` describes each change by its statement, cut to at most this many bytes.
+/// Each row of that table stays in memory for a week and is part of every snapshot.
 const DESCRIBED_BYTES_MAX: usize = 1_024;
 
 /// How to reduce the size of a schema row that is too large for any command.
@@ -175,8 +175,7 @@ impl Node {
             // Group 0 could not accept such a large row during the upgrade, so the change is
             // refused now.
             let error = CqlError::Invalid(format!(
-                "{cell} takes more than {MERGE_BYTES_MAX} bytes, which is the limit. Nothing was \
-                 changed"
+                "{cell} is larger than the limit of {MERGE_BYTES_MAX} bytes. Nothing was changed"
             ));
             return self.effects.reply.push(Reply::Client { id, reply: ClientReply::Error(error) });
         }
@@ -215,8 +214,8 @@ impl Node {
         all.into_iter().collect()
     }
 
-    /// Returns the write timestamp for a schema change. It is later than all of these: the last
-    /// change in group 0, every write timestamp in the schema, and `after`. So the new change
+    /// Returns the write timestamp for a schema change. It is later than the last change in
+    /// group 0, than every write timestamp in the schema, and than `after`. So the new change
     /// overrides all earlier ones, even if they come from a host whose clock is fast.
     pub(super) fn next_timestamp(&self, after: Option<Micros>) -> Micros {
         let last = self.history.last().map(TimeUuid::micros);
@@ -238,8 +237,8 @@ impl Node {
         );
     }
 
-    /// Proposes a command that merges schema rows that are missing from group 0. Unlike the schema
-    /// change of a client, such a command always takes effect, whatever was applied before it.
+    /// Proposes a command that adds missing schema rows to group 0. Unlike a client's schema
+    /// change, such a command always takes effect, regardless of the commands before it.
     /// `missing_rows` is set if the upgrade procedure waits for the outcome.
     pub(super) fn propose_merge(
         &mut self,
@@ -343,8 +342,9 @@ impl Node {
 
     /// Returns the group 0 command for a schema change, if one is needed, and the client's reply.
     ///
-    /// The command is based on the applied schema, never on a command in flight. The history never
-    /// returns to an earlier state id, so a superseded command can never take effect later.
+    /// The command is based on the applied schema, never on a command in flight. If another command
+    /// takes effect first, this one can never take effect, because the history never returns to an
+    /// earlier state id.
     fn make_command(&mut self, work: Work) -> (Option<Submitted>, ClientReply) {
         let at = self.next_timestamp(None);
         let (state, creator) = (self.random.time_uuid(at), self.host);

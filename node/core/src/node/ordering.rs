@@ -1,9 +1,9 @@
 //! Lets the leader of group 0 put the schema changes of all nodes in order.
 //!
-//! A command takes effect only if the schema has not changed since the command was built. So of
-//! several concurrent commands, only the first would take effect. The leader therefore *rebases*
-//! the others: it validates each statement again, against the schema that the preceding commands
-//! produce.
+//! A command takes effect only if the schema has not changed since the command was built. If
+//! several commands were built concurrently, only the first would take effect. The leader therefore
+//! *rebases* the later commands: it validates each statement again, against the schema that the
+//! preceding commands produce.
 //!
 //! If the leader cannot rebase a command, it appends the command unchanged. The command then has no
 //! effect, and the proposing node validates the statement again and answers its client.
@@ -11,8 +11,8 @@
 //! Nodes resend their proposals, but each proposal must take effect only once. So the leader
 //! rebases a proposal only if it knows that the log has no command with the same [`Mark`].
 //!
-//! The leader appends the next batch of commands once it has applied its whole log. All commands of
-//! a batch share one write to disk and one round trip.
+//! The leader waits until it has applied its whole log before it appends the next batch of
+//! commands. All commands of a batch share one write to disk and one round trip.
 
 use super::Node;
 use crate::{
@@ -35,8 +35,8 @@ const WAITING_BYTES_MAX: usize = 16 << 20;
 const BATCH_BYTES: usize = 1 << 20;
 
 /// The number of recently applied commands whose [`Mark`] a node remembers, to detect resent
-/// proposals. This covers the commands that 100 nodes can have in flight. The leader does not
-/// rebase proposals of a node that lags further behind.
+/// proposals. This is enough for all commands that 100 nodes can have in flight. If a node lags
+/// behind by more than this many commands, the leader does not rebase its proposals.
 const MARKS_KEPT: usize = 8_192;
 
 /// The proposals that wait at the leader, and the marks of recently applied commands.

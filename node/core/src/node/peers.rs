@@ -1,4 +1,4 @@
-//! Stores `system.peers`, the durable list of the other hosts of the ring. In its first step, the
+//! Stores `system.peers`, the durable list of the other hosts of the ring. The first step of the
 //! upgrade waits until all these hosts have answered.
 
 use crate::{
@@ -25,7 +25,7 @@ impl Peers {
                 Err(error) => {
                     tracing::error!(
                         target: "storage", ?key, %error,
-                        "a damaged row of system.peers is ignored; gossip restores it"
+                        "ignoring a damaged row of system.peers; gossip will restore it"
                     );
                 }
             }
@@ -39,7 +39,7 @@ impl Peers {
     }
 
     /// Updates the row of a host from its gossip state. The schema version and the gossip version
-    /// change often, so a change of only these two is not written to disk.
+    /// change often, so the row is not written to disk if nothing else has changed.
     pub fn update(&mut self, persist: &mut Persist, endpoint: &Endpoint) {
         let lasting =
             |e: &Endpoint| Endpoint { version: 0, schema_version: uuid::Uuid::nil(), ..e.clone() };

@@ -2,13 +2,13 @@
 //! dropped.
 //!
 //! A deletion prevents a merge from restoring dropped rows that another node still has. So a node
-//! purges a deletion only after every member has reported a schema without those rows. A member
-//! that is down, joining or in recovery stops all purges.
+//! purges a deletion only after every member has reported a schema without those rows. No node
+//! purges while any member is down, joining or in recovery.
 //!
 //! After the upgrade, a purge does not change the schema version, and each node purges by itself.
-//! Before the upgrade, the version is a digest that includes the deletions. All nodes therefore
-//! purge the same deletions, and each node does so as soon as it sees the resulting version on
-//! another node.
+//! Before the upgrade, the version is a digest that includes the deletions. All nodes must
+//! therefore purge the same deletions. When a node sees that another node has the version that
+//! results from a purge, it does the same purge at once.
 
 use super::{Node, Timer};
 use crate::{
@@ -24,12 +24,12 @@ use std::{
 use uuid::Uuid;
 
 /// The interval between checks for deletions that can be purged. After the upgrade, a purge needs
-/// two successful checks in a row. The interval between them lets calls that carry dropped rows
-/// finish, and lets the members make their applied state durable.
+/// two successful checks in a row. Between the two checks, calls that still carry dropped rows have
+/// time to finish, and the members have time to make their applied state durable.
 const PERIOD: Duration = Duration::from_secs(30);
 
-/// After the upgrade, a node purges this many deletions at once and then pauses, so that a purge
-/// does not delay Raft heartbeats.
+/// After the upgrade, a node purges this many deletions in one batch and then pauses, so that a
+/// purge does not delay Raft heartbeats.
 const AT_ONCE: usize = 2_000;
 const PAUSE: Duration = Duration::from_millis(20);
 
@@ -47,9 +47,10 @@ pub struct Purge {
     confirmed: Vec<(RowKey, Micros)>,
     /// Before the upgrade: a cutoff, and the digest of the deletions before it. May be outdated.
     expired: Option<(Micros, u128)>,
-    /// The cutoff time of the last purge before the upgrade. Each cutoff, which advances daily,
-    /// starts at most one purge. Otherwise purges would repeat, because nodes of release 0.1.0
-    /// never purge, and this node pulls the deletions back from them.
+    /// Before the upgrade: the cutoff of the last purge, which removed the deletions older than
+    /// this time. The cutoff advances daily, and the node purges at most once per cutoff. Otherwise
+    /// it would purge again and again: nodes of release 0.1.0 never purge, so this node pulls the
+    /// deletions back from them.
     last_cutoff: Option<Micros>,
 }
 

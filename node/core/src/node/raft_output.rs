@@ -27,17 +27,17 @@ const LOG_BYTES_MAX: usize = 16 << 20;
 /// `LOG_BYTES_MAX`, fewer are kept.
 const LOG_KEPT: u64 = 200;
 
-/// The error with which the process ends after this node has lost acknowledged entries of the log.
-/// The node must not vote in the group any more.
+/// The error that ends the process if this node has lost log entries that it had acknowledged. The
+/// node must not vote in the group any more.
 const LOST_ACKNOWLEDGED: &str = "this node has lost entries of the log of group 0 that it had \
-                              acknowledged: its data is an older copy, or a copy of another \
-                              host's. Nothing was changed. Remove this host from the cluster and \
-                              replace it by a host with an empty workdir";
+                              acknowledged: its workdir is an outdated copy, or was copied from \
+                              another host. Nothing was changed. Remove this host from the cluster \
+                              and replace it with a host that has an empty workdir";
 
 impl Node {
-    /// Handles a Raft message of another member. A message that announces a snapshot contains only
-    /// the position of the snapshot in the log. In that case, the node first pulls the schema and
-    /// the history from the sender.
+    /// Handles a Raft message from another member. A message that announces a snapshot contains
+    /// only the position of the snapshot in the log. In that case, the node first pulls the schema
+    /// and the history from the sender.
     pub(super) fn raft_message(&mut self, id: GroupId, from: HostId, message: RaftMessage) {
         let Some((ours, group)) = &mut self.group0.raft else { return };
         if *ours != id || message.from != from {

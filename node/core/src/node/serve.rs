@@ -61,9 +61,9 @@ impl Node {
         }
     }
 
-    /// Returns a refusal if this node must not accept messages from the sender. Also records the
-    /// time of the sender's last message, even of a refused one, unless the sender is in another
-    /// cluster.
+    /// Returns a refusal if this node must not accept messages from the sender. If the sender
+    /// belongs to this cluster, also records when its message arrived, even if the message is
+    /// refused.
     fn check_sender(&mut self, header: &Header) -> Result<(), Refusal> {
         if header.cluster == self.settings.cluster_name {
             self.recovery.last_contact.record(header.from, self.now.elapsed);
@@ -188,8 +188,8 @@ impl Node {
 
     /// Answers a discovery request, which asks whether this node is in a group 0. The answer is
     /// delayed while this node may still found the group. It is also delayed while this node is
-    /// joining a group and has not yet applied a configuration that lists it. A caller that stops
-    /// waiting treats this node as unresponsive.
+    /// joining a group and has not yet applied a Raft configuration in which it is a member. If the
+    /// caller times out, it treats this node as unresponsive.
     fn exchange(
         &mut self,
         id: RequestId,
@@ -264,8 +264,8 @@ impl Node {
 
     /// Handles a new host's request for approval to join the ring. If this node approves before the
     /// Raft feature is enabled, it also records the new host in `system.peers`. The upgrade then
-    /// waits for the new host as for any other member. If the new host replaces a dead one, this
-    /// node refuses the request until it has removed the dead host.
+    /// waits for the new host, just as it waits for every member. If the new host replaces a dead
+    /// one, this node refuses the request until it has removed the dead host.
     fn join_ring(
         &mut self,
         id: RequestId,

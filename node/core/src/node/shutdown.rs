@@ -45,8 +45,8 @@ impl Shutdown {
 }
 
 impl Node {
-    /// Whether this node still takes part in group 0. Once its shutdown is announced, it takes part
-    /// only while it hands over leadership, until the next leader has the whole log.
+    /// Whether this node still takes part in group 0. After announcing its shutdown, a node takes
+    /// part only to hand over leadership. That ends when the next leader has the whole log.
     pub(super) fn takes_part(&self) -> bool {
         !self.shutdown.has_begun()
             || self.group0.raft.as_ref().is_some_and(|(_, group)| group.is_handing_over())
@@ -90,8 +90,8 @@ impl Node {
         tracing::info!(target: "gossip", "draining: announcing the shutdown");
         self.hand_over_leadership(|_| true);
         self.end_departure(&Err(format!(
-            "{why}. After the restart, repeat the request to continue the removal where it \
-             has stopped"
+            "{why}. After the restart, repeat the request to continue the removal from where it \
+             stopped"
         )));
         self.end_barriers(why);
         self.end_schema_copies(why);

@@ -1,6 +1,6 @@
 //! Sends and installs snapshots of group 0. The Raft message that announces a snapshot contains
 //! only its position in the log. The receiver therefore pulls the schema and the history from the
-//! sender. It stores them together with the position in one transaction.
+//! sender. It then stores the schema, the history and the position in one transaction.
 
 use super::{Node, Purpose};
 use crate::{
@@ -29,10 +29,11 @@ impl Node {
         }
     }
 
-    /// Passes a pulled snapshot to Raft. Ignores the snapshot if it is older than the leader
-    /// announced, or does not list this host as a member. If this node is joining the ring or has
-    /// completed the upgrade, the sender must have completed the upgrade; otherwise the snapshot is
-    /// ignored, too.
+    /// Passes a pulled snapshot to Raft. Ignores the snapshot if it is older than the one that the
+    /// leader announced, or if it does not list this host as a member.
+    ///
+    /// A node that is joining the ring or has completed the upgrade is stricter: it also ignores
+    /// the snapshot if the sender has not completed the upgrade.
     pub(super) fn snapshot_pulled(
         &mut self,
         id: GroupId,
@@ -68,7 +69,7 @@ impl Node {
     pub(super) fn snapshot_not_pulled(&mut self, from: HostId, error: &CallError) {
         tracing::warn!(
             target: "raft_group0", %from, %error,
-            "copying a snapshot of group 0 failed; the leader sends it again"
+            "copying a snapshot of group 0 failed; the leader will send it again"
         );
         let why = format!("copying the snapshot of group 0 from host {from} failed: {error}");
         self.join_step_failed(why.clone());
@@ -97,8 +98,9 @@ impl Node {
         }
     }
 
-    /// Returns the log position up to which this node has applied entries of group `of`. A member
-    /// that pulls a snapshot from this node needs it. `None` if this node is not in that group.
+    /// Returns the log position up to which this node has applied entries of group `of`. Another
+    /// member needs this position when it pulls a snapshot from this node. Returns `None` if this
+    /// node is not in that group.
     pub(super) fn make_snapshot(&self, of: GroupId) -> Option<Snapshot> {
         self.group0
             .raft

@@ -1,6 +1,6 @@
 //! Lets the node stand in for ScyllaDB, so that tools can be tested without ScyllaDB. With
-//! `scylla_release` in its configuration, the node reports that release, and its topology moves to
-//! Raft on request.
+//! `scylla_release` in its configuration, the node reports that ScyllaDB release and, on request,
+//! imitates ScyllaDB's move of the topology to Raft.
 //!
 //! The node records the move of the topology as a row in the history of group 0. A recovery deletes
 //! the history. Afterwards the topology counts as not moved, as in ScyllaDB.

@@ -149,9 +149,9 @@ impl Node {
             cluster: Cluster {
                 gossip,
                 peers,
-                // On the very first start, no seed is unresolved: the process has already waited
-                // for all seed names to resolve. On later starts it does not wait, so the count is
-                // unknown at first.
+                // On the node's very first start, the process has already waited for all seed names
+                // to resolve. On later starts it does not wait, so the number of unresolved seeds
+                // is unknown at first.
                 unresolved_seeds: local.get(key::HOST_ID).is_none().then_some(0),
             },
             schema: Schema::load(rows(Table::Schema))?,
@@ -211,8 +211,8 @@ impl Node {
         if self.flag().enabled && self.settings.flag.is_none() {
             tracing::warn!(
                 target: "raft_group0",
-                "consistent_cluster_management is not set and counts as true, because the feature \
-                 SUPPORTS_RAFT_CLUSTER_MANAGEMENT is enabled in this cluster"
+                "consistent_cluster_management is not set. It is treated as true, because the \
+                 feature SUPPORTS_RAFT_CLUSTER_MANAGEMENT is enabled in this cluster"
             );
         }
         if !self.local.removed().is_empty() {
@@ -221,8 +221,9 @@ impl Node {
             )));
         }
         self.announce_state();
-        // The first gossip message must already contain the ring status of this host. Otherwise, a
-        // new node that this host permits to join would consider itself alone in the ring.
+        // The first gossip message must already contain the ring status of this host. Otherwise, if
+        // this host approved the join of a new node, that node would consider itself alone in the
+        // ring.
         self.settle_endpoint();
         self.gossip_step(crate::gossip::GossipInput::Wake);
         self.resolve_seeds_again();
@@ -261,8 +262,9 @@ fn flag(settings: &Settings, local: &Local) -> Flag {
 
 /// Returns the id of this host's former group 0, after a person has deleted the stored group id.
 /// The caller loads the log of that group one last time. The host named in `recovery_leader`
-/// applies the rest of that log when it founds the new group. Every other host only logs the
-/// commands that it never applied. Returns `None` in recovery, or if `recovery_leader` is not set.
+/// applies the rest of that log when it founds the new group. Every other host discards the log and
+/// reports the commands that it never applied. Returns `None` in recovery, or if `recovery_leader`
+/// is not set.
 fn previous_group(settings: &Settings, local: &Local) -> Option<GroupId> {
     let is_moving = local.upgrade_state() != UpgradeState::Recovery;
     settings.recovery_leader.filter(|_| is_moving).and(local.reached_group()?.parse().ok())
@@ -284,8 +286,8 @@ fn check(settings: &Settings, local: &Local) -> Result<(), StartError> {
 }
 
 /// Returns the gossip generation for this process. It is at least the wall-clock time in seconds,
-/// and higher than this host's previous generation. Using the clock normally also makes it higher
-/// than the generation of any earlier host at the same address.
+/// and higher than this host's previous generation. Because it is based on the clock, it is
+/// normally also higher than the generation of any earlier host at the same address.
 fn next_generation(last: Generation, now: Now) -> Generation {
     let seconds = u64::try_from(now.wall.0 / 1_000_000).unwrap_or_default();
     Generation(seconds.max(last.0 + 1))

@@ -1,7 +1,9 @@
-//! Exchanges schemas with other nodes outside the log of group 0. Until the upgrade is complete,
-//! and in recovery, a node pushes its changes, and pulls the schema of each host whose schema
-//! version differs from its own. A node also records with which hosts it has exchanged schemas
-//! since it started. The operator needs this record before it restarts the next pod.
+//! Exchanges schemas with other nodes outside the log of group 0. This happens until the upgrade is
+//! complete, and in recovery. A node pushes its own changes, and pulls the schema of each host that
+//! has a different schema version.
+//!
+//! A node also records the hosts with which it has exchanged schemas since its process started. The
+//! operator needs this record before it restarts the next pod.
 
 use super::{Node, Purpose, Timer, boot::Boot};
 use crate::{
@@ -23,10 +25,10 @@ const PULL_DELAY: Duration = Duration::from_millis(500);
 /// The schema exchanges with other hosts.
 #[derive(Debug, Default)]
 pub struct Sync {
-    /// The hosts with which this node has exchanged schemas since its process started, each with
-    /// its gossip generation at the time of the exchange. An exchange is a completed pull, or a
-    /// comparison that found equal schema versions. After the upgrade, the versions need not be
-    /// equal, because the log of group 0 delivers all changes.
+    /// The hosts with which this node has exchanged schemas since its process started. The value is
+    /// the host's gossip generation at the time of the exchange. An exchange is a completed pull,
+    /// or a comparison that found equal schema versions. After the upgrade, the versions need not
+    /// be equal, because the log of group 0 delivers all changes.
     pub pulled_from: BTreeMap<HostId, Generation>,
     seen: BTreeMap<HostId, uuid::Uuid>,
 }
@@ -57,11 +59,11 @@ impl Node {
     /// Handles schema rows that another node sent outside the log of group 0.
     ///
     /// Usually, this node merges the rows. While the upgrade is comparing schemas, the node defers
-    /// them until the comparison ends. After the upgrade, it does not merge them, but proposes
-    /// those that it lacks to group 0.
+    /// them until the comparison ends. After the upgrade, it does not merge them, but proposes the
+    /// rows that are new to it as a command of group 0.
     ///
-    /// A node that is waiting to join the ring, or joining it through group 0, ignores the rows:
-    /// its schema must come only from the member through which it joins.
+    /// A node ignores the rows while it waits to join the ring, and while it joins through group 0.
+    /// Its schema must come only from the member through which it joins.
     pub(super) fn receive_rows(&mut self, rows: &Rows) {
         if matches!(self.boot, Boot::RequestingApproval { .. } | Boot::JoiningGroup0(..)) {
             return;
@@ -80,7 +82,8 @@ impl Node {
     }
 
     /// Pushes a schema change to every live peer, and returns the number of these peers.
-    /// `operation` is the id of the client's request, if a client waits for their answers.
+    /// `operation` is the id of the client's request, if a client is waiting for the peers to
+    /// answer.
     pub(super) fn push_rows(&mut self, rows: &Rows, operation: Option<RequestId>) -> usize {
         let live: Vec<_> = self.cluster.live_peers().collect();
         for host in &live {
@@ -106,8 +109,8 @@ impl Node {
         }
     }
 
-    /// A request for the schema rows that this node lacks. During its first boot, the node asks for
-    /// all rows, because it may delete its own before the reply arrives.
+    /// Builds a request for the schema rows that this node lacks. During its first boot, the node
+    /// asks for all rows, because it may delete the rows that it has before the reply arrives.
     pub(super) fn pull_request(&self, snapshot_of: Option<GroupId>) -> PeerRequest {
         let known = self.boot.is_completed().then(|| self.schema.digests().clone());
         PeerRequest::MigrationRequest { snapshot_of, known }
@@ -169,8 +172,8 @@ impl Node {
     }
 
     /// Handles another host's answer to a request for its schema version. This node sends that
-    /// request after it or the other host has started. If the versions differ, pulls the host's
-    /// schema, unless this node has completed the upgrade.
+    /// request whenever either of the two has started a new process. If the versions differ, pulls
+    /// the host's schema, unless this node has completed the upgrade.
     pub(super) fn exchange_compared(
         &mut self,
         host: HostId,
@@ -185,8 +188,8 @@ impl Node {
     }
 
     /// Records that this node has exchanged schemas with `host`. `start` is the gossip generation
-    /// of the host when the exchange began. If the host has restarted since, the answer may come
-    /// from its previous process, so the exchange starts again.
+    /// of the host when the exchange began. If the host has restarted in the meantime, the answer
+    /// may come from its previous process, so the exchange starts again.
     pub(super) fn exchange_completed(&mut self, host: HostId, start: Generation) {
         if self.cluster.generation_of(host) == start {
             self.sync.pulled_from.insert(host, start);
@@ -241,8 +244,8 @@ fn schema_events(schema: &Schema, merged: &Merged) -> Vec<SchemaEvent> {
     events
 }
 
-/// Returns the sort key for the events of one schema change, which are sent to drivers in this
-/// order. As in ScyllaDB, a keyspace is created before its tables and other elements, and dropped
+/// Returns the sort key that decides in which order drivers receive the events of one schema
+/// change. As in ScyllaDB, a keyspace is created before its tables and other elements, and dropped
 /// after them. So a driver never gets an event for an element of an unknown keyspace.
 const fn rank(event: &SchemaEvent) -> u8 {
     match (event.change, event.target) {

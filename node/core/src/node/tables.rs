@@ -89,9 +89,9 @@ impl Node {
         if exists { Ok(ClientReply::SetKeyspace(name.into())) } else { Err(missing()) }
     }
 
-    /// Handles a client's write to a table. Almost all writes are refused. Tables of users accept
-    /// none, because a metadata node stores no data. System tables accept only the writes by which
-    /// a person orders a recovery.
+    /// Handles a client's write to a table. Almost all writes are refused. User tables accept no
+    /// writes, because a metadata node stores no data. System tables accept only the writes by
+    /// which a person orders a recovery.
     pub(super) fn modify(
         &mut self,
         modify: &Modify,

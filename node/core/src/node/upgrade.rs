@@ -25,7 +25,7 @@ const BACKOFF_LAST: Duration = Duration::from_secs(16);
 /// The time after which a broken subscription is renewed.
 const WATCH_RETRY: Duration = Duration::from_millis(500);
 
-/// The time after which the subscription to another host's upgrade state is renewed. The renewal is
+/// How often this node renews its subscription to another host's upgrade state. The renewal is
 /// needed because a connection may break unnoticed.
 const WATCH_RENEWAL: Duration = Duration::from_secs(16);
 
@@ -60,9 +60,9 @@ impl Upgrading {
 }
 
 impl Node {
-    /// Starts the upgrade procedure if the Raft feature is enabled and this node is in the ring and
-    /// not in recovery. If the node has completed the upgrade but its stored group id was deleted,
-    /// it needs a new group instead: see `start_without_group_id`.
+    /// Starts the upgrade procedure if the Raft feature is enabled. Does nothing if this node is in
+    /// recovery or has not joined the ring. If the node has completed the upgrade but its stored
+    /// group id was deleted, it needs a new group instead: see `start_without_group_id`.
     pub(super) fn procedure_begin(&mut self) {
         if !self.flag().enabled
             || !self.boot.is_completed()
@@ -122,7 +122,7 @@ impl Node {
             let step = self.upgrade.machine.step().map(UpgradeStep::name);
             tracing::info!(
                 target: "raft_group0_upgrade", from = before.map(UpgradeStep::name), step,
-                "the step of the upgrade to group 0 has changed"
+                "the upgrade to group 0 has moved to another step"
             );
         }
     }
@@ -236,9 +236,10 @@ impl Node {
         self.receive_rows(&rows);
     }
 
-    /// Subscribes to the upgrade state of every other member of group 0, while this node is in the
-    /// group and has not completed its upgrade. So the upgrade procedure continues as soon as one
-    /// of these states changes. If a member has restarted, a new subscription replaces the old one.
+    /// Subscribes to the upgrade state of every other member of group 0, so that the upgrade
+    /// procedure can react to each change at once. Does so only while this node is in the group and
+    /// has not completed its own upgrade. If a member has restarted, a new subscription replaces
+    /// the old one.
     pub(super) fn watch_members(&mut self) {
         let active =
             self.upgrade.machine.step().is_some_and(|step| step >= UpgradeStep::AwaitPeersInGroup0);
@@ -312,9 +313,10 @@ impl Node {
         }
     }
 
-    /// Merges in the schema rows from `host`, a member that has completed the upgrade, and finds
-    /// the rows that only this node has. This node then submits those rows to group 0 and completes
-    /// its own upgrade. `sent` is the schema that this node had when it sent the request.
+    /// Merges the schema rows from `host`, a member that has completed the upgrade, into this
+    /// node's schema. Also finds the rows that this node has and `host` lacks. This node then
+    /// submits those rows to group 0 and completes its own upgrade. `sent` is the schema that this
+    /// node had when it sent the request.
     pub(super) fn reconcile(&mut self, host: HostId, sent: &Schema, migration: &Migration) {
         let (rows, state) = (&migration.rows, migration.state);
         if state.upgrade_state != UpgradeState::PostRaft || self.why_foreign(&state).is_some() {
@@ -351,7 +353,7 @@ impl Node {
     }
 
     /// Lists what the upgrade procedure waits for. While the node joins group 0, the list contains:
-    /// - the group that must add this node, or discovery if the node has not found a group yet;
+    /// - the group that must add this node, or the search for a group (discovery) if none is known;
     /// - the hosts that have not answered discovery yet;
     /// - the errors of the last attempts to join and to copy a snapshot.
     pub(super) fn procedure_waits_on(&self) -> Vec<WaitingOn> {
@@ -400,8 +402,9 @@ impl Node {
         changed
     }
 
-    /// Returns the upgrade state of this node. Usually, this is the stored state. While recovery is
-    /// ordered or in progress, it is `recovery`, until the restart that ends the recovery.
+    /// Returns the upgrade state of this node. Usually, this is the stored state. After recovery is
+    /// ordered, the result is `recovery` until the restart that ends the recovery, even if the
+    /// stored state was already cleared.
     pub fn upgrade_state(&self) -> UpgradeState {
         if self.recovery.mode == Mode::No {
             self.local.upgrade_state()

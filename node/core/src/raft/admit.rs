@@ -1,4 +1,4 @@
-//! Decides which Raft messages of peers are accepted.
+//! Decides which Raft messages from peers are accepted.
 //!
 //! Some messages make `raft-rs` panic. A correct member never sends them, but a member that lost
 //! its data and returned with its old id does. Such messages are dropped before `raft-rs` sees
@@ -18,8 +18,8 @@ use raft::eraftpb::MessageType;
 const MAX_COUNT: u64 = u64::MAX / 2;
 
 /// Returns the kind of the message, or `None` if the message must be dropped. A message is accepted
-/// if members send this kind to each other, and if `raft-rs` can process the content without a
-/// panic.
+/// only if it is of a kind that members send to each other, and if its content cannot make
+/// `raft-rs` panic.
 pub fn admitted(message: &RaftMessage, last_index: u64) -> Option<MessageType> {
     let kind = MessageType::from_i32(message.kind.0.into())?;
     let has_term = (1..MAX_COUNT).contains(&message.term);
@@ -77,9 +77,10 @@ fn is_read(message: &RaftMessage) -> bool {
     matches!(message.entries.as_slice(), [entry] if entry.data.len() == READ_CONTEXT_BYTES)
 }
 
-/// Whether the entries of an append message have consecutive indexes and valid terms. They must
-/// directly follow the previous entry, whose index and term the message contains. That term may be
-/// 0 only at index 0, where the log begins, because `raft-rs` uses term 0 to mean "no such entry".
+/// Whether the entries of an append message have consecutive indexes and valid terms. The message
+/// also gives the index and term of the preceding log entry, and its entries must directly follow
+/// that index. The preceding term may be 0 only at index 0, where the log begins, because `raft-rs`
+/// uses term 0 to mean "no such entry".
 fn is_contiguous(message: &RaftMessage) -> bool {
     let indexes = message.index.saturating_add(1)..MAX_COUNT;
     let mut follow = message.entries.iter().zip(indexes);

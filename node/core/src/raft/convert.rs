@@ -76,9 +76,9 @@ pub fn entry_out(inner: eraftpb::Entry) -> Entry {
     Entry { index: inner.index, term: inner.term, kind, data: inner.data, context: inner.context }
 }
 
-/// Converts a snapshot for `raft-rs`. `raft-rs` has no field for the addresses of members, so the
-/// configuration with the addresses is stored in the snapshot's `data` field, which `raft-rs` never
-/// reads.
+/// Converts a snapshot for `raft-rs`. That library has no field for the addresses of members. So
+/// the configuration, including the addresses, is stored in the snapshot's `data` field, which
+/// `raft-rs` never reads.
 pub fn snapshot_in(snapshot: &Snapshot) -> eraftpb::Snapshot {
     let mut inner = eraftpb::Snapshot::default();
     let metadata = inner.mut_metadata();

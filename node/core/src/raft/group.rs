@@ -31,8 +31,8 @@ use std::{
 /// One member of one Raft group.
 ///
 /// The methods change the state of the member. [`Group::take`] then returns all resulting writes
-/// and messages. Before the caller passes a message to `step`, it must have authenticated the
-/// sender in `from`.
+/// and messages. Before the caller passes a message to `step`, it must verify that the message
+/// really comes from the host named in `from`.
 pub struct Group {
     pub(super) me: HostId,
     pub(super) node: RawNode<Log>,
@@ -166,8 +166,8 @@ impl Group {
         }
     }
 
-    /// Tells `raft-rs` that a snapshot has failed if the receiver does not confirm it in time.
-    /// Otherwise, `raft-rs` would wait forever for the confirmation of a lost snapshot.
+    /// If the receiver of a snapshot does not confirm it in time, reports the snapshot to `raft-rs`
+    /// as failed. Otherwise, `raft-rs` would wait forever for the confirmation of a lost snapshot.
     fn count_offers(&mut self) {
         let leads = self.is_leader();
         let offered = self
@@ -220,8 +220,8 @@ impl Group {
     /// Requests a change of the group's members. Only the leader can do this.
     ///
     /// The leader combines all waiting changes, and proposes them as one when no other change is
-    /// pending. The requested change has taken place once [`Output::changed`] contains the returned
-    /// id. If this member loses leadership before that, the change may be lost.
+    /// pending. The returned id appears in [`Output::changed`] when the requested change has taken
+    /// effect. If this member loses leadership before that, the change may be lost.
     ///
     /// If the change removes the vote of this leader and another member can lead, this leader
     /// transfers leadership instead, and returns [`Dropped::Transferring`]. The caller must then
@@ -250,8 +250,8 @@ impl Group {
     /// false if this member does not lead, or if `hosts` contains no other voter.
     ///
     /// Recently active voters are preferred, and among them the one with the most complete log. The
-    /// chosen voter takes over once it has the whole log. If that takes longer than an election
-    /// timeout, this member stays the leader.
+    /// chosen voter takes over as soon as it has the whole log. If that takes longer than an
+    /// election timeout, this member stays the leader.
     pub fn transfer_leadership(&mut self, hosts: &BTreeSet<HostId>) -> bool {
         let voters = self
             .configuration()
@@ -299,9 +299,9 @@ impl Group {
     }
 
     /// Removes log entries up to the index `through`, or up to the applied index if that is lower.
-    /// [`Group::take`] then returns the write that removes them from the disk. Does nothing if the
-    /// configuration has changed after `through`: a compacted log must start with the configuration
-    /// that was valid at its first index.
+    /// [`Group::take`] then returns the write that removes them from the disk. Does nothing if an
+    /// entry after `through` has changed the configuration, because a compacted log must start with
+    /// the configuration that was valid at its first index.
     pub fn compact(&mut self, through: u64) {
         let log = self.node.store();
         let through = through.min(log.applied());
@@ -328,8 +328,8 @@ impl Group {
     }
 
     /// Returns the position in the log up to which this member has applied entries: index, term and
-    /// configuration. If a peer copies the applied state as a snapshot, it needs this position as
-    /// well. `None` before this member has its first snapshot.
+    /// configuration. A peer needs this position when it copies the applied state as a snapshot.
+    /// Returns `None` until this member has its first snapshot.
     pub fn applied_snapshot(&self) -> Option<Snapshot> {
         self.node.store().applied_snapshot()
     }
@@ -390,9 +390,9 @@ impl Group {
         result
     }
 
-    /// Replaces the election timeout of `raft-rs` by a value from the random generator of this
-    /// project. Otherwise, a simulation could not be repeated, because `raft-rs` chooses a new
-    /// timeout at each change of term or role, with the randomness of the operating system.
+    /// Replaces the election timeout of `raft-rs` with a value from this project's random
+    /// generator, so that simulations are repeatable. `raft-rs` itself draws a new timeout from the
+    /// operating system's randomness at each change of term or role.
     fn keep_timeout(&mut self) {
         let seen = (self.node.raft.term, self.node.raft.state);
         if seen != self.seen {

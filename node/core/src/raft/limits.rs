@@ -10,8 +10,8 @@ pub const MAX_COMMAND_BYTES: usize = 1 << 20;
 /// A voter starts an election after 10 to 20 ticks without a leader.
 const ELECTION_TICKS: usize = 10;
 
-/// The number of ticks between two heartbeats of the leader. With a heartbeat in every tick, a lost
-/// one is replaced by the next.
+/// The number of ticks between two heartbeats of the leader. The leader sends a heartbeat in every
+/// tick, so a lost heartbeat is made up for one tick later.
 const HEARTBEAT_TICKS: usize = 1;
 
 /// The maximum number of missed ticks that a member replays after its process was paused. The limit
@@ -36,13 +36,13 @@ const MAX_UNDECIDED_BYTES: u64 = 8 << 20;
 /// The maximum number of changes that wait for the pending one: one for each member.
 pub const MAX_WAITING_CHANGES: usize = super::MAX_MEMBERS;
 
-/// The maximum number of read requests that a new leader keeps until it has committed its first
-/// entry. Further requests are dropped, and their callers repeat them.
+/// A new leader queues read requests until it has committed its first entry. This is the maximum
+/// length of that queue. Further requests are dropped, and their callers repeat them.
 pub const MAX_EARLY_READS: usize = 1_000;
 
-/// The number of ticks after which a leader repeats an unconfirmed snapshot offer, assuming that
-/// the offer or the confirmation was lost. The value is twice the longest election timeout, and
-/// many times as long as it takes to pull a schema of 10,000 tables.
+/// The number of ticks that a leader waits for the confirmation of a snapshot offer. It then
+/// repeats the offer, assuming that the offer or the confirmation was lost. The value is twice the
+/// longest election timeout, and far longer than it takes to pull a schema of 10,000 tables.
 pub const SNAPSHOT_TICKS: u32 = 40;
 
 /// The size of a read context: the Raft id, the session and the request, 8 bytes each.

@@ -166,7 +166,7 @@ impl Storage for Log {
     }
 
     /// Returns a snapshot for the host `to`. It contains only the log position up to which entries
-    /// are applied. Fails if `to` is not in the configuration yet, because it would drop the
+    /// are applied. Fails if `to` is not in the configuration yet, because that host would drop the
     /// snapshot without an answer.
     fn snapshot(&self, request: u64, to: u64) -> Result<eraftpb::Snapshot> {
         let receiver = self.configuration.members().into_iter().any(|host| raft_id(host) == to);

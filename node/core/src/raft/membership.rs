@@ -149,7 +149,7 @@ impl Change {
 impl Group {
     /// Applies a log entry that changes the membership, or ignores it if the change is not
     /// possible. The decision depends only on the entry and the configuration, so that every member
-    /// decides the same.
+    /// makes the same decision.
     pub(super) fn apply_change(&mut self, entry: &Entry) {
         let before = self.configuration().clone();
         let Some(change) = Change::of(entry) else { return };
@@ -186,7 +186,7 @@ impl Group {
 
     /// Proposes all waiting changes as one log entry, and returns whether it proposed anything.
     /// Does nothing while another change is pending or leadership is being transferred. In a joint
-    /// configuration, only proposes to leave that configuration, and the changes keep waiting. If
+    /// configuration, proposes to leave that configuration instead; the changes keep waiting. If
     /// this member is not the leader, drops the waiting changes.
     pub(super) fn propose_changes(&mut self) -> bool {
         if self.node.raft.state != StateRole::Leader {
@@ -224,8 +224,8 @@ impl Group {
     }
 
     /// Starts to transfer leadership if the change removes the vote of this leader. Returns whether
-    /// a transfer has begun. The leader tries this once per term. If the transfer fails, the same
-    /// leader carries out the change.
+    /// a transfer has begun. The leader tries this once per term. If the transfer fails, this
+    /// leader carries out the change itself.
     pub(super) fn transfers_leadership(&mut self, change: &Change) -> bool {
         let now = self.configuration();
         let (voters, _) = change.outcome(now);

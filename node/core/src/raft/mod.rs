@@ -2,14 +2,14 @@
 //!
 //! This module does no I/O. The caller invokes methods of the group, and then collects all their
 //! results as one [`Output`] from [`Group::take`]. The writes in [`Output::persist`] must be
-//! durable before any message in [`Output::send`] is sent. They must be in the same transaction as
-//! the changes from applying [`Output::committed`].
+//! durable before any message in [`Output::send`] is sent. These writes must be in the same
+//! transaction as the writes that result from applying [`Output::committed`].
 //!
 //! Nothing outside this folder uses `raft-rs` or protobuf, and protobuf never parses bytes from a
-//! peer. Messages are converted field by field (`convert`), and membership changes are read from
-//! their postcard context (`membership`). `raft-rs` parses entries in one place only: a leader
-//! parses proposed membership changes. `admit` refuses membership changes that peers propose, so
-//! `raft-rs` parses only those that this member made itself.
+//! peer. Messages are converted field by field (`convert`), and membership changes are decoded with
+//! postcard from the `context` field of their log entries (`membership`). `raft-rs` parses entries
+//! in one place only: a leader parses proposed membership changes. `admit` refuses membership
+//! changes that peers propose, so `raft-rs` parses only those that this member made itself.
 //!
 //! | file | what |
 //! |---|---|

@@ -1,5 +1,5 @@
-//! Collects the facts that the operator needs for a recovery plan, such as the position of the last
-//! entry in this node's log, and when this node last received a message from each other host.
+//! Collects the facts that the operator needs for a recovery plan. Examples are the position of
+//! this node's last log entry, and the time of the last message from each peer.
 
 use super::{super::Node, Mode};
 use crate::{
@@ -46,16 +46,16 @@ impl Node {
         self.local.incarnation().max(gossiped).max(self.recovery.last_contact.incarnation)
     }
 
-    /// Returns the incarnation of a group 0 that this node founds. The incarnation is a number that
-    /// grows with each recovery, so that hosts can find out which group is the newest. The result
-    /// is higher than every incarnation that this node knows, and higher than the number of the
-    /// last recovery plan.
+    /// Returns the incarnation to use if this node founds a new group 0. The incarnation is a
+    /// number that grows with each recovery, so that hosts can find out which group is the newest.
+    /// The result is higher than every incarnation that this node knows, and higher than the number
+    /// of the last recovery plan.
     ///
-    /// The plan number counts because an earlier plan may have led to a group that no living host
-    /// knows. That happens if the founder of the group was lost before it told any other host. Each
-    /// new plan has a higher number, so its group gets a higher incarnation than that unknown
-    /// group. This does not hold if manual recoveries have raised the incarnation above the plan
-    /// numbers.
+    /// The plan number matters because an earlier plan may have created a group that no surviving
+    /// host knows of. That happens if the founder was lost before any other host learned of the
+    /// group. Each new plan has a higher number, so its group gets a higher incarnation than that
+    /// unknown group. This does not hold if manual recoveries have raised the incarnation above the
+    /// plan numbers.
     pub(in crate::node) fn next_incarnation(&self) -> Incarnation {
         let by_plans = self
             .recovery

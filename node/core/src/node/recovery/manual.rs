@@ -1,5 +1,5 @@
-//! Handles the writes to system tables by which a person orders a recovery. The person needs only
-//! `cqlsh` for these writes. All other writes to system tables are refused.
+//! Lets a person order a recovery by writing to system tables, using only `cqlsh`. All other writes
+//! to system tables are refused.
 
 use super::{super::Node, Mode};
 use crate::{
@@ -110,10 +110,11 @@ impl Node {
         let lives = alive * 2 > voters;
         if self.recovery.mode == Mode::No && self.settings.recovery_leader.is_none() && lives {
             return Err(CqlError::Invalid(format!(
-                "group 0 has a quorum: {alive} of its {voters} voters are up, and without the \
-                 stored id this node could not return to the group. Nothing was changed. First put \
-                 this node into recovery (UPDATE system.scylla_local SET value = 'recovery' WHERE \
-                 key = 'group0_upgrade_state'), or set recovery_leader and restart the node"
+                "cannot delete the stored group id while group 0 has a quorum: {alive} of its \
+                 {voters} voters are up. Without the id, this node could not return to the group. \
+                 Nothing was changed. First put this node into recovery (UPDATE \
+                 system.scylla_local SET value = 'recovery' WHERE key = 'group0_upgrade_state'), \
+                 or set recovery_leader and restart the node"
             )));
         }
         if self.recovery.mode != Mode::No {
@@ -129,9 +130,10 @@ impl Node {
     fn forget_history_manually(&mut self) -> Result<(), CqlError> {
         if self.group0.raft.is_some() {
             return Err(CqlError::Invalid(
-                "this node takes part in group 0, and needs the history for that. Nothing was \
-                 changed. First put this node into recovery (UPDATE system.scylla_local SET value \
-                 = 'recovery' WHERE key = 'group0_upgrade_state') and restart it"
+                "cannot truncate system.group0_history while this node takes part in group 0. \
+                 Nothing was changed. First put this node into recovery (UPDATE \
+                 system.scylla_local SET value = 'recovery' WHERE key = 'group0_upgrade_state') \
+                 and restart it"
                     .into(),
             ));
         }
@@ -144,8 +146,8 @@ impl Node {
     }
 
     /// Returns an error if another live host of the ring takes part in the group 0 whose id is
-    /// stored on this node. Hosts that are still joining the ring do not count: a person cannot put
-    /// them into recovery, because they do not serve CQL yet, and they find the new group by
+    /// stored on this node. Hosts that are still joining the ring do not count. They do not serve
+    /// CQL yet, so a person cannot put them into recovery. They will find the new group by
     /// themselves.
     fn no_other_takes_part(&self) -> Result<(), CqlError> {
         let Some(ours) = self.local.get(key::GROUP_ID) else { return Ok(()) };
@@ -156,9 +158,9 @@ impl Node {
             self.cluster.live().find(|host| self.cluster.endpoints().get(host).is_some_and(is_in));
         other.map_or(Ok(()), |host| {
             Err(CqlError::Invalid(format!(
-                "host {host} still takes part in group 0, and after this change, this node could \
-                 not return to the group. Nothing was changed. To found a new group 0, first put \
-                 every node that is up into recovery (UPDATE system.scylla_local SET value = \
+                "host {host} still takes part in group 0. After this statement, this node would be \
+                 unable to return to the group. Nothing was changed. To found a new group 0, first \
+                 put every node that is up into recovery (UPDATE system.scylla_local SET value = \
                  'recovery' WHERE key = 'group0_upgrade_state') and restart it. To keep the \
                  present group, clear the stored recovery state of this node (DELETE value FROM \
                  system.scylla_local WHERE key = 'group0_upgrade_state') and restart it"
@@ -166,15 +168,17 @@ impl Node {
         })
     }
 
-    /// Deletes the stored Raft state of a former group 0. Returns an error for the present group of
-    /// this node, because a member that forgets its vote could vote twice in the same term.
+    /// Deletes the stored Raft state of a former group 0. Returns an error if `group` is this
+    /// node's current group, because a member that forgets its vote could vote twice in the same
+    /// term.
     fn erase_group(&mut self, group: GroupId) -> Result<(), CqlError> {
         if self.local.get(key::GROUP_ID) == Some(&group.to_string())
             || self.group0.raft.as_ref().is_some_and(|(id, _)| *id == group)
         {
             return Err(CqlError::Invalid(format!(
-                "{group} is the present group 0 of this node, which must not forget its vote \
-                 there. Nothing was changed. Only rows of earlier groups can be deleted"
+                "{group} is the current group 0 of this node, and the node must not forget its \
+                 vote in that group. Nothing was changed. Only rows of earlier groups can be \
+                 deleted"
             )));
         }
         self.effects.persist.writes.extend(Stored::erase(group));

@@ -1,22 +1,20 @@
 //! Puts this node into recovery and ends the recovery. During a recovery, the node changes its
 //! schema through gossip and takes no part in group 0.
 //!
-//! A person orders a recovery by writing to system tables ([`manual`]). The operator orders it with
-//! A person orders a recovery by writing to system tables ([`manual`]). The operator orders one by
-//! sending a recovery plan, and the node carries out its steps ([`plan`]). The operator bases the
-//! plan on the facts that [`evidence`] provides. In both cases, a recovery begins and ends with a
-//! restart of the node.
+//! A person orders a recovery by writing to system tables ([`manual`]). The operator orders a
+//! recovery by sending a recovery plan, whose steps the node carries out ([`plan`]). The operator
+//! bases the plan on the facts that [`evidence`] provides. In both cases, a recovery begins and
+//! ends with a restart of the node.
 //!
 //! When recovery is ordered, the node stores the upgrade state `recovery`. This ends a running
-//! upgrade at once, and no step of the upgrade overwrites the state. Until its restart, the node
+//! upgrade at once, and no step of the upgrade overwrites `recovery`. Until its restart, the node
 //! refuses schema changes, but still takes part in group 0, because the other members may need its
 //! vote.
 //!
-//! The node also stores which upgrade state it had reached in its group. After the `recovery` state
-//! The node also stores the upgrade state that it had reached in its group. Once `recovery` is
+//! The node also remembers the upgrade state that it had reached in its group. After `recovery` is
 //! cleared and the node has restarted, it resumes the upgrade. If it had reached `synchronize` or a
-//! later state, it resumes at `synchronize`. If it had not, or if it has forgotten its group in the
-//! meantime, it starts again at `use_pre_raft_procedures`.
+//! later state, it resumes at `synchronize`. Otherwise, or if its stored group id was deleted in
+//! the meantime, it starts again at `use_pre_raft_procedures`.
 
 mod evidence;
 mod manual;
@@ -107,8 +105,8 @@ impl Node {
             tracing::warn!(
                 target: "raft_group0_upgrade", term = last.term, index = last.index,
                 "recovery requested: restart this node. To found a new group 0, begin with the \
-                 node whose last log entry has the highest term, and among equal terms the highest \
-                 index"
+                 node whose last log entry has the highest term. If terms are equal, choose the \
+                 highest index"
             );
             if self.upgrade.machine.step().is_some() {
                 self.upgrade_event(Event::StateConflict(UpgradeState::Recovery));
@@ -132,9 +130,9 @@ impl Node {
         // would skip commands that other members apply.
         if self.local.get(key::HISTORY_TRUNCATED) == Some(group) {
             return Err(format!(
-                "system.group0_history was truncated on this node, which therefore cannot continue \
-                 in group 0 {group}. To found a new group 0, {forget}. If other nodes still use \
-                 the present group, remove this host and let it join again with an empty workdir"
+                "system.group0_history was truncated on this node, so the node cannot continue in \
+                 group 0 {group}. To found a new group 0, {forget}. If other nodes still use the \
+                 present group, remove this host and let it join again with an empty workdir"
             ));
         }
         let missed = self.removed_from_its_group();
@@ -142,7 +140,7 @@ impl Node {
             let missed: Vec<_> = missed.iter().map(ToString::to_string).collect();
             return Err(format!(
                 "this node has permanently removed the hosts [{}] and ignores them. Without them, \
-                 group 0 {group} has no majority, and no host that is up takes part in it. To \
+                 group 0 {group} has no majority. No other live host takes part in that group. To \
                  found a new group 0, {forget}. To keep the present group, start its other members \
                  first",
                 missed.join(", ")
@@ -151,10 +149,10 @@ impl Node {
         Ok(())
     }
 
-    /// Returns the permanently removed members that keep this node from continuing in its group 0.
-    /// The list is empty if the remaining voters form a majority. It is also empty if a live host
-    /// takes part in the group: that host may have a newer configuration, in which the removed
-    /// hosts are no longer voters.
+    /// Returns the permanently removed members of this node's group 0, if the group cannot continue
+    /// without them. The list is empty if the remaining voters form a majority. It is also empty if
+    /// a live host takes part in the group: that host may have a newer configuration, in which the
+    /// removed hosts are no longer voters.
     fn removed_from_its_group(&self) -> Vec<HostId> {
         let active = self.group0.raft.as_ref().map(|(id, group)| (*id, group.configuration()));
         let dormant =

@@ -1,5 +1,4 @@
-//! Carries out the recovery plan of an operator. Every survivor stores the plan and performs its
-//! steps.
+//! Carries out the operator's recovery plan. Every survivor stores the plan and performs its steps.
 //!
 //! [`crate::recovery`] decides whether a step is allowed, and which actions it needs. This module
 //! performs these actions.
@@ -127,13 +126,13 @@ impl Node {
         self.watchers.touch();
     }
 
-    /// Applies the remaining entries of the stored Raft log to the schema, even if they may not be
-    /// committed. As in normal operation, a client's change is skipped unless it is based on the
-    /// last command that took effect.
+    /// Applies the remaining entries of the stored Raft log to the schema, including entries that
+    /// are not known to be committed. As in normal operation, a client's change is skipped unless
+    /// it is based on the last command that took effect.
     ///
     /// The stored group 0 history does not change, so that the recovery plan can still be
-    /// withdrawn. The node then returns to its old group 0 and proposes the schema rows that the
-    /// group lacks.
+    /// withdrawn. If the plan is withdrawn, the node returns to its old group 0 and proposes the
+    /// schema rows that the group lacks.
     pub(in crate::node) fn apply_dormant_log(&mut self) {
         let Some((_, stored)) = self.recovery.dormant.clone() else { return };
         let mut history = self.history.clone();
@@ -147,8 +146,8 @@ impl Node {
     }
 
     /// Discards the stored log of the former group 0, because this host joins a group that another
-    /// host has founded. Only the log of the founder counts. If the discarded log contains commands
-    /// that this host has never applied, logs an error for each of them.
+    /// host has founded. Only the log of the founder counts. Reports an error for each discarded
+    /// command that this host has never applied.
     pub(in crate::node) fn discard_dormant_log(&mut self) {
         let Some((group, stored)) = self.recovery.dormant.take() else { return };
         for command in unapplied(&stored) {

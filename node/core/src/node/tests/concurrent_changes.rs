@@ -18,8 +18,9 @@ use std::{collections::BTreeSet, time::Duration};
 const DEPARTURE_LIMIT: Duration = Duration::from_secs(11);
 /// The time limit for a host that joins, which repeats its request.
 const JOIN_LIMIT: Duration = Duration::from_secs(30);
-/// The delays between the two requests, in milliseconds. They cover three cases: both requests
-/// arrive together, the first change is still in progress, or it may already be complete.
+/// The delays between the two requests, in milliseconds. They cover three cases: the second request
+/// arrives together with the first, while the first is in progress, or when the first may already
+/// be complete.
 const GAPS: [u64; 4] = [0, 1, 3, 10];
 /// The number of hosts at the start.
 const HOSTS: u8 = 5;
@@ -107,8 +108,8 @@ fn with_joining_hosts(mut base: World) -> World {
 }
 
 /// Returns a running copy of `base`, in which all hosts know each other. Each host that `changes`
-/// will remove is down, and the other hosts have noticed. The exception is a host that `changes`
-/// also ask to leave by itself: it stays up.
+/// will remove is down, and the other hosts have noticed. But such a host stays up if the other
+/// change decommissions it.
 fn beginning(base: &World, changes: [Change; 2]) -> World {
     let mut world = World::after(base);
     let there = 0..usize::from(HOSTS);
@@ -135,9 +136,9 @@ fn beginning(base: &World, changes: [Change; 2]) -> World {
     world
 }
 
-/// Checks that all running hosts agree on the members of the ring and of group 0. Both must contain
-/// the running hosts and the hosts in `down`, but no host in `gone`. Every running host must be
-/// able to change the schema.
+/// Checks that all running hosts agree on the members of the ring and of group 0. The ring and the
+/// group must both contain the running hosts and the hosts in `down`, but no host in `gone`. Every
+/// running host must be able to change the schema.
 fn end_in_agreement(world: &mut World, down: &[HostId], gone: &[HostId]) {
     world.run(Duration::from_secs(5));
     let is_in = |number: &usize| {

@@ -6,7 +6,7 @@
 //! have the same hosts, all schemas must be equal, and no acknowledged change may be lost.
 //!
 //! The tests try every transaction, not a sample. The number of transactions is not hard-coded: a
-//! test moves the crash to ever later transactions until the host no longer reaches it.
+//! test moves the crash one transaction later in each run, until the scenario ends without a crash.
 
 mod joining;
 mod leaving;
@@ -30,9 +30,10 @@ use std::{
 const DOWNTIME: Duration = Duration::from_millis(300);
 /// How often a test checks for crashed hosts.
 const CHECK_EVERY: Duration = Duration::from_millis(100);
-/// Values for [`Story::checks_per_change`]: clients change the schema at every check for crashed
-/// hosts, or at every fourth check. Each schema change adds transactions, and so more crash points
-/// to test. Tests with very many pairs of crashes therefore use `EACH_FOURTH_CHECK`.
+/// Values for [`Story::checks_per_change`]. A test checks periodically for crashed hosts, and
+/// clients change the schema at every check or at every fourth one. Each schema change adds
+/// transactions, and so more crash points to test. Tests with very many pairs of crashes therefore
+/// use `EACH_FOURTH_CHECK`.
 const EACH_CHECK: usize = 1;
 const EACH_FOURTH_CHECK: usize = 4;
 /// After this time without new schema changes, all hosts have the same schema.
@@ -84,9 +85,10 @@ impl Story {
     }
 
     /// Schedules up to two crashes, one after the other. Each [`Crash`] names a host and the
-    /// transaction in which it crashes. Transactions are counted from now for the first crash, and
-    /// from the first crash for the second. Tests crash two hosts in both orders, and so cover all
-    /// pairs of transactions, even those that the first crash causes.
+    /// transaction in which it crashes. For the first crash, transactions are counted from now. For
+    /// the second, they are counted from the first crash. Tests crash two hosts in both orders, and
+    /// so cover all pairs of transactions, including transactions that happen only because of the
+    /// first crash.
     fn plan(&mut self, crashes: &[Crash]) {
         self.crashes = crashes.to_vec();
         self.before = self.world.hosts.iter().map(|host| host.transactions).collect();
@@ -149,8 +151,8 @@ impl Story {
         self.statements.insert(id, name);
     }
 
-    /// Runs until these hosts are in the ring and see each other, each member of a group 0 knows
-    /// the leader, and all clients have their answers.
+    /// Runs until the cluster has settled: `hosts` are in the ring and see each other. In addition,
+    /// every member of a group 0 must know its leader, and every client must have its answer.
     fn settles(&mut self, hosts: &[usize]) {
         let is_led = |host: &Host| {
             let group = host.node.as_ref().and_then(|node| node.group0.raft.as_ref());
@@ -221,8 +223,8 @@ impl Story {
         }
     }
 
-    /// Checks that exactly these hosts run and have completed the upgrade. The ring and group 0
-    /// must contain exactly these hosts, and their schemas must be equal.
+    /// Checks that `members` are the only running hosts, and that they have completed the upgrade.
+    /// The ring and group 0 must contain exactly these hosts, and their schemas must be equal.
     fn are_one(&self, members: &[usize]) -> Result<(), String> {
         let running: Vec<_> = (0..self.world.hosts.len())
             .filter(|host| self.world.hosts[*host].node.is_some())
@@ -279,8 +281,8 @@ fn survives_each_crash(run: impl Fn(&[Crash]) -> Outcome) {
     }
 }
 
-/// Calls `run` for each pair of transactions on two hosts. One host crashes in its transaction of
-/// the pair, and then the other host does. Each crash can come before or after the transaction is
+/// Calls `run` for each pair of transactions, one on each of two hosts. The hosts crash one after
+/// the other, each in its own transaction. Each crash can come before or after the transaction is
 /// durable, and all four combinations are tested.
 ///
 /// Fails if too few pairs were tested. The minimum is 4 × m × n, where m and n are the transaction
@@ -325,8 +327,8 @@ fn crashes_after(first: usize, second: usize, run: &impl Fn(&[Crash]) -> Outcome
     pairs
 }
 
-/// Returns three hosts with a keyspace before the upgrade. `consistent_cluster_management` is on
-/// from their next start, so the upgrade then begins at once.
+/// Returns three hosts that have a keyspace and are not upgraded. Their next start turns
+/// `consistent_cluster_management` on, and the upgrade then begins at once.
 fn before_the_upgrade() -> World {
     let mut world = with_keyspace(3);
     world.run(Duration::from_secs(1));
@@ -394,8 +396,8 @@ fn two_crashes_of_the_second_and_third_host_during_an_upgrade_are_survived() {
 }
 
 /// The steps of the upgrade in which a host can be interrupted. `EnterSynchronize` and `Finish` are
-/// missing, because each of them is a single transaction. The tests with a crash in each
-/// transaction cover them.
+/// missing, because each of them is a single transaction. Other tests cover these two steps by
+/// crashing a host in each of its transactions.
 const STEPS: [UpgradeStep; 8] = [
     UpgradeStep::AskPeers,
     UpgradeStep::JoinGroup0,
@@ -426,8 +428,8 @@ fn run_until_step(story: &mut Story, host: usize, step: UpgradeStep) {
             }
         }
         // A host performs the step `EarlyFinish` if another host has already completed the upgrade.
-        // So the test lets the upgrade of this host fail in `synchronize`, waits until the other
-        // hosts have completed theirs, and crashes this host. The host then starts again.
+        // So the test makes the upgrade of this host fail in `synchronize`. When the other hosts
+        // have completed the upgrade, this host crashes and starts again.
         UpgradeStep::EarlyFinish => {
             story.run_until(|world| are(world, &[host], UpgradeState::Synchronize));
             story.world.hosts[host]

@@ -215,8 +215,8 @@ fn a_host_that_was_down_learns_later_of_a_removal_by_gossip() {
     are_upgraded(&mut world, &[0, 1, 2]);
 }
 
-/// Returns four hosts before the upgrade, and the id of the last one. The last host was down and
-/// has returned, and only the second host sees it up.
+/// Returns four hosts that are not upgraded, and the id of the last one. The last host was down and
+/// has returned, but only the second host sees it as up.
 fn one_is_back_and_seen_by_one() -> (World, HostId) {
     let mut world = ring(4);
     let back = host(&world, 3);
@@ -230,9 +230,9 @@ fn one_is_back_and_seen_by_one() -> (World, HostId) {
     (world, back)
 }
 
-/// Before the upgrade, host A is asked to remove host B. Host C refuses, because it sees B up. The
-/// removal must then have no effect on any host. If some hosts had already recorded it, gossip
-/// would spread it, and it could not be undone.
+/// Before the upgrade, host A is asked to remove host B. Host C refuses, because it sees B as up.
+/// The removal must then have no effect on any host. If any host had already recorded the removal,
+/// gossip would spread that record, and the removal could not be undone.
 #[test]
 fn a_refused_removal_by_gossip_has_no_effect_on_any_host() {
     let (mut world, back) = one_is_back_and_seen_by_one();
@@ -248,7 +248,7 @@ fn a_refused_removal_by_gossip_has_no_effect_on_any_host() {
 }
 
 /// Before the upgrade, a request to remove host D names host B in `ignore`, as if B were down. B is
-/// up, so it must be asked for its agreement anyway. B sees D alive, so the removal must be
+/// up, so it must be asked for its agreement anyway. B sees D as up, so the removal must be
 /// refused.
 #[test]
 fn a_live_host_must_agree_to_a_removal_although_the_request_ignores_it() {
@@ -381,8 +381,9 @@ fn a_leader_that_enters_recovery_transfers_leadership() {
     goes_on_without(&mut world, gone, &others[1..]);
 }
 
-/// A removed host asks to be added to group 0 again. The member that it asks does not know of the
-/// removal yet, and forwards the request to the leader. The leader must refuse it.
+/// A removed host asks to be added to group 0 again. It contacts a member that does not know of the
+/// removal yet, and this member forwards the request to the leader. The leader must refuse the
+/// request.
 #[test]
 fn a_removed_host_is_not_added_again_through_an_unaware_member() {
     let mut world = upgraded(3);
@@ -491,8 +492,8 @@ fn leads(world: &World, number: usize) -> bool {
     world.node(number).group0.is_leader()
 }
 
-/// The leader of group 0 hands over leadership while another voter is in recovery. That voter is
-/// up, and the leader may still count it as recently active, but it takes no part in the group.
+/// The leader of group 0 hands over leadership while another voter is in recovery. That voter takes
+/// no part in the group, although it is up and the leader may still count it as recently active.
 /// Leadership must pass to a different voter.
 #[test]
 fn leadership_is_transferred_only_to_a_member_that_takes_part() {
@@ -518,8 +519,8 @@ fn leadership_is_transferred_only_to_a_member_that_takes_part() {
 }
 
 /// A host leaves the cluster, but crashes before it can tell any other host. It never starts again,
-/// and the upgrade of the other hosts waits for it. They must be able to remove it, and must then
-/// complete the upgrade (seed 84239 of the simulator).
+/// and the upgrade of the other hosts waits for it. The other hosts must be able to remove it, and
+/// must then complete the upgrade (seed 84239 of the simulator).
 #[test]
 fn a_host_that_crashed_while_leaving_can_be_removed_during_the_upgrade() {
     let mut world = with_keyspace(4);

@@ -58,8 +58,8 @@ fn watch(world: &mut World, time: Duration) {
 }
 
 /// A member of group 0 starts with old data, for example because a person has restored its volume.
-/// The data lacks log entries that the member had acknowledged. The member must notice that from
-/// the leader's messages, and must end its process.
+/// The data lacks log entries that the member had acknowledged. The member must detect the loss
+/// from the leader's messages, and must end its process.
 #[test]
 #[should_panic(expected = "has lost entries of the log of group 0 that it had acknowledged")]
 fn a_member_with_outdated_data_exits_with_the_reason() {

@@ -1,6 +1,6 @@
-//! Tests operator epochs: a request must have no effect if another operator has taken over since it
-//! was sent. Also tests restart requests: each names a gossip generation, and must end only the
-//! process with that generation.
+//! Tests operator epochs: a request must have no effect if another operator has taken over after
+//! the request was sent. Also tests restart requests: each names a gossip generation, and must end
+//! only the process with that generation.
 
 use super::world::{World, settings};
 use crate::{

@@ -1,6 +1,6 @@
-//! Tests the last part of the upgrade, which needs every node. For example, the upgrade of one node
-//! fails shortly before the end while the node stays up, or schema rows arrive after the nodes have
-//! compared their schemas.
+//! Tests the last part of the upgrade, which needs every node. In some tests, the upgrade of one
+//! node fails shortly before the end, but the node stays up. In others, schema rows arrive after
+//! the nodes have compared their schemas.
 
 use super::{
     agree, has_table, is_final, recovery::ENTER, report, upgrade, with_keyspace, world::World,
@@ -71,7 +71,7 @@ pub(super) fn rows_of_elsewhere(tables: &[&str], comment: usize) -> Rows {
 }
 
 /// Returns three hosts. The upgrade of the second one fails right before `synchronize`, but the
-/// host still serves clients. The others wait for it in `synchronize`.
+/// host still serves clients. The other two hosts wait for it in `synchronize`.
 fn one_fails_and_stays() -> World {
     let mut world = with_keyspace(3);
     upgrade(&mut world);

@@ -1,5 +1,6 @@
-//! Tests that nodes refuse all requests, Raft messages and gossip of removed hosts. Also tests that
-//! hosts of a former group 0 can change neither the schema nor the members of the present group.
+//! Tests that nodes refuse everything that a removed host sends: requests, Raft messages and
+//! gossip. Also tests that hosts of a former group 0 can change neither the schema nor the members
+//! of the present group.
 
 use super::{
     manual_recovery::{FORGET_DISCOVERY, FORGET_GROUP},
@@ -168,9 +169,9 @@ fn is_refused(
     }
 }
 
-/// Checks that host `to` refuses every request and message of a removed host, without any effect.
-/// The refusal must say that the host was removed. This must also be so if the removed host claims
-/// to be in the present group 0 or in a newer one.
+/// Checks that host `to` refuses every request and message from a removed host, and that they
+/// change nothing. The refusal must say that the host was removed. This must hold even if the
+/// removed host claims to be in the present group 0 or in a newer one.
 fn is_refused_as_removed(world: &mut World, to: usize, sender: &Sender, messages: &[Message]) {
     let gone = sender.endpoint.host;
     let is_removal = |refusal: &Refusal| CallError::Refused(refusal.clone()).is_removal_of(gone);
@@ -306,8 +307,8 @@ const fn expected(request: &PeerRequest) -> Expected {
     }
 }
 
-/// Whether the reply shows `sender` that `node` is in another group 0. As an exception, also true
-/// for a refusal to replace a live host, although that reply names no group.
+/// Whether `sender` can tell from the reply that `node` is in a different group 0. As an exception,
+/// also returns true for a refusal to replace a live host, although that reply names no group.
 fn names_the_group_of(node: &Node, sender: &Node, reply: &PeerReply) -> bool {
     let ours = (node.group0.joining.group(), node.local.incarnation());
     let why_foreign = |state: &StateReply| {
@@ -333,9 +334,9 @@ fn requests_from_a_host_of_an_earlier_group_change_nothing() {
     let sender = Sender::new(&world, 1, 0, 2);
     let (former, present) = (sender.group, world.node(0).group0.joining.group());
     assert_ne!(Some(former), present);
-    // A discovery request makes the receiver store any new information about the ring. Send one
-    // now, before the state is saved in `before`. Otherwise, the first discovery request in the
-    // loop would change the state.
+    // A discovery request makes the receiver store any new information about the ring. Send such a
+    // request now, before the receiver's data is copied to `before`. Otherwise, the first discovery
+    // request in the loop would change that data.
     world.ask(
         0,
         sender.header.clone(),
@@ -392,9 +393,9 @@ fn a_host_of_an_earlier_group_learns_of_the_new_one_by_gossip() {
     assert!(has(0, "present") && !has(0, "former") && has(2, "former") && !has(2, "present"));
 }
 
-/// A host is removed, and afterwards a new host joins, which does not know of the removal. Then the
-/// removed host returns and contacts the new host first. The new host must learn of the removal
-/// from the other hosts.
+/// A host is removed. Afterwards a new host joins, unaware of the removal. Then the removed host
+/// returns and contacts the new host first. The new host must learn of the removal from the other
+/// hosts.
 #[test]
 fn a_new_host_learns_of_earlier_removals() {
     let mut world = upgraded(3);

@@ -17,9 +17,9 @@ use std::{collections::BTreeSet, time::Duration};
 
 const LIMIT: Duration = Duration::from_secs(30);
 
-/// The first configured seed has lost its data. It starts anew, learns of the existing ring, and
-/// restarts while all other hosts are down. It must not found a second ring, although no host
-/// answers (seed 2230 of the simulator with `WITH=disaster`).
+/// The first configured seed has lost its data. It starts empty and learns of the existing ring.
+/// Then it restarts while all other hosts are down. It must not found a second ring, although no
+/// host answers (seed 2230 of the simulator with `WITH=disaster`).
 #[test]
 fn a_seed_that_has_learned_of_a_ring_founds_no_other_one() {
     let mut base = three_and_a_fourth();
@@ -55,8 +55,8 @@ fn the_first_seed_founds_no_ring_while_hosts_are_restarting() {
     ends_with_four(&mut world, &[]);
 }
 
-/// The first configured seed starts without data while the host names of other seeds cannot be
-/// resolved, because their pods are being recreated. It must not found a second ring.
+/// The first configured seed starts without data. The DNS names of the other seeds do not resolve,
+/// because their pods are being recreated. The first seed must not found a second ring.
 #[test]
 fn the_first_seed_founds_no_ring_while_seed_names_cannot_be_resolved() {
     let mut base = three_and_a_fourth();
@@ -125,7 +125,7 @@ fn the_first_seed_founds_no_ring_if_another_joining_host_knows_one() {
 
 /// A new host has the smallest host id and is the first configured seed. The other hosts are
 /// upgrading or have completed the upgrade. The new host must join their ring and their group 0,
-/// and must found neither.
+/// and must not found a ring or a group of its own.
 #[test]
 fn a_joining_host_with_the_smallest_id_founds_no_second_group() {
     let base = three_and_a_fourth();
@@ -146,8 +146,8 @@ fn a_joining_host_with_the_smallest_id_founds_no_second_group() {
 }
 
 /// A member of the ring approves the join of a new host, but no gossip arrives. The new host must
-/// wait until gossip shows that member in the ring. Otherwise, the new host would consider itself
-/// the only host of the ring (seed 71797 of the simulator).
+/// wait until it learns by gossip that the approving member is in the ring. Otherwise, the new host
+/// would consider itself the only host of the ring (seed 71797 of the simulator).
 #[test]
 fn an_approved_host_waits_until_gossip_shows_another_host_in_the_ring() {
     let mut world = World::new(2);

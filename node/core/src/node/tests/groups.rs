@@ -1,5 +1,5 @@
-//! Tests that a cluster has only one group 0. Removed members, hosts of other clusters, late
-//! snapshots and the loss of the founder must not lead to a second group.
+//! Tests that a cluster has only one group 0. None of these may lead to a second group: removed
+//! members, hosts of other clusters, late snapshots, or the loss of the founder.
 
 use super::{
     KEYSPACE, agree, has_table, is_final, proceed, report, ring, roll, upgrade, upgraded,
@@ -135,8 +135,8 @@ fn a_node_without_a_group_refuses_requests_about_one() {
     assert!(world.run_until(LIMIT, is_final), "{}", report(&world));
 }
 
-/// Returns three hosts, of which the last one is down. Meanwhile, the log of the others has grown,
-/// and they have compacted it. So the last host needs a snapshot.
+/// Returns three hosts, of which the last one is down. While it was down, the other two appended to
+/// their Raft log and compacted it. So the last host needs a snapshot.
 fn one_needs_a_snapshot() -> World {
     let mut world = upgraded(3);
     world.crash(2);
@@ -230,9 +230,9 @@ fn a_snapshot_can_arrive_twice() {
     }
 }
 
-/// The founder of group 0 goes down after only one other host has learned of the group. The
-/// remaining hosts must not found a second group, and must refuse to remove the founder. When the
-/// founder returns, they must join its group.
+/// The founder of group 0 goes down when just one other host knows of the group. The remaining
+/// hosts must not found a second group, and must refuse to remove the founder. When the founder
+/// returns, they must join its group.
 #[test]
 fn no_second_group_forms_if_the_founder_goes_down_early() {
     let mut world = ring(4);

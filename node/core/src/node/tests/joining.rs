@@ -1,6 +1,6 @@
-//! Tests the first boot of new hosts: when they may join the cluster, and that they get the whole
-//! schema. If a new host dies before it has joined, the upgrade may wait for it, so the other hosts
-//! must be able to remove it.
+//! Tests the first boot of new hosts: when they may join the cluster, and whether they get the
+//! whole schema. If a new host dies before it has joined, the upgrade may wait for it, so the other
+//! hosts must be able to remove it.
 
 use super::{
     KEYSPACE, agree, has_table, is_final, proceed,
@@ -30,8 +30,8 @@ pub(super) fn create(name: &str) -> String {
     format!("CREATE TABLE ks.{name} (a int PRIMARY KEY)")
 }
 
-/// Returns three running hosts with a table, before the upgrade, and a fourth host that has never
-/// run. `consistent_cluster_management` is on from the next start of each host.
+/// Returns three running hosts that have a table and are not upgraded, and a fourth host that has
+/// never run. The next start of each host turns `consistent_cluster_management` on.
 pub(super) fn three_and_a_fourth() -> World {
     let mut world = World::new(4);
     (0..3).for_each(|host| world.start(host));
@@ -184,7 +184,7 @@ fn a_waiting_host_does_not_become_a_member_by_a_shutdown() {
     ends_with_four(&mut world, &[]);
 }
 
-/// A new host waits to join while another node pushes schema rows to it. Once the new host has
+/// A new host waits to join while another node pushes schema rows to it. After the new host has
 /// joined, its schema must not contain these rows, because the log of group 0 may lack them. For
 /// example, a node in recovery pushes its changes to all hosts that it knows (seed 218 of the
 /// simulator).
@@ -447,8 +447,8 @@ fn no_step_of_a_join_overwrites_the_stored_recovery_state() {
     }
 }
 
-/// Returns a cluster with a dead fourth host, and the id of that host. The fourth host had
-/// permission to join through gossip, and died before it was in the ring.
+/// Returns a cluster with a dead fourth host, and the id of that host. The fourth host was approved
+/// to join through gossip, but died before it entered the ring.
 fn dies_while_joining(base: &World) -> (World, HostId) {
     let mut world = World::after(base);
     world.hosts.iter_mut().for_each(|host| host.settings.hold = true);
@@ -604,7 +604,7 @@ fn a_member_can_restart_while_another_host_joins() {
     }
 }
 
-/// A new host wants to join a group 0 that has no majority. The status of the new host must say so
+/// A new host tries to join a group 0 that has no majority. The status of the new host must say so
 /// and name the voter that seems dead.
 #[test]
 fn a_joining_host_names_the_voters_that_are_down_without_quorum() {
@@ -634,7 +634,7 @@ fn a_joining_host_names_the_voters_that_are_down_without_quorum() {
 
 /// A cluster has one host, which has completed the upgrade. A second host is joining and already
 /// has a snapshot of group 0. Then the first host is put into recovery, changes the schema and
-/// leaves recovery. Both hosts must complete the upgrade, and must not wait for each other forever
+/// leaves recovery. Both hosts must complete the upgrade instead of waiting for each other forever
 /// (seed 4334 of the simulator).
 #[test]
 fn a_join_completes_although_the_only_upgraded_member_was_in_recovery() {

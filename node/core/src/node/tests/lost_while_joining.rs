@@ -1,5 +1,5 @@
-//! Tests a new host at every point of its join: what its clients see, and what it leaves behind in
-//! the cluster if it is permanently lost at that point.
+//! Tests a new host at every point of its join. The tests check what its clients see, and what
+//! remains in the cluster if the host is permanently lost at that point.
 
 use super::{
     agree, has_table, is_final,
@@ -114,8 +114,8 @@ fn the_status_says_that_a_schema_does_not_arrive() {
 }
 
 /// While a new host is joining, the only member of the cluster is put into recovery and changes the
-/// schema. Once both hosts have completed the upgrade, the new host must have this change, although
-/// its snapshot of group 0 is older.
+/// schema. After both hosts have completed the upgrade, the new host must have this change,
+/// although its snapshot of group 0 predates the change.
 ///
 /// In the first case, the new host has installed the snapshot, but its join requests get lost (seed
 /// 74164 of the simulator). In the second case, the new host crashes right after it has stored
@@ -207,9 +207,9 @@ fn is_lost(world: &mut World, by: usize, at: &str) -> Known {
         world.run_until(LIMIT, |world| (0..3).all(|host| !world.node(host).cluster.is_up(lost))),
         "{at}"
     );
-    // If any other host knows the lost host, wait until all of them do, because any of them may be
-    // asked to remove it. Gossip reports a dead host only in periodic messages, so this takes some
-    // seconds.
+    // If one remaining host knows of the lost host, wait until all remaining hosts do, because the
+    // request to remove it may go to any of them. Gossip reports a dead host only in periodic
+    // messages, so this takes some seconds.
     world.run(Duration::from_secs(8));
     let known = (0..3).map(|host| known_to(world.node(host), lost)).max().unwrap();
     match remove(world, by, lost) {
@@ -244,9 +244,9 @@ fn started(base: &World) -> World {
 }
 
 /// Repeats the join of a fourth host, and permanently stops the host at a different point each
-/// time. The points are right before and right after each of its transactions is durable, and after
-/// each input that it processes. Each run then removes the lost host and calls `go_on`. Returns
-/// what the other hosts knew of the lost host right before each removal.
+/// time. The host is stopped right before each of its transactions becomes durable, right after
+/// that, and after each input that it processes. Each run then removes the lost host and calls
+/// `go_on`. Returns what the other hosts knew of the lost host right before each removal.
 fn is_lost_at_each_moment(
     base: &World,
     mut go_on: impl FnMut(&mut World, &str),
@@ -295,8 +295,8 @@ fn a_host_lost_while_joining_blocks_nobody_and_can_be_removed() {
     );
 }
 
-/// Before the upgrade, a new host is permanently lost at any moment of its join. After the other
-/// hosts have removed it, they must be able to complete the upgrade.
+/// Before the upgrade, a new host is permanently lost during its join. The test tries every moment
+/// of the join. After the other hosts have removed it, they must be able to complete the upgrade.
 #[test]
 fn a_host_lost_while_joining_does_not_block_the_upgrade() {
     let mut base = three_and_a_fourth();

@@ -33,7 +33,7 @@ fn destroy(world: &mut World, lost: &[usize]) {
     world.run(Duration::from_secs(4));
 }
 
-/// Removes the lost hosts by requests to one survivor. Each request names all lost hosts in
+/// Asks one survivor to remove each of the lost hosts. Each request names all lost hosts in
 /// `ignore`, because none of them can agree to the removal of another one.
 fn remove(world: &mut World, by: usize, lost: &[usize]) {
     let hosts: Vec<_> = lost.iter().map(|number| host(world, *number)).collect();
@@ -86,9 +86,9 @@ fn are_final(world: &World, live: &[usize]) -> bool {
     live.iter().all(|number| world.node(*number).upgrade_state() == UpgradeState::PostRaft)
 }
 
-/// One host is lost during the upgrade, and a person recovers the others by CQL. They must then
-/// complete the upgrade. When the lost host returns, they must ignore it. See scenarios 46 and 50
-/// in `docs/contributing/scenarios.md`.
+/// One host is lost during the upgrade, and a person recovers the survivors with CQL statements.
+/// The survivors must then complete the upgrade. When the lost host returns, they must ignore it.
+/// See scenarios 46 and 50 in `docs/contributing/scenarios.md`.
 #[test]
 fn a_stalled_upgrade_completes_after_a_manual_recovery() {
     let mut world = with_keyspace(3);
@@ -112,9 +112,9 @@ fn a_stalled_upgrade_completes_after_a_manual_recovery() {
     assert!(world.node(0).cluster.hosts().len() == 1);
 }
 
-/// Three of five hosts are lost after the upgrade, and a person recovers the others by CQL. The two
-/// survivors must be able to remove the lost hosts and to form a new group 0. See scenario 49 in
-/// `docs/contributing/scenarios.md`.
+/// Three of five hosts are lost after the upgrade, and a person recovers the other two with CQL
+/// statements. These two survivors must be able to remove the lost hosts and to form a new group 0.
+/// See scenario 49 in `docs/contributing/scenarios.md`.
 #[test]
 fn two_of_five_hosts_form_a_new_group_after_a_manual_recovery() {
     let mut world = upgraded(5);
@@ -227,8 +227,8 @@ fn a_host_whose_group_id_was_deleted_does_not_rejoin_that_group() {
 }
 
 /// A host has been in two successive groups, and a person has deleted its stored group id both
-/// times. The host must not rejoin the first group 0, although it remembers only the id of the
-/// second.
+/// times. The host must not rejoin the first group 0 either, even though it remembers only the id
+/// of the second group.
 #[test]
 fn a_host_rejoins_neither_of_two_groups_that_it_has_forgotten() {
     let mut world = upgraded(3);
@@ -278,9 +278,9 @@ fn the_recovery_leader_keeps_its_upgrade_state_over_a_later_recovery() {
     assert_eq!(world.node(0).upgrade_state(), UpgradeState::Synchronize);
 }
 
-/// A node in recovery must refuse to delete the id of a group that other nodes still use. Without
-/// this id, the node would leave recovery without a group. It would then change the schema through
-/// gossip, while the others change it through Raft.
+/// A node in recovery must refuse to delete the id of a group that other nodes still use. If it
+/// deleted the id, the node would have no group after the recovery. It would then change the schema
+/// through gossip, while the others change it through Raft.
 #[test]
 fn a_host_in_recovery_cannot_delete_the_id_of_a_group_that_others_use() {
     let mut world = upgraded(3);
@@ -414,9 +414,9 @@ fn a_host_that_forgot_its_group_during_the_upgrade_does_not_rejoin_it() {
     );
 }
 
-/// Each new group 0 gets a number, its incarnation. That number must be higher than the number of
-/// every earlier group that a member of the new group remembers. Here, the founder of the new group
-/// was in no group before and remembers none.
+/// Each new group 0 gets a number, its incarnation. It must be higher than every earlier
+/// incarnation that any member of the new group remembers. In this test, the founder of the new
+/// group was never in a group, so it remembers no incarnation.
 #[test]
 fn the_incarnation_grows_although_the_founder_was_in_no_group() {
     let mut world = super::ring(3);
@@ -466,10 +466,10 @@ fn discovery_continues_after_its_table_was_truncated() {
     assert!(world.run_until(LIMIT, super::is_final), "{}", report(&world));
 }
 
-/// A host is lost during the upgrade, and the survivors are recovered by CQL. Nobody has truncated
-/// `system.discovery`, so the survivors still remember the lost host from their search for the old
-/// group 0. They must form a new group without waiting for the lost host. See scenario 50 in
-/// `docs/contributing/scenarios.md`.
+/// A host is lost during the upgrade, and a person recovers the survivors with CQL statements.
+/// Nobody has truncated `system.discovery`, so the survivors still remember the lost host from
+/// their search for the old group 0. They must form a new group without waiting for the lost host.
+/// See scenario 50 in `docs/contributing/scenarios.md`.
 #[test]
 fn a_lost_host_that_discovery_remembers_does_not_block_a_new_group() {
     for (lost, point) in
@@ -594,8 +594,8 @@ fn led_by_the_first(world: &mut World, live: [usize; 2]) {
 }
 
 /// A person chooses the host with the older schema as `recovery_leader`, and this host founds the
-/// new group. Changes that the other survivor has applied must be kept, even if that survivor
-/// crashes during the recovery. See scenario 48 in `docs/contributing/scenarios.md`.
+/// new group. The new group must keep the changes that the other survivor has applied, even if that
+/// survivor crashes during the recovery. See scenario 48 in `docs/contributing/scenarios.md`.
 #[test]
 fn applied_changes_are_kept_although_the_recovery_leader_lacks_them() {
     for crash in [
@@ -627,7 +627,7 @@ fn applied_changes_are_kept_although_the_recovery_leader_lacks_them() {
 /// After the loss of a majority, one survivor has an acknowledged schema change in its log, but
 /// does not know that the change is committed. If a person names this host as `recovery_leader`, as
 /// documented, the change must be kept. If the person names the other survivor, the change is
-/// discarded, and the first host logs that.
+/// discarded, and the survivor that had the change logs an error.
 #[test]
 fn the_recovery_leader_applies_its_log_to_the_end() {
     for (is_named, upgrade_state) in [true, false]
@@ -636,8 +636,8 @@ fn the_recovery_leader_applies_its_log_to_the_end() {
     {
         let (mut world, plan) = with_an_entry_that_nobody_left_knows_to_be_committed();
         let (has_it, behind) = (plan.live[0], plan.live[1]);
-        // Test the survivors in both upgrade states, because a voter of the group may not have
-        // completed the upgrade yet.
+        // Test the survivors both in `synchronize` and after the upgrade, because a voter of the
+        // group may not have completed the upgrade yet.
         let row = (Table::Local, crate::node::local::key::UPGRADE_STATE.into());
         plan.live.iter().for_each(|number| {
             drop(world.hosts[*number].store.insert(row.clone(), upgrade_state.name().into()));

@@ -1,6 +1,6 @@
-//! Tests schema rows that are too large for a command of group 0. A node must refuse changes with
-//! such rows before the upgrade, too. If an earlier release has accepted such rows, the upgrade
-//! must not silently lose them.
+//! Tests schema rows that are too large for a command of group 0. Even before the upgrade, a node
+//! must refuse changes that contain such rows. If an earlier release has accepted such rows, the
+//! upgrade must not silently lose them.
 
 use super::{
     agree, finish::rows_of_elsewhere, has_table, is_final, recovery, report, upgrade, upgraded,

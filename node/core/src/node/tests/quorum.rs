@@ -1,6 +1,6 @@
-//! Tests clusters with too few live hosts for the upgrade, or for a majority of group 0. The tests
-//! check how long operations wait, what they report, how often they retry, and how soon a shutdown
-//! ends them.
+//! Tests clusters that have too few live hosts to complete the upgrade or to form a majority of
+//! group 0. The tests check how long operations wait, what they report, how often they retry, and
+//! how soon a shutdown ends them.
 
 use super::{
     has_table, is_final,

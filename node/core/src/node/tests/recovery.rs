@@ -45,9 +45,9 @@ fn ends_final_with(world: &mut World, tables: &[&str]) {
     }
 }
 
-/// One host of an upgraded cluster is in recovery and changes the schema, while the others cannot
-/// receive the change. When the host leaves recovery, it must continue at the upgrade state
-/// `synchronize`, not at `use_pre_raft_procedures`. Its change must then reach all hosts.
+/// One host of an upgraded cluster is in recovery and makes a schema change, which cannot reach the
+/// other hosts. When the host leaves recovery, it must continue at the upgrade state `synchronize`,
+/// not at `use_pre_raft_procedures`. Its change must then reach all hosts.
 ///
 /// Covers scenarios 35, 57 and 74 of `docs/contributing/scenarios.md`.
 #[test]

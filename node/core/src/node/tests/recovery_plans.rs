@@ -1,5 +1,5 @@
-//! Tests recoveries that follow a plan of the operator. As the operator does, most tests send each
-//! step of the plan to every survivor, and repeat it until it is done.
+//! Tests recoveries that follow the operator's recovery plan. Most tests act like the operator:
+//! they send each step of the plan to every survivor, and resend the step until it is done.
 
 use super::{
     agree, has_table,
@@ -249,9 +249,9 @@ pub(super) fn incarnations(world: &World, live: &[usize]) -> Vec<Incarnation> {
     live.iter().map(|number| world.node(*number).local.incarnation()).collect()
 }
 
-/// The lost hosts of a recovery plan return before the survivors have deleted their group 0, and
-/// the plan is withdrawn. The cluster must then continue as before. It must keep the schema change
-/// that was acknowledged before the loss.
+/// A recovery plan excludes the lost hosts, but they return before the survivors have deleted their
+/// group 0. The plan is then withdrawn. The cluster must then continue as before. It must keep the
+/// schema change that was acknowledged before the loss.
 ///
 /// Covers scenario 78 of `docs/contributing/scenarios.md`.
 #[test]
@@ -283,9 +283,9 @@ fn a_recovery_plan_can_be_withdrawn_when_the_lost_hosts_return() {
     assert!(refused.contains("withdrawn"), "{refused}");
 }
 
-/// During a planned recovery, a survivor applies a log entry that was never committed. Then the
-/// plan is withdrawn, and group 0 commits another command in the place of that entry. In the end,
-/// all hosts must have the same history and schema.
+/// While following a recovery plan, a survivor applies a log entry that was never committed. Then
+/// the plan is withdrawn, and group 0 commits another command in the place of that entry. In the
+/// end, all hosts must have the same history and schema.
 #[test]
 fn an_entry_applied_by_a_withdrawn_plan_is_in_no_history() {
     let mut world = upgraded(5);
@@ -334,9 +334,9 @@ fn an_entry_applied_by_a_withdrawn_plan_is_in_no_history() {
     assert!((0..5).all(|number| history(number) == history(rest[1])), "one has another history");
 }
 
-/// During a planned recovery, a survivor crashes in one of its transactions, before or after the
-/// transaction is durable. The recovery must still succeed. It must keep the schema change that was
-/// acknowledged before the loss of the other hosts.
+/// While following a recovery plan, a survivor crashes in one of its transactions, before or after
+/// the transaction is durable. The recovery must still succeed. It must keep the schema change that
+/// was acknowledged before the loss of the other hosts.
 #[test]
 fn a_crash_in_any_transaction_of_a_recovery_is_survived() {
     for victim in 0..2 {
@@ -362,8 +362,9 @@ fn a_crash_in_any_transaction_of_a_recovery_is_survived() {
     }
 }
 
-/// During a planned recovery, one of the survivors is permanently lost, after any of the steps. A
-/// new plan with a higher number must then complete the recovery with the remaining survivors.
+/// One survivor is permanently lost after a step of the recovery plan. The test repeats this for
+/// different steps. A new plan with a higher number must then complete the recovery with the
+/// remaining survivors.
 #[test]
 fn a_new_plan_completes_the_recovery_after_a_survivor_is_lost() {
     type Part = fn(&Plan, &mut World);
@@ -394,9 +395,9 @@ fn a_new_plan_completes_the_recovery_after_a_survivor_is_lost() {
     }
 }
 
-/// A planned recovery creates a second group 0, but its founder is lost before any other host
-/// learns of the group. The next plan creates a third group. Its incarnation, a number that grows
-/// with each recovery, must be higher than that of the lost second group.
+/// A recovery plan creates a second group 0, but its founder is lost before any other host learns
+/// of the group. The next plan creates a third group. The third group must have a higher
+/// incarnation than the second. The incarnation is a number that grows with each recovery.
 #[test]
 fn a_new_group_exceeds_the_incarnation_of_a_lost_founder() {
     let mut world = upgraded(5);
@@ -427,8 +428,8 @@ fn a_new_group_exceeds_the_incarnation_of_a_lost_founder() {
     );
 }
 
-/// The upgrade stalls, because a host is permanently lost in the middle of it. A recovery plan
-/// without that host must complete the upgrade.
+/// The upgrade stalls, because a host is permanently lost midway. A recovery plan that excludes
+/// this host must complete the upgrade.
 #[test]
 fn a_recovery_plan_completes_a_stalled_upgrade() {
     for point in [Point::Founded, Point::Joining, Point::Configuration, Point::Synchronize] {
@@ -548,9 +549,9 @@ fn recovery_steps_out_of_order_are_refused() {
     world.execute(1, "CREATE TABLE ks.t (a int PRIMARY KEY)");
 }
 
-/// A recovery plan is interrupted after one of the two survivors has performed the step `Fence`. So
-/// only that survivor ignores the lost hosts when they return. After the step `LiftFence`, all
-/// hosts must have the same schema again.
+/// A recovery plan is interrupted after one of the two survivors has performed the step `Fence`.
+/// When the lost hosts return, that survivor ignores them, but the other survivor does not. After
+/// the step `LiftFence`, all hosts must have the same schema again.
 ///
 /// Covers scenario 63 of `docs/contributing/scenarios.md`.
 #[test]
@@ -576,9 +577,9 @@ fn a_fence_on_only_one_survivor_can_be_lifted() {
     agree(&mut world);
 }
 
-/// During a planned recovery, a person deletes the history of group 0 on one survivor. Without its
-/// history, this survivor cannot continue in its group. When the plan is withdrawn, this survivor
-/// must stay in recovery, and the others must continue without it.
+/// While a recovery plan is in progress, a person deletes the history of group 0 on one survivor.
+/// Without its history, this survivor cannot continue in its group. When the plan is withdrawn,
+/// this survivor must stay in recovery, and the others must continue without it.
 #[test]
 fn a_plan_can_be_withdrawn_although_one_survivor_must_stay_in_recovery() {
     let mut world = upgraded(5);
@@ -601,7 +602,7 @@ fn a_plan_can_be_withdrawn_although_one_survivor_must_stay_in_recovery() {
     assert!(refused.contains("group0_history was truncated"), "{refused}");
 }
 
-/// During a planned recovery, the survivors have deleted their old group 0 and have no new one yet.
+/// Following a recovery plan, the survivors have deleted their old group 0 and have no new one yet.
 /// Then the lost hosts return and report the old group. The survivors must not join it again.
 ///
 /// Covers scenario 64 of `docs/contributing/scenarios.md`.
@@ -630,8 +631,8 @@ fn survivors_do_not_rejoin_the_group_that_they_have_deleted() {
     );
 }
 
-/// After a recovery plan was made, the lost hosts return, commit a schema change together with one
-/// survivor, and are lost again. The recovery must keep that change.
+/// The lost hosts return after a recovery plan was made. Together with one survivor they commit a
+/// schema change, and then they are lost again. The recovery must keep that change.
 ///
 /// Covers scenario 77 of `docs/contributing/scenarios.md`.
 #[test]

@@ -1,5 +1,5 @@
-//! Tests requests that a node must refuse, and requests that only people send. A refusal must name
-//! its reason and change nothing.
+//! Tests requests that a node must refuse, and requests that come only from a person. A refusal
+//! must name its reason and change nothing.
 
 use super::{report, ring, upgraded, world::World};
 use crate::{

@@ -6,8 +6,8 @@ use std::{net::SocketAddr, time::Duration};
 
 const LIMIT: Duration = Duration::from_secs(30);
 
-/// Stops a host, deletes its data and returns its host id. The next start with the same settings
-/// then creates a new host.
+/// Stops a host, deletes its data and returns its host id. When the node next starts with the same
+/// settings, it is a new host.
 fn lose(world: &mut World, number: usize) -> HostId {
     let lost = world.node(number).host;
     world.crash(number);
@@ -89,8 +89,8 @@ fn a_lost_first_seed_can_be_replaced() {
 
 /// The first configured seed has lost its data and starts again without `replace_node_first_boot`.
 /// It has no other seed to contact, but the members of the existing ring still contact its address.
-/// It must not found a second ring. If the cluster is upgraded, the seed joins as a new host. If
-/// not, the members refuse it, and the refusal names the lost host that it must replace.
+/// The seed must not found a second ring. If the cluster is upgraded, the seed joins as a new host.
+/// If not, the members refuse the join and name the lost host that the seed must replace.
 #[test]
 fn a_lost_first_seed_founds_no_second_ring() {
     let mut world = upgraded(3);

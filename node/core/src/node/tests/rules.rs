@@ -1,6 +1,6 @@
-//! Tests individual rules of a node's behaviour, whose violation a test of a whole upgrade would
-//! seldom notice. The patches in `tests/mutants` break some of these rules on purpose, and a test
-//! of this module must then fail.
+//! Tests individual rules of a node's behaviour. A test of a whole upgrade would seldom notice if
+//! one of these rules were broken. The patches in `tests/mutants` break some of these rules on
+//! purpose, and a test of this module must then fail.
 
 use super::{KEYSPACE, has_table, is_final, report, ring, upgrade, upgraded, world::World};
 use crate::{
@@ -227,9 +227,9 @@ fn an_upgraded_member_accepts_snapshots_only_from_upgraded_ones() {
     }
 }
 
-/// Returns a snapshot from `leader` for the host `to`: its group, the message that announces it,
-/// and its content. The snapshot is newer than the log of the receiver. It contains schema rows
-/// that no host of the tested cluster has.
+/// Builds a snapshot that `leader` sends to the host `to`. Returns the group id, the message that
+/// announces the snapshot, and the snapshot's content. The snapshot is newer than the log of the
+/// receiver. It contains schema rows that no host of the tested cluster has.
 fn snapshot_of(
     leader: &Node,
     to: &Node,
@@ -322,7 +322,7 @@ fn restart_in(world: &mut World, upgrade_state: Option<UpgradeState>) {
 }
 
 /// Returns three hosts. The first one is the first configured seed and has not started yet. Host
-/// `member` is in a ring, and the remaining host is in none.
+/// `member` is in a ring, and the remaining host has not joined any ring.
 fn ring_beside_the_first_seed(member: usize) -> World {
     let mut world = World::new(3);
     let addresses: Vec<_> =
@@ -349,8 +349,8 @@ fn one_host_without_a_ring_does_not_let_the_first_seed_found_another() {
     world.cut(2, &[0, 1]);
     world.start(0);
     world.run(Duration::from_secs(1));
-    // Gossip shows the first host that a member is already in a ring. That member then stays
-    // unreachable for longer than the first host would normally wait before founding a ring.
+    // The first host learns by gossip that another host is already in a ring. That other host then
+    // stays unreachable for longer than the first host would normally wait before founding a ring.
     world.cuts.remove(&(0, 2));
     assert!(
         world.run_until(LIMIT, |world| world.node(0).cluster.endpoints().contains_key(&member))

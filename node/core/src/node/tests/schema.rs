@@ -69,8 +69,8 @@ fn changes_by_gossip_at_one_instant_have_distinct_timestamps() {
 }
 
 /// A host whose clock is ten minutes fast creates a table. Another host drops that table, before or
-/// after the upgrade. The table must stay dropped, although its creation has a later timestamp than
-/// the clock of the other host.
+/// after the upgrade. The table must stay dropped, although the timestamp of its creation is still
+/// in the future for the host that drops it.
 #[test]
 fn a_drop_wins_over_a_creation_by_a_fast_clock() {
     for drops_before in [true, false] {
@@ -158,7 +158,7 @@ fn a_too_large_change_is_refused_and_others_continue() {
 }
 
 /// A host crashes while it applies `DROP KEYSPACE`, which changes rows of many system tables. After
-/// the restart, either all of these changes must be there or none.
+/// the restart, the host must have either all of these changes or none of them.
 #[test]
 fn a_change_of_many_rows_is_atomic_over_a_crash() {
     let names = ["a", "b", "c"];

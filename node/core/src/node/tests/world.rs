@@ -64,8 +64,9 @@ pub struct Host {
 
 pub struct World {
     pub hosts: Vec<Host>,
-    /// The second of two planned crashes, as (host number, value for its `crash_in`). The first
-    /// crash copies the value to `crash_in`, so transactions are counted from that crash on.
+    /// The second of two planned crashes, as (host number, value for its `crash_in`). When the
+    /// first crash happens, the value is copied to that host's `crash_in`. So the transactions are
+    /// counted from the first crash.
     pub crash_next: Option<(usize, (usize, bool))>,
     pub now: Duration,
     queue: BTreeMap<(Duration, u64), (usize, u32, Input)>,

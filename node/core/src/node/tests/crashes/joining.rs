@@ -39,8 +39,8 @@ fn is_synchronizing(world: &World) -> bool {
     (0..3).any(is_there)
 }
 
-/// Lets three hosts upgrade and a fourth one join. The planned crashes happen at any time until the
-/// upgrade and the join are complete.
+/// Upgrades three hosts and joins a fourth one to the cluster. The planned crashes happen at any
+/// time until the upgrade and the join are complete.
 fn upgrade_and_join_with(base: &World, asks: Asks, crashes: &[Crash]) -> Outcome {
     let mut story = Story::new(World::after(base), EACH_CHECK);
     story.plan(crashes);

@@ -59,9 +59,9 @@ impl Departure {
         self.staying.iter().all(|host| world.hosts[*host].node.as_ref().is_some_and(has_recorded))
     }
 
-    /// Repeats the request to leave or to remove the host until it is acknowledged. Then waits
-    /// until all other hosts have recorded the departure. Hosts that were down must learn of it
-    /// without a further request.
+    /// Repeats the request for the decommission or removal until the request is acknowledged. Then
+    /// waits until all other hosts have recorded the departure. Hosts that were down must learn of
+    /// it without a further request.
     fn takes_place(&self, story: &mut Story) {
         let limit = story.world.now + LIMIT;
         let mut orders = Vec::new();
@@ -106,8 +106,8 @@ fn leave_with(
     outcome
 }
 
-/// Returns a cluster before the upgrade. From their next start on, its hosts are held: they begin
-/// the upgrade only after `Proceed`.
+/// Returns a cluster that is not upgraded. After their next start, its hosts are held: they do not
+/// begin the upgrade until they receive `Proceed`.
 fn held_back(hosts: u8) -> World {
     let mut world = with_keyspace(hosts);
     world.run(Duration::from_secs(1));
@@ -134,8 +134,8 @@ fn a_crash_in_any_transaction_of_a_decommission_by_gossip_is_survived() {
     }
 }
 
-/// Returns all ordered pairs of the first three hosts. So whichever host leads group 0, a test sees
-/// the leader first in a pair, second in a pair, and outside the pair.
+/// Returns all ordered pairs of the first three hosts. Whichever host leads group 0, it is the
+/// first host of some pairs, the second host of others, and absent from the rest.
 fn each_two() -> impl Iterator<Item = (usize, usize)> {
     (0..3).flat_map(|one| (0..3).filter(move |other| *other != one).map(move |other| (one, other)))
 }
