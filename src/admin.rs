@@ -219,8 +219,9 @@ fn status_text(status: &Status) -> ErrorText {
     format!("{}: {}", status.code(), status.message())
 }
 
-/// Classifies the error of a call. The codes listed here prove that the call had no effect, because
-/// a node returns them before it changes anything. With any other code, the outcome is unknown.
+/// Classifies the error of a call. The gRPC status codes listed here prove that the call had no
+/// effect, because a node returns them only before making any change. With any other code, the
+/// outcome is unknown.
 fn failure(status: &Status) -> Failure {
     match status.code() {
         Code::FailedPrecondition

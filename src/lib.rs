@@ -3,13 +3,13 @@
 //! [`reconcile`] is one pass of the control loop. [`observe`] reads the state of the cluster into
 //! one plain value. [`plan`] decides on the next actions, and [`act`] carries them out. [`journal`]
 //! stores what the operator must remember. [`status`] reports to people with the types in [`crd`].
-//! The actions apply to processes of this machine ([`local`]) or to pods ([`kubernetes`]).
+//! The actions apply to processes on this machine ([`local`]) or to pods ([`kubernetes`]).
 //!
 //! The commands `check` and `recovery-plan` are separate. [`check`] reads facts from the nodes of a
 //! ScyllaDB cluster with the client in [`scylla`]. [`readiness`] judges whether the cluster is
 //! ready for its next release, and [`quorum_loss`] plans a recovery.
 //!
-//! [`kubectl`] is the plugin by which people follow and steer upgrades in Kubernetes.
+//! [`kubectl`] is the plugin for monitoring and controlling upgrades in Kubernetes.
 
 pub mod act;
 pub mod admin;

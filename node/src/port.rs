@@ -32,11 +32,12 @@ const QUEUE: usize = 16_384;
 /// is further behind is disconnected, and can start to watch again.
 const WATCH_QUEUE: usize = 64;
 
-/// The maximum size in bytes of the rows that a small schema read needs. A small read never waits,
-/// because it takes less than a millisecond.
+/// A schema read counts as small if its rows take at most this many bytes. A small read never
+/// waits, because it takes less than a millisecond.
 const SMALL_READ_BYTES: usize = 32 * 1024;
-/// The maximum total size in bytes of the rows that large schema reads process at the same time.
-/// Further large reads wait. An answer takes up to ten times as much memory as its rows.
+/// Limits the total size of the rows, in bytes, for all large schema reads that run at the same
+/// time. At this limit, further large reads wait. An answer takes up to ten times as much memory as
+/// its rows.
 const READ_BYTES_MAX: usize = 12 * 1024 * 1024;
 
 /// The reply to a peer.
@@ -122,8 +123,8 @@ pub fn open() -> (Port, Inbox) {
 }
 
 impl Port {
-    /// Sends an event of the node itself to the driver loop, such as a reply to one of the node's
-    /// calls, resolved seeds, or the shutdown. Does nothing if the loop has stopped.
+    /// Sends one of the node's own events to the driver loop. Examples are the reply to a call, the
+    /// resolved addresses of the seeds, and the shutdown. Does nothing if the loop has stopped.
     pub fn tell(&self, input: Input) {
         drop(self.own.send(Delivery { input, asker: None }));
     }

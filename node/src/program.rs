@@ -9,8 +9,9 @@ use std::{
     process::Command,
 };
 
-/// The path, name and arguments with which this program was started. They are needed to start it
-/// again, with the environment and working directory that the process has at that time.
+/// The path, name and arguments with which this program was started. They are needed to restart the
+/// program. The environment and working directory are not recorded: a restart uses the current
+/// ones.
 #[derive(Debug)]
 pub struct Program {
     path: PathBuf,

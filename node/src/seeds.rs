@@ -11,9 +11,9 @@ use tokio::{
 
 use crate::config::ConfigError;
 
-/// How long a node waits on its first boot until every seed has an address. In Kubernetes, the name
-/// of a pod resolves only some time after the pod has started, and a resolver may cache a failed
-/// lookup for 30 s.
+/// The longest time that a node waits on its first boot for all seed names to resolve. In
+/// Kubernetes, the name of a pod does not resolve until some time after the pod has started. A
+/// resolver may also cache a failed lookup for 30 s.
 const PATIENCE: Duration = Duration::from_secs(40);
 /// The time limit for looking up the address of a seed. If there is no reply by then, the seed
 /// counts as unresolved. Some resolvers need a minute to report a failure.

@@ -57,8 +57,8 @@ pub fn check_schema_commit_log(config: &Config, image: &Image) -> Result<(), Con
 }
 
 /// Returns an error if a new node is configured with a security or safety feature that this release
-/// lacks. A node that already has data only logs a warning, so that it can still start after an
-/// update from release 0.1.0.
+/// lacks. If the node already has data, it logs a warning instead, so that it can still start after
+/// an update from release 0.1.0.
 pub fn check_protection(config: &Config, image: &Image) -> Result<(), ConfigError> {
     match config.missing.first() {
         Some(missing) if image.is_empty() => Err(ConfigError::Bad(missing.clone())),
@@ -79,8 +79,8 @@ fn has_feature(image: &Image, name: &str) -> bool {
     })
 }
 
-/// Returns a random number from the operating system. It is taken from the key of a new hash map,
-/// because the standard library offers such numbers nowhere else.
+/// Returns a random number. It is derived from the random key of a new hash map, because the
+/// standard library offers no other access to the operating system's randomness.
 fn random_seed() -> u64 {
     RandomState::new().build_hasher().finish()
 }

@@ -1,5 +1,5 @@
-//! Logging: one line per event to stderr, as text or JSON. Each target of this project has its own
-//! level, which can be changed while the node runs.
+//! Logging: one line per event to stderr, as text or JSON. Each log target of this project has its
+//! own level, which can be changed while the node runs.
 
 use std::{collections::BTreeMap, io::IsTerminal as _, sync::OnceLock};
 use tracing_subscriber::{
@@ -68,8 +68,8 @@ pub fn loggers() -> Option<&'static Loggers> {
 }
 
 impl Loggers {
-    /// Creates the log filter that `filter` describes, and the handle that changes its levels. An
-    /// empty or invalid text means `info`.
+    /// Creates the log filter that `filter` describes, and the handle that changes its levels. If
+    /// `filter` is empty or invalid, the level is `info`.
     fn new(filter: &str) -> (reload::Layer<Targets, Registry>, Self) {
         let said = filter.parse().ok().filter(|_| !filter.trim().is_empty());
         let (layer, handle) = reload::Layer::new(complete(

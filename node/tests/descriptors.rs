@@ -1,5 +1,6 @@
-//! Runs a real node with a low limit of open files, and more clients than the limit allows. The
-//! additional clients must get an error that says so, and existing connections must keep working.
+//! Runs a real node with a low limit on open files, and connects more clients than the limit
+//! allows. The excess clients must get an error that explains the refusal, and existing connections
+//! must keep working.
 //!
 //! The tests are skipped with a message if the machine has no `prlimit`.
 

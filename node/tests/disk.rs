@@ -63,8 +63,8 @@ fn what_was_committed_is_loaded_again() {
 fn what_a_first_start_left_that_was_killed_is_in_nobodys_way() {
     let workdir = tempfile::tempdir().expect("a directory");
     filled(workdir.path());
-    // Imitate a first start that was killed while it created the database. Its unfinished file
-    // exists, and so does the file that counts the transactions of a former database.
+    // Imitate a node that was killed on its first start, while it was creating the database. Two
+    // files are left: the unfinished database, and the transaction counter of an earlier database.
     fs::rename(workdir.path().join(FILE), workdir.path().join("group0.redb.new")).expect("renamed");
     File::options()
         .write(true)

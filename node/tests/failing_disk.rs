@@ -31,8 +31,7 @@ const WAIT_MAX: Duration = Duration::from_mins(1);
 /// A schema change that is not answered within this time is stuck: any working disk is faster.
 const ANSWER_MAX: Duration = Duration::from_secs(5);
 /// The maximum number of schema changes that a test sends while it waits for the disk to fail. The
-/// number is high enough: before it is reached, the node has run out of disk space, or the
-/// simulated failure has begun.
+/// disk fills up, or the simulated failure begins, before this number is reached.
 const CHANGES_MAX: usize = 400;
 const KEYSPACE: &str =
     "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}";
@@ -292,8 +291,8 @@ async fn a_node_whose_disk_fails_says_so_and_has_lost_nothing_that_it_confirmed(
     }
 }
 
-/// `strace` makes a system call of the node hang, as a broken disk would. Before the call returns,
-/// the node must report the stall, and must stop when asked.
+/// `strace` makes a system call of the node hang, as a broken disk would. While the call is still
+/// hanging, the node must report the stall and must be able to shut down on request.
 #[tokio::test]
 async fn a_node_whose_disk_hangs_says_so_and_ends_all_the_same() {
     if !can_make_calls_fail().await {

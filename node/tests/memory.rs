@@ -1,5 +1,5 @@
-//! Tests that a node with the maximum number of tables stays within the memory limit that the chart
-//! `group0-cluster` sets.
+//! Tests the memory use of a node with the maximum number of tables. It must stay within the limit
+//! set by the Helm chart `group0-cluster`.
 
 use group0_core::{
     io::{Persist, Table},

@@ -13,8 +13,8 @@ use k8s_openapi::jiff::Timestamp;
 use std::fmt;
 
 /// Names the run to which an action belongs, and the epoch of the operator that requests the
-/// action. Each new leader claims a higher epoch. A node refuses a request if its epoch is lower
-/// than the highest epoch that the node knows.
+/// action. Each operator process that takes over claims a higher epoch. A node refuses any request
+/// with a lower epoch than the highest one it has seen.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Order {
     /// The id of the run.
@@ -106,7 +106,7 @@ pub async fn perform(
         let elapsed = platform.now().duration_since(observed_at).abs();
         let outcome = if action.begin_within().is_some_and(|limit| elapsed > limit) {
             Err(Failure::Refused(format!(
-                "the state of the nodes was read {} s ago, and this action needs a newer state",
+                "the nodes were last observed {} s ago, which is too long ago for this action",
                 elapsed.as_secs()
             )))
         } else {

@@ -44,8 +44,8 @@ async fn from_node(access: &Access, first: Node) -> Vec<Node> {
     }
 }
 
-/// Returns the nodes that a queried node knows, but that were not queried themselves. The result
-/// has the host id of each such node, and its address for clients.
+/// Returns the nodes that appear in the answers so far but have not been queried yet. The result
+/// maps the host id of each such node to its address for clients.
 pub fn unasked(nodes: &[Node]) -> BTreeMap<Uuid, IpAddr> {
     let mut known = BTreeMap::new();
     for facts in nodes.iter().filter_map(|node| node.answer.as_ref().ok()) {

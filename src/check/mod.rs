@@ -30,8 +30,8 @@ use std::{
     path::Path,
 };
 
-/// Runs the check and prints the report. Returns the exit code. It is 0 if nothing is left to do on
-/// the cluster, 1 if something is left to do, and 2 if readiness cannot be determined.
+/// Runs the check and prints the report. Returns exit code 0 if nothing is left to do on the
+/// cluster, and 1 if work remains. Returns 2 if readiness cannot be determined.
 pub async fn run(arguments: &CheckArguments) -> Result<u8, Error> {
     let mut access = access(arguments)?;
     let reports = match &arguments.namespace {

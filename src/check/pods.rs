@@ -124,9 +124,9 @@ impl Namespace {
     }
 }
 
-/// Returns the obstacles to restarting the pods whose nodes answer. There are two kinds: a restart
-/// would also apply a changed template, or Kubernetes would not recreate the pod while a pod with a
-/// lower number is not ready.
+/// Returns the obstacles to restarting the pods whose nodes answer. There are two kinds. First, a
+/// restart would also apply a changed pod template. Second, Kubernetes would not recreate the pod,
+/// because a pod with a lower ordinal is not ready.
 fn obstacles(asked: &[(Candidate, Node)], running: &[Pod]) -> Vec<Refusal> {
     let is_up = |(_, node): &&(Candidate, Node)| node.answer.is_ok();
     let is_outdated = |(pod, _): &&(Candidate, Node)| {
@@ -191,8 +191,8 @@ fn candidates(set: &StatefulSet, port: u16, is_known: bool) -> Vec<Candidate> {
 /// The names of one cluster, the hosts that its nodes know, and its pods.
 type Group = (BTreeSet<String>, BTreeSet<Uuid>, Vec<(Candidate, Node)>);
 
-/// Groups the queried nodes into clusters. Two nodes are in the same cluster if the labels of their
-/// StatefulSets name the same cluster, or if both nodes know a common host.
+/// Groups the queried nodes into clusters. Two nodes belong together if the labels of their
+/// StatefulSets name the same cluster. They also belong together if some host is known to both.
 fn clusters(asked: Vec<(Candidate, Node)>, running: &[Pod]) -> Vec<Found> {
     let mut clusters: Vec<Group> = Vec::new();
     for (candidate, node) in asked {
@@ -234,7 +234,7 @@ fn known(node: &Node) -> BTreeSet<Uuid> {
 /// Adds those members of a cluster that have no pod in this namespace, and therefore cannot be
 /// queried. Such members exist if the cluster spans several Kubernetes clusters.
 ///
-/// If a pod did not answer, its host id is unknown, and it may belong to one of these members.
+/// If a pod did not answer, its host id is unknown, so the pod may be running one of these members.
 /// Therefore, each such pod reduces the number of added members by one.
 fn with_strangers(hosts: BTreeSet<Uuid>, mut found: Found) -> Found {
     let silent = found.nodes.iter().filter(|node| node.answer.is_err()).count();
@@ -260,7 +260,7 @@ mod tests {
     use serde_json::{Value, json};
 
     /// Returns the codes of the obstacles for a StatefulSet of three pods, of which only the last
-    /// one answers. That pod was created from the template with this revision.
+    /// one answers. `revision` is the template revision from which that pod was created.
     fn refusals(policy: &str, revision: &str) -> Vec<Code> {
         let set: Value = json!({
             "metadata": {"name": "db"},

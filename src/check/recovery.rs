@@ -1,6 +1,6 @@
 //! `group0-operator recovery-plan` prints how to recover a ScyllaDB cluster that has permanently
-//! lost the majority of its voters. [`crate::quorum_loss`] makes the plan. This module reads the
-//! nodes, and writes the plan as text with commands for people.
+//! lost the majority of its voters. [`crate::quorum_loss`] makes the plan. This module queries the
+//! nodes, and prints the plan as text with the commands that a person must run.
 
 use super::{
     access, find, json,
@@ -80,7 +80,7 @@ pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
         let mut left = Vec::new();
         if code_of(&outcome, 1) == 1 && !situation.lost.is_empty() && is_over(&situation) {
             left = remaining_work(&situation, cluster.namespace.as_deref());
-            text += "\nNo lost host is in group 0. After a recovery, these tasks remain:\n";
+            text += "\nGroup 0 has no lost host. If you just recovered it, these tasks remain:\n";
             text.extend(left.iter().map(|line| wrapped(line, "- ", "  ", WIDTH)));
         }
         texts.push(text);
@@ -99,8 +99,8 @@ pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
 }
 
 /// Combines the exit code of the clusters so far with the outcome for one more cluster. The result
-/// is 0 if any cluster has a plan, otherwise 2 if a safety check refuses the recovery of any
-/// cluster, otherwise 1.
+/// is 0 if any cluster has a recovery plan. If none has, the result is 2 if a safety check refused
+/// a recovery, and 1 otherwise.
 fn code_of(outcome: &Result<Plan, Vec<Refusal>>, before: u8) -> u8 {
     match outcome {
         Ok(_) => 0,
@@ -188,8 +188,8 @@ impl Writer<'_> {
             }
         }
         if !plan.losses.is_empty() && !plan.lost.is_empty() {
-            *text += "\nReplicas lost per row in the worst case, and the strongest consistency \
-                      level that still\nworks for every row:\n";
+            *text += "\nThe table shows how many replicas a row has lost in the worst case, and \
+                      the strongest\nconsistency level that still works for every row:\n";
             *text += &table(&plan.losses);
         }
         if let Some(group) = plan.group {
@@ -284,11 +284,11 @@ impl Writer<'_> {
             ),
             (Request::Isolate, Shell::Pod { namespace, .. }) if pods::is_pod(node) => {
                 pods::isolation(namespace, node)
-                    + "\n# then make sure that the policy takes effect, or that its machine is off"
+                    + "\n# then check that the policy is enforced, or that the pod's machine is off"
             }
             (Request::Isolate, _) => {
-                "make sure that its machine is off and stays off, or block it in the firewall of \
-                 every survivor"
+                "make sure that this node's machine is off and stays off, or block the node in the \
+                 firewall of every survivor"
                     .into()
             }
             (Request::AddSetting(line), _) => format!("add to scylla.yaml: {line}"),

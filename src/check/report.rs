@@ -37,7 +37,7 @@ pub struct Report {
 }
 
 /// Describes one node in one line of the report's table. A field is `None` if the node did not
-/// answer, or if its release lacks that part of the metadata.
+/// answer, or if its ScyllaDB release does not store that information.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Line {
@@ -170,7 +170,7 @@ impl Line {
         let facts = node.answer.as_ref().ok();
         let remark = match &node.answer {
             Ok(_) => node.api.complaint.clone(),
-            Err(Unanswered::NoRights(_)) => Some("no right to read the keyspace system".into()),
+            Err(Unanswered::NoRights(_)) => Some("may not read the system keyspace".into()),
             Err(Unanswered::Other(why)) => Some(why.clone()),
         };
         let moves = facts.is_some_and(|facts| moves_topology(&facts.version));

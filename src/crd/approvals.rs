@@ -9,9 +9,9 @@ const RUN: [&str; 2] = ["f:spec", "f:approvedRunID"];
 const PLAN: [&str; 3] = ["f:spec", "f:recovery", "f:approvedPlanHash"];
 
 impl Group0Upgrade {
-    /// Maps each approved run id and plan hash to the field manager that set the approval. The API
-    /// server records only the manager of a field, not the user. To find the user, look up that
-    /// manager and time in the API server's audit log, if it is enabled.
+    /// Maps each approval (a run id or the hash of a recovery plan) to the field manager that set
+    /// it. The API server records only the manager of a field, not the user. To find the user, look
+    /// up the manager and the time of its write in the API server's audit log, if it is enabled.
     pub fn approvals(&self) -> BTreeMap<String, String> {
         let run = self
             .spec

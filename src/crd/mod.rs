@@ -37,8 +37,8 @@ pub const KIND: &str = "Group0Upgrade";
 /// A node takes part in the upgrade only if it was started with this flag.
 pub const FLAG: &str = "GROUP0_CONSISTENT_CLUSTER_MANAGEMENT";
 /// The environment variable that holds the upgrade back. The upgrade begins only after every node
-/// has advertised the cluster feature `SUPPORTS_RAFT_CLUSTER_MANAGEMENT`. A node with this variable
-/// and [`FLAG`] does not advertise it until the operator sends `Proceed`.
+/// has advertised the cluster feature `SUPPORTS_RAFT_CLUSTER_MANAGEMENT`. If both this variable and
+/// [`FLAG`] are set, a node does not advertise the feature until the operator sends `Proceed`.
 pub const HOLD: &str = "GROUP0_CONSISTENT_CLUSTER_MANAGEMENT_HOLD";
 /// The most members that one cluster may have. The size limits of `status` and of the journal in it
 /// are chosen for this number.

@@ -62,18 +62,19 @@ pub struct Group0UpgradeSpec {
     /// Stop before the next action. The operator keeps observing and updating status.
     #[serde(default)]
     pub paused: bool,
-    /// Only show what the operator would do, and change nothing in the cluster. status.plan lists
-    /// the steps to come and, before the first restart, the result of each safety check.
+    /// Only show what the operator would do, and change nothing in the cluster. The field
+    /// status.plan lists the remaining steps. Before the first restart, it also lists the result of
+    /// each safety check.
     #[serde(default)]
     pub dry_run: bool,
     /// Cancel the upgrade. Before the point of no return, the operator removes the setting
-    /// consistent_cluster_management from all nodes by another rolling restart, so that a later run
+    /// consistent_cluster_management from all nodes by another rolling restart. A later run then
     /// starts fresh. After the point of no return the upgrade continues, and status says so.
     #[serde(default)]
     pub cancel: bool,
-    /// The id of the run that a person allows to pass the point of no return, copied from
-    /// status.runID. Needed with mode Supervised, and always for ScyllaDB clusters. The approval is
-    /// valid for that run only.
+    /// To allow a run to pass the point of no return, copy its id from status.runID into this
+    /// field. Needed with mode Supervised, and always for ScyllaDB clusters. The approval is valid
+    /// for that run only.
     #[serde(default, rename = "approvedRunID", skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub approved_run_id: Option<String>,
@@ -81,8 +82,8 @@ pub struct Group0UpgradeSpec {
     #[serde(default)]
     pub pacing: Pacing,
     /// The maintenance window in which the operator may restart nodes and pass the point of no
-    /// return. Absent means at any time. A recovery does not wait for the window, nor does the
-    /// restart of a pod that cannot run.
+    /// return. If absent, it may do so at any time. Two things do not wait for the window: a
+    /// recovery, and the restart of a pod that cannot run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub window: Option<Window>,
     /// Time limits: for a restarted node to become ready, for the run to make progress, and for a

@@ -32,9 +32,9 @@ pub struct ClusterRef {
     /// For ScyllaDB clusters only: how the operator reaches the nodes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub scylla: Option<ScyllaAccess>,
-    /// The container in which the node runs. For the upgrade the operator sets the environment
-    /// variables GROUP0_CONSISTENT_CLUSTER_MANAGEMENT and
-    /// GROUP0_CONSISTENT_CLUSTER_MANAGEMENT_HOLD in it.
+    /// The container in which the node runs. For the upgrade, the operator sets two environment
+    /// variables in this container: GROUP0_CONSISTENT_CLUSTER_MANAGEMENT and
+    /// GROUP0_CONSISTENT_CLUSTER_MANAGEMENT_HOLD.
     #[serde(default = "container")]
     #[schemars(length(min = 1, max = 63))]
     pub container: String,
@@ -64,8 +64,8 @@ impl ClusterRef {
         }
     }
 
-    /// Whether the nodes move to Raft on an API request, without a restart, as ScyllaDB nodes do.
-    /// In all other clusters the operator restarts each node with the Raft flag.
+    /// Whether an API request is enough to move the nodes to Raft, without a restart. This is the
+    /// case for ScyllaDB. In all other clusters the operator restarts each node with the Raft flag.
     pub fn moves_on_request(&self) -> bool {
         self.dialect == Dialect::ScyllaDb
     }
@@ -97,8 +97,8 @@ pub struct ScyllaAccess {
     #[serde(default = "api_port")]
     #[schemars(range(min = 1, max = 65535))]
     pub api_port: u16,
-    /// A Secret with username and password of a role that may read the keyspace system. Absent
-    /// means that the nodes need no login.
+    /// A Secret with the username and password of a CQL role that may read the `system` keyspace.
+    /// Absent means that the nodes need no login.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub credentials_secret_ref: Option<String>,
@@ -144,9 +144,9 @@ pub struct Pacing {
     #[serde(default)]
     #[schemars(range(max = 86400))]
     pub min_seconds_between_nodes: u32,
-    /// Seconds for which the cluster must have been healthy without a break before the next
-    /// restart, and before the point of no return. Healthy means that all nodes see each other up
-    /// and have exchanged their schemas.
+    /// How long the cluster must stay continuously healthy, in seconds. The operator waits for this
+    /// before the next restart and before the point of no return. Healthy means that all nodes see
+    /// each other up and have exchanged their schemas.
     #[serde(default)]
     #[schemars(range(max = 86400))]
     pub bake_seconds: u32,
@@ -288,9 +288,9 @@ pub struct Recovery {
     /// carry the plan out once every loss is proven.
     #[serde(default)]
     pub mode: RecoveryMode,
-    /// How long a host must be unresponsive before it can count as permanently lost. It then counts
-    /// as lost if its volume is gone with its pod, if its Kubernetes node is out of service, or if
-    /// a person has declared the loss in confirmDead.
+    /// How long a host must be unresponsive before it can count as permanently lost. After this
+    /// time, the loss still needs evidence. Either its volume and pod are both gone, or its
+    /// Kubernetes node is out of service. A person can also declare the loss in confirmDead.
     #[serde(default = "dead_after")]
     #[x_kube(validation = Rule::new("duration(self) >= duration('1s')").message("must be at least 1s"))]
     #[schemars(with = "String", regex(pattern = DURATION), length(max = 32))]
@@ -303,9 +303,9 @@ pub struct Recovery {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 128))]
     pub approved_plan_hash: Option<String>,
-    /// After a recovery, delete the volume claims and the pod of each removed host, so that its
-    /// StatefulSet starts a new member in its place. With mode Automatic, also do this after a lost
-    /// host was removed without a recovery.
+    /// After a recovery, delete the volume claims and the pod of each removed host. The StatefulSet
+    /// then starts a new member in place of that host. With mode Automatic, also do this after a
+    /// lost host was removed without a recovery.
     #[serde(default = "yes")]
     pub replace_lost_nodes: bool,
     /// For ScyllaDB clusters only: carry out the recovery plan after its approval. If this is
@@ -339,9 +339,9 @@ pub enum RecoveryMode {
     /// Prepare the plan and wait until a person approves its hash.
     #[default]
     Approve,
-    /// Carry the plan out once the loss of every excluded host is proven. If group 0 works without
-    /// a lost host, or does not exist yet, remove that host without a recovery. Also restart a node
-    /// in normal mode if somebody has left it in recovery mode.
+    /// Carry the plan out once the loss of every excluded host is proven. Remove a lost host
+    /// without a recovery if group 0 does not need that host, or if there is no group 0 yet. If
+    /// somebody has left a node in recovery mode, restart it in normal mode.
     Automatic,
 }
 

@@ -69,8 +69,8 @@ pub struct Group0UpgradeStatus {
     /// their schemas.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub gate_held_since: Option<Time>,
-    /// When the run last made progress. The start and the end of an intended wait, such as a pause,
-    /// count as progress.
+    /// When the run last made progress. Starting or ending an intended wait, such as a pause,
+    /// counts as progress.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_progress_at: Option<Time>,
     /// When the lack of progress becomes a stall. Absent while the wait is intended.
@@ -108,7 +108,8 @@ pub struct Group0UpgradeStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub taken: Option<IntentStatus>,
     /// Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The newest
-    /// version of each StatefulSet that the operator has observed. It ignores older versions.
+    /// version of each StatefulSet that the operator has observed. The operator ignores older
+    /// versions.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 16))]
     #[x_kube(merge_strategy = ListMerge::Map(vec!["name".into()]))]
@@ -134,8 +135,8 @@ pub struct Group0UpgradeStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 1100))]
     pub template_hash: Option<String>,
-    /// How long schema changes were refused, in milliseconds: from the moment when the first node
-    /// was in state synchronize until the last node had completed the upgrade.
+    /// How long schema changes were refused, in milliseconds. Measured from when the first node
+    /// entered the state synchronize until the last node completed the upgrade.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub synchronize_window_millis: Option<i64>,
     /// The state of each node.

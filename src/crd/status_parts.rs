@@ -36,8 +36,8 @@ pub enum Phase {
     Cancelling,
     /// The run was cancelled, and no node has the setting consistent_cluster_management any more.
     Cancelled,
-    /// Another Group0Upgrade owns one of the StatefulSets. The operator does nothing until that one
-    /// is deleted or its run is cancelled.
+    /// Another Group0Upgrade owns one of the StatefulSets. The operator does nothing until the
+    /// other Group0Upgrade is deleted or its run is cancelled.
     Failed,
 }
 
@@ -103,11 +103,12 @@ pub struct NodeStatus {
     #[serde(default)]
     pub restarts: u32,
     /// Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The newest
-    /// version of the pod that the operator has observed. It ignores older versions.
+    /// version of the pod that the operator has observed. The operator ignores older versions.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub pod_version: u64,
-    /// Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The number
-    /// of the newest status that the operator has received from the node. It ignores older ones.
+    /// Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The sequence
+    /// number of the newest status that the operator has received from the node. The operator
+    /// ignores older statuses.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub status_seq: u64,
     /// Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The UID of
@@ -299,8 +300,8 @@ pub struct UnresponsiveHostStatus {
     /// Since when no peer has seen the host up. Absent while a peer sees it up.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub since: Option<Time>,
-    /// The proof that the host will not come back: Machine (its Kubernetes node is out of
-    /// service) or Volume (its volume is gone with its pod). Empty without proof.
+    /// The proof that the host will not come back: Machine (its Kubernetes node is out of service)
+    /// or Volume (its volume and pod are both gone). Empty if there is no proof.
     #[serde(default)]
     #[schemars(length(max = 16))]
     pub gone: String,
@@ -348,7 +349,7 @@ pub struct Run {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100), inner(length(max = 36)))]
     pub excluded: Vec<String>,
-    /// The duration of the outage of schema changes that a recovery ended, in milliseconds, as
+    /// How long schema changes were unavailable until a recovery restored them, in milliseconds, as
     /// observed by the operator.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub schema_changes_off_millis: Option<i64>,

@@ -1,6 +1,6 @@
-//! Defines the actions of the operator. Each action is idempotent. If a delayed action could do
-//! harm, it carries the version, UID or generation of its object as a precondition. It fails if
-//! that value has changed since the action was planned.
+//! Defines the actions of the operator. Each action is idempotent. If an action could do harm by
+//! arriving late, it carries the version, UID or generation of its target as a precondition. The
+//! action fails if that value has changed since the action was planned.
 
 use super::DatabaseTask;
 use crate::{
@@ -154,9 +154,9 @@ impl Action {
         }
     }
 
-    /// Returns the maximum age of the cluster observation at the start of this action, or `None` if
-    /// there is no limit. Only the request to move the topology to Raft has a limit, because it
-    /// needs recent proof that every member is alive.
+    /// Returns how old the last observation of the cluster may be when this action starts, or
+    /// `None` if there is no limit. Only the request to move the topology to Raft has a limit,
+    /// because it needs recent proof that every member is alive.
     pub fn begin_within(&self) -> Option<SignedDuration> {
         matches!(self, Self::UpgradeTopology { .. }).then_some(SignedDuration::from_secs(3))
     }
@@ -201,9 +201,9 @@ impl Action {
         Self::Recreate { node: node.clone(), uid: String::new(), version: 0 }
     }
 
-    /// Returns a placeholder for a change of the pod template that an earlier operator may have
-    /// requested before its journal was lost. `TouchSet` changes the version of the StatefulSet, so
-    /// that the API server refuses such a late request.
+    /// Returns a placeholder for a request to change the pod template. An earlier operator may have
+    /// sent such a request, but its journal is lost. The operator therefore gives the StatefulSet a
+    /// new `resourceVersion` (`TouchSet`), so that the API server refuses the earlier request.
     pub fn lost_template(set: &str) -> Self {
         Self::SetTemplate { set: set.into(), version: 0, flag: false }
     }

@@ -43,8 +43,8 @@ pub struct Journal {
     /// When all safety checks before the first restart had passed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub preflight_passed_at: Option<Timestamp>,
-    /// The hashes of the pod templates of all StatefulSets when the rolling restart began,
-    /// separated by spaces. The hashes do not include the variables that the operator itself sets.
+    /// The hash of each StatefulSet's pod template at the start of the rolling restart, as a
+    /// space-separated list. The hashes do not include the variables that the operator itself sets.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub template_hash: Option<String>,
     /// The first pod that was restarted with the Raft flag. Cleared when this pod is ready.
@@ -196,7 +196,8 @@ impl Journal {
     /// Returns the journal for the next run of the upgrade. It keeps the epoch, the last recovery,
     /// the highest committed log index, and the records of StatefulSets and unresponsive hosts. It
     /// also keeps which host runs in which pod, but not how often each node was retried or
-    /// restarted. The last restart stays until its effect is observed.
+    /// restarted. The record of the last restart is kept until the operator observes the effect of
+    /// that restart.
     #[must_use]
     pub fn next(self, run_id: String, now: Timestamp) -> Self {
         let known = |node: KnownNode| KnownNode {
@@ -277,9 +278,9 @@ impl Journal {
         self.database_recovery.as_ref().filter(|recovery| recovery.ended_at.is_none())
     }
 
-    /// Returns the journal without the values that change even if the operator decides nothing,
-    /// such as the versions of observed objects. If a journal differs from the stored one only in
-    /// such values, it need not be stored at once.
+    /// Returns the journal without its measurements, such as the versions of observed objects.
+    /// These values change even if the operator decides nothing. If a journal differs from the
+    /// stored one only in such values, it need not be stored at once.
     #[must_use]
     pub fn without_measurements(&self) -> Self {
         let mut journal = self.clone();

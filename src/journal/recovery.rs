@@ -11,8 +11,8 @@ use std::{
     fmt::Write as _,
 };
 
-/// The maximum size of a plan's text that a node stores, in bytes. The text for a hundred hosts
-/// needs less than a tenth of this.
+/// The maximum size in bytes of a recovery plan's text, which the nodes store. The text for a
+/// hundred hosts needs less than a tenth of this.
 pub const MAX_PLAN_BYTES: usize = 64 << 10;
 /// The rule that chooses the survivor whose log is kept (the donor). The choice is made in recovery
 /// mode, when no survivor's log can grow any more. The rule is part of the recovery plan's text,
@@ -41,8 +41,9 @@ pub struct Recovery {
     pub lost_at: Timestamp,
     /// When the last of the excluded hosts counted as lost.
     pub proven_at: Timestamp,
-    /// Whether a person must approve the recovery plan even in mode `Automatic`. Set if an earlier
-    /// plan lost its donor (the survivor whose log it would have kept) before it finished.
+    /// Whether a person must approve the recovery plan even in mode `Automatic`. Set if the donor
+    /// of an earlier plan was lost before that plan finished. The donor is the survivor whose log
+    /// is kept.
     #[serde(default)]
     pub needs_human: bool,
     /// Whether an earlier plan had passed its point of no return. The present plan can then not be

@@ -1,5 +1,5 @@
 //! Advises a person what to do about an upgrade. Suggests a command only if the plugin would accept
-//! it now, according to the same checks that the command itself runs.
+//! it now. To find that out, it runs the command's own checks.
 
 use super::change::{self, Request, command, decide};
 use crate::{

@@ -178,8 +178,8 @@ pub struct CheckTarget {
 /// Arguments of `explain`.
 #[derive(Args, Debug)]
 pub struct ExplainArguments {
-    /// A reason, a guard, a class of stalls, a step of a recovery or a page of the manual. Without
-    /// it, all are listed.
+    /// A reason, a guard, a stall class, a recovery step or a page of the manual. If omitted, all
+    /// topics are listed.
     #[arg(add = ArgValueCandidates::new(complete::topics))]
     pub topic: Option<String>,
 }

@@ -1,5 +1,5 @@
-//! `kubectl group0`, the plugin by which people follow and steer upgrades. kubectl finds the program
-//! by the name `kubectl-group0`; `group0-operator kubectl` does the same.
+//! `kubectl group0`, the plugin for monitoring and controlling upgrades. kubectl finds the program
+//! by the name `kubectl-group0`. The plugin can also be run as `group0-operator kubectl`.
 //!
 //! Four modules do no I/O. [`change`] checks a command and computes its change to `spec`. [`view`]
 //! summarizes an upgrade, [`advice`] suggests next steps, and [`screen`] formats both as text. The

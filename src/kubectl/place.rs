@@ -1,5 +1,5 @@
-//! Connects to the API server that a person has chosen, finds the upgrade that a command is about,
-//! and says what to do if that fails.
+//! Connects to the chosen API server, and finds the upgrade that a command refers to. If either
+//! fails, the error says what to do.
 
 use super::args::{Place, Target};
 use crate::{
@@ -51,15 +51,15 @@ impl Cluster {
         }
         self.only().await?.ok_or_else(|| {
             Error::mistake(format!(
-                "the namespace {} has no {KIND}: choose another namespace with -n, or list all \
-                 with: kubectl group0 status -A",
+                "the namespace {} has no {KIND}: choose another namespace with -n, or list the \
+                 upgrades of all namespaces with: kubectl group0 status -A",
                 self.namespace
             ))
         })
     }
 
-    /// Returns the only upgrade of the namespace, if there is one. If there are several, returns an
-    /// error that asks the user to name one.
+    /// Returns the single upgrade in the namespace, or `None` if there is none. If there are
+    /// several, returns an error that asks the user to name one.
     async fn only(&self) -> Result<Option<Group0Upgrade>, Error> {
         let found = self.upgrades().list(&ListParams::default()).await;
         self.choose(found.map_err(|error| self.failure(&error))?.items)
@@ -112,8 +112,8 @@ impl Cluster {
                 status.message.trim_end_matches('.')
             )),
             (404, Some(name)) => Error::mistake(format!(
-                "the namespace {} has no {KIND} named {name}: list all with: kubectl group0 status \
-                 -A",
+                "the namespace {} has no {KIND} named {name}; to list the upgrades of all \
+                 namespaces, run: kubectl group0 status -A",
                 self.namespace
             )),
             (404, None) => Error::failure(format!(

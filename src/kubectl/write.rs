@@ -1,5 +1,5 @@
-//! Applies a change that [`super::change`] has computed. Shows the change, asks for confirmation if
-//! needed, and writes it only if it is still the change that the person saw.
+//! Applies a change that [`super::change`] has computed. Shows the change, and asks for
+//! confirmation if needed. Writes the change only if it still matches what the person saw.
 
 use super::{
     PROGRAM,
@@ -113,9 +113,9 @@ fn objection(object: &Group0Upgrade, change: &Change, consent: &Consent) -> Opti
     (!is_read || !is_name(&answer)).then(|| "the name was not confirmed".into())
 }
 
-/// Writes the change, with the object version that the person saw as a precondition. On a conflict,
-/// computes the change again and retries. Stops if the new change differs from the confirmed one,
-/// for example in the hash of a plan.
+/// Writes the change, provided that the object still has the version that the person saw. On a
+/// conflict, computes the change again and retries. Stops if the new change differs from the
+/// confirmed one, for example because the hash of the recovery plan has changed.
 async fn write(
     cluster: &Cluster,
     mut object: Group0Upgrade,
@@ -154,13 +154,14 @@ async fn write(
         };
     }
     Err(Error::failure(format!(
-        "{} changes so fast that nothing could be written in {ATTEMPTS} attempts: repeat the command",
+        "nothing was written, because {} changed during each of {ATTEMPTS} attempts: repeat the \
+         command",
         object.name_any()
     )))
 }
 
-/// Writes one of the patches that follow the first patch of a change. It builds on the first patch,
-/// so it needs no precondition on the version of the object.
+/// Writes the second or a later patch of a change. Such a patch builds on the first one, so it
+/// needs no precondition on the version of the object.
 async fn follow_up(cluster: &Cluster, object: &Group0Upgrade, spec: &Value) -> Result<(), Error> {
     let mut failure = None;
     for _ in 0..3 {

@@ -1,6 +1,6 @@
-//! Creates the ConfigMaps with the backup of a node's schema. The backup has the schema rows with
-//! their timestamps, one row a line. The text is compressed and split into as many ConfigMaps as it
-//! needs.
+//! Creates the ConfigMaps with the backup of a node's schema. The backup contains the schema rows
+//! with their timestamps, one row per line. The text is compressed and split into as many
+//! ConfigMaps as it needs.
 
 use flate2::{Compression, write::GzEncoder};
 use k8s_openapi::{ByteString, api::core::v1::ConfigMap};

@@ -206,8 +206,8 @@ impl<K: Resource<DynamicType = ()> + 'static> Drop for Cache<K> {
     }
 }
 
-/// Removes the records of fields that other programs manage (`managedFields`) from an object. These
-/// records are the largest part of an object. The operator reads only the record of its own fields.
+/// Removes the `managedFields` entries of other programs from an object. These entries are the
+/// largest part of an object, and the operator reads only its own entry.
 fn drop_managed_fields<K: Resource>(object: &mut K) {
     object.managed_fields_mut().retain(|fields| fields.manager.as_deref() == Some(FIELD_MANAGER));
 }

@@ -6,9 +6,9 @@ use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use std::time::{Duration, Instant};
 
-/// The time between two reads of the Secret with the client certificate. The operator reads the
-/// Secret again instead of watching it, so that it needs only the permission to read this one
-/// Secret.
+/// The time between two reads of the Secret with the client certificate. The operator polls the
+/// Secret instead of watching it. That way, it needs permission to read this one Secret and nothing
+/// more.
 const READ_EVERY: Duration = Duration::from_secs(10);
 
 /// The client certificate, as it was last read.

@@ -60,8 +60,9 @@ pub struct Databases {
     secret_data: Option<(Secrets, Instant)>,
     /// The ports and the time limit from which `access` was made.
     settings: (ScyllaAccess, Duration),
-    /// For each StatefulSet in which scylla-operator may replace nodes by itself, instructions for
-    /// turning that off. The second element is the time at which this was read.
+    /// Instructions for turning off scylla-operator's automatic node replacement, for each
+    /// StatefulSet where it may be on. The second element is the time at which that setting was
+    /// last read.
     remedies: (BTreeMap<String, String>, Option<Instant>),
     followed: BTreeMap<PodName, (String, Route, Follow)>,
     changed: Arc<Notify>,

@@ -207,9 +207,9 @@ impl Tasks<'_> {
         }
     }
 
-    /// Ends the task of each `Group0Upgrade` that no longer exists. `listed` has all objects that
-    /// one watch has listed. `namespace` is the namespace of that watch, or `None` if it covers all
-    /// namespaces.
+    /// Ends the task of each `Group0Upgrade` that no longer exists. `listed` contains the names of
+    /// all objects that one watch has found. `namespace` is the namespace of that watch, or `None`
+    /// if the watch covers all namespaces.
     fn keep(&mut self, namespace: Option<&String>, listed: &BTreeSet<Name>) {
         let belongs_to_watch =
             |name: &&Name| namespace.is_none_or(|namespace| *namespace == name.0);

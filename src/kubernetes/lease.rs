@@ -1,6 +1,6 @@
-//! Elects a leader among the operator processes by a Lease. A candidate becomes the leader when it
-//! creates the Lease. If the Lease has expired or was released, the first candidate to update it
-//! becomes the leader.
+//! Uses a Kubernetes Lease to elect a leader among the operator processes. A candidate becomes the
+//! leader when it creates the Lease. If the Lease has expired or was released, the first candidate
+//! to update it becomes the leader.
 //!
 //! The Lease counts as expired if it has not changed for its whole duration. Each candidate
 //! measures this time by its own clock, so the clocks of the processes may differ.

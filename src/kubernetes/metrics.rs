@@ -38,8 +38,8 @@ pub struct Metrics {
     nodes: Family<ValueLabels, Gauge>,
     stalled: Family<ValueLabels, Gauge>,
     blocked: Family<ValueLabels, Gauge>,
-    /// The label values of the metric `stalled` other than the stall classes. Each names the reason
-    /// for a wait that only a person can end.
+    /// Label values of the metric `stalled`, in addition to the stall classes. Each value is a
+    /// reason why the upgrade has to wait for a person.
     stall_reasons: CurrentValues,
     /// The values of the metric `blocked`: the safety checks that forbid a recovery now.
     refusals: CurrentValues,
@@ -65,7 +65,7 @@ impl Default for Metrics {
         registry.register("upgrade_nodes", "Nodes of the cluster by upgrade state", nodes.clone());
         registry.register(
             "upgrade_stalled",
-            "1 for the reason why the upgrade is stalled, 0 for all others",
+            "1 for the reason why the upgrade is stalled, 0 for all other reasons",
             stalled.clone(),
         );
         registry.register(

@@ -1,13 +1,14 @@
 //! Implements `group0-operator run`, which performs upgrades through the Kubernetes API.
 //!
-//! Several processes elect a leader by a [`lease`]. The leader watches the Kubernetes objects
+//! Several processes use a [`lease`] to elect a leader. The leader watches the Kubernetes objects
 //! ([`caches`]), and reconciles each `Group0Upgrade` in a task of its own ([`lead`], [`upgrade`]).
 //! A process that loses the lease stops all of this at once.
 //!
 //! The [`platform`] of a task connects the planner to one cluster. It reads pods ([`pod`]),
-//! StatefulSets ([`set`]) and templates ([`template`]) from the caches ([`observed`]). It follows
-//! the status of the [`nodes`] with a client [`certificate`]. It changes Kubernetes objects with
-//! the requests in [`requests`], and stores copies of the schema ([`backup`]).
+//! StatefulSets ([`set`]) and templates ([`template`]) from the caches ([`observed`]). It watches
+//! the status of the [`nodes`], and authenticates to them with a client [`certificate`]. It changes
+//! Kubernetes objects with the requests in [`requests`], and stores copies of the schema
+//! ([`backup`]).
 
 mod backup;
 mod caches;
@@ -106,8 +107,8 @@ pub async fn run(arguments: &RunArguments) -> Result<(), Error> {
     ended
 }
 
-/// The maximum duration of one watch, in seconds. The operator then begins a new watch, so that a
-/// connection that died without notice is replaced after this time.
+/// The maximum duration of one watch, in seconds. The operator then begins a new watch. If a
+/// connection dies unnoticed, it is therefore replaced within this time.
 const WATCH_SECONDS: u32 = 30;
 /// The longest wait for an answer of the API server. Without a limit, a request would never end if
 /// the host of the API server fails.
@@ -118,7 +119,7 @@ fn watches() -> watcher::Config {
 }
 
 /// Connects to the API server with the settings of `KUBECONFIG`, or with those of the pod in which
-/// this process runs. The returned client limits the time of each answer, so it cannot be used for
+/// this process runs. The returned client has a timeout for each response, so it cannot be used for
 /// watches.
 pub async fn connect() -> Result<Client, Error> {
     connect_with(Some(REQUEST_MAX)).await
@@ -134,8 +135,8 @@ async fn connect_with(answer_max: Option<Duration>) -> Result<Client, Error> {
     client(config, answer_max).map_err(failed)
 }
 
-/// Returns a client for the cluster of this configuration. It limits the time of each answer, so it
-/// cannot be used for watches.
+/// Returns a client for the cluster of this configuration. The client has a timeout for each
+/// response, so it cannot be used for watches.
 pub fn client_of(config: Config) -> Result<Client, String> {
     client(config, Some(REQUEST_MAX))
 }

@@ -95,9 +95,9 @@ impl Reader {
         members
     }
 
-    /// Returns the pods that a StatefulSet had according to the last status. This is needed while
-    /// the StatefulSet cannot be read. Without these pods, the journal would drop what it has
-    /// recorded about them.
+    /// Returns the pods of a StatefulSet as recorded in the last status of the `Group0Upgrade`.
+    /// This is needed while the StatefulSet cannot be read. Without these pods, the journal would
+    /// drop what it has recorded about them.
     fn former_members(
         rack: usize,
         set: &str,

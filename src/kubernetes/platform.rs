@@ -34,10 +34,10 @@ use std::{
 };
 use tokio::sync::{Notify, watch};
 
-/// The error that the operator reports if the CustomResourceDefinition is of an older release. The
-/// API server would then drop `status.journal`, in which the operator stores its progress.
+/// The error that the operator reports if the CustomResourceDefinition is from an older release.
+/// The API server would then drop `status.journal`, in which the operator stores its progress.
 /// Therefore the operator does not write the status at all.
-const OLD_CRD: &str = "the CustomResourceDefinition group0upgrades.group0.dev is of an older \
+const OLD_CRD: &str = "the CustomResourceDefinition group0upgrades.group0.dev is from an older \
                        release and would drop status.journal, in which the operator stores its \
                        progress; nothing was changed. Install the CustomResourceDefinition of this \
                        release: upgrade the chart group0-operator with crd.install=true, or run \
@@ -122,7 +122,7 @@ impl KubernetesPlatform {
     }
 
     /// Returns the UIDs of existing `Group0Upgrade` objects, to check whether the owner of a
-    /// StatefulSet still exists. Lists the objects of the namespace only if a StatefulSet names an
+    /// StatefulSet still exists. Requests the list of these objects only if a StatefulSet names an
     /// owner other than this upgrade.
     async fn existing_upgrades(&self, spec: &Group0UpgradeSpec) -> BTreeSet<String> {
         let own = self.uid();
@@ -185,8 +185,8 @@ impl KubernetesPlatform {
         Ok(())
     }
 
-    /// Deletes the volume claims of a lost node, and then its pod. Kubernetes removes the claims
-    /// only after the pod, because the pod uses them. The controller of the StatefulSet then
+    /// Deletes the volume claims of a lost node, and then its pod. Kubernetes keeps the claims
+    /// until the pod is gone, because the pod uses them. The controller of the StatefulSet then
     /// creates new claims and a new pod.
     async fn replace(&self, node: &PodName, uid: &str) -> Result<(), Failure> {
         let pod = self
@@ -240,8 +240,9 @@ impl Platform for KubernetesPlatform {
         }))
     }
 
-    /// Stores the status of the object. Before the first write of a journal, checks with a dry run
-    /// that the API server would not drop `status.journal`, as it does with an older CRD.
+    /// Stores the status of the object. With an older CRD, the API server would drop
+    /// `status.journal`. So before a journal is first written, a dry run checks that the field is
+    /// kept.
     async fn write(
         &mut self,
         version: &str,

@@ -8,8 +8,8 @@ use k8s_openapi::{
     jiff::{SignedDuration, Timestamp},
 };
 
-/// The taint that declares that a Kubernetes node is shut down. A person or the cloud's controller
-/// sets this taint. Kubernetes then deletes the pods of that node, and their volumes can be used on
+/// The taint that marks a Kubernetes node as shut down. A person or the cloud's controller sets
+/// this taint. Kubernetes then deletes the pods of that node, and their volumes can be used on
 /// other Kubernetes nodes.
 const OUT_OF_SERVICE: &str = "node.kubernetes.io/out-of-service";
 /// How long a deleted pod may still exist after its grace period. A pod that exists longer counts
@@ -161,7 +161,7 @@ pub fn own_claims(pod: &ApiPod) -> impl Iterator<Item = &str> {
 ///
 /// For a pod with volume claims of its own (`has_claims`), an out-of-service Kubernetes node also
 /// counts as `Exists`: the data may survive, because the volumes can move to another Kubernetes
-/// node. [`super::volume`] finds the volumes that no other Kubernetes node can use.
+/// node. [`super::volume`] handles volumes that cannot move.
 pub fn kubernetes_node(
     node_name: Option<&str>,
     node: Option<&Node>,

@@ -1,6 +1,6 @@
-//! Finds out whether scylla-operator may replace ScyllaDB nodes by itself. scylla-operator does so
-//! if the Kubernetes node of a ScyllaDB node is gone. If this happens while the topology moves to
-//! Raft, both the replacement and the move hang.
+//! Finds out whether scylla-operator may replace ScyllaDB nodes by itself. It replaces a ScyllaDB
+//! node when the Kubernetes node underneath is gone. If this happens while the topology is moving
+//! to Raft, both the replacement and the move hang.
 
 use super::api_error_text;
 use k8s_openapi::{api::apps::v1::StatefulSet, apimachinery::pkg::apis::meta::v1::OwnerReference};
@@ -12,9 +12,9 @@ use kube::{
 /// The API group of scylla-operator.
 const GROUP: &str = "scylla.scylladb.com";
 
-/// Returns the field of `spec` that turns the automatic replacement of nodes on or off, and the
-/// value that turns it on. `kind` is the kind of the object that owns the StatefulSet. Returns
-/// `None` if scylla-operator has no such kind.
+/// Returns the `spec` field that controls automatic node replacement, and the value that enables
+/// the replacement. `kind` is the kind of the object that owns the StatefulSet. Returns `None` if
+/// scylla-operator has no such kind.
 fn switch(kind: &str) -> Option<(&'static str, bool)> {
     match kind {
         "ScyllaCluster" => Some(("automaticOrphanedNodeCleanup", true)),
@@ -38,8 +38,9 @@ pub async fn replacement(client: &Client, namespace: &str, set: &StatefulSet) ->
             Err(Error::Api(status)) if status.is_not_found() => {}
             Err(error) => {
                 return Some(format!(
-                    "let the operator read {} {} ({}); if it lacks the permission, set \
-                     watchNamespaces and scylla.portForward in the chart group0-operator",
+                    "let the operator read {} {} (the read failed: {}); if the operator lacks \
+                     permission, set watchNamespaces and scylla.portForward in the chart \
+                     group0-operator",
                     owner.kind,
                     owner.name,
                     api_error_text(&error)

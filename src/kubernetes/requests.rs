@@ -1,6 +1,7 @@
-//! Sends requests that change objects of the API server. Each request names the version or the UID
-//! that the object must still have. Only ConfigMaps are written without such a precondition. If a
-//! request fails, the error says whether the request may still have taken effect.
+//! Sends the API server requests that change Kubernetes objects. Each request names the version or
+//! the UID that the object must still have. Only ConfigMaps are written without such a
+//! precondition. If a request fails, the error says whether the request may still have taken
+//! effect.
 
 use super::FIELD_MANAGER;
 pub use super::set::OWNED_BY;
@@ -58,8 +59,8 @@ pub async fn own(
     annotate_set(sets, name, version, OWNED_BY, uid.map_or(Value::Null, Value::from)).await
 }
 
-/// Changes an annotation of a StatefulSet, only to give the StatefulSet a new version. Fails if the
-/// StatefulSet no longer has this version.
+/// Gives a StatefulSet a new version by changing one of its annotations. Fails if its current
+/// version is no longer `version`.
 pub async fn touch_set(
     sets: &Api<StatefulSet>,
     name: &str,
@@ -118,9 +119,9 @@ pub async fn set_template(
 /// Evicts the pod with this UID and version, if its disruption budget allows that.
 ///
 /// First sends the eviction as a dry run. The API server counts an eviction against the budget
-/// before it checks the preconditions. If a precondition fails, the budget recovers only after two
-/// minutes. The dry run finds such a failure without that effect. If the dry run fails, no pod was
-/// evicted.
+/// before it checks the preconditions. If a precondition then fails, the budget takes two minutes
+/// to recover. The dry run detects a failed precondition without using up the budget. If the dry
+/// run fails, no pod was evicted.
 pub async fn evict(pods: &Api<Pod>, name: &str, uid: &str, version: u64) -> Result<(), Failure> {
     let preconditions =
         Preconditions { uid: Some(uid.into()), resource_version: Some(version.to_string()) };

@@ -76,7 +76,7 @@ pub async fn guard(
 /// The event for an object that cannot be read, or whose status cannot be written.
 fn reconcile_failed(failure: &Failure) -> Event {
     let message = format!(
-        "the operator does nothing, and the status is out of date, because each reconcile fails: \
+        "every reconcile fails, so the operator does nothing and the status is out of date: \
          {failure}"
     );
     Event { reason: "LookFailed", pod: None, message, is_warning: true }
@@ -110,8 +110,8 @@ async fn wait(platform: &KubernetesPlatform, plan: &Plan, context: &mut TaskCont
 }
 
 /// Waits until the lease confirms that this process is still the leader. This is needed when the
-/// epoch in the object differs from the one that this process has claimed: either another leader
-/// has taken over, or the object was recreated.
+/// epoch in the `Group0Upgrade` differs from the epoch that this process has claimed. In that case,
+/// either another leader has taken over or the object was recreated.
 async fn confirm_leadership(leads: &mut Leadership) {
     let now = Instant::now();
     // The sender lives as long as the process, so this cannot fail.

@@ -10,7 +10,7 @@ const HOSTNAME: &str = "kubernetes.io/hostname";
 
 /// Whether every Kubernetes node that can use this volume is out of service. The volume is then
 /// lost. This applies only to a volume whose node affinity lists Kubernetes nodes by name, such as
-/// a local volume. A volume that a whole zone can use never counts as lost, because it may still be
+/// a local volume. A volume that is available to a whole zone never counts as lost. It may still be
 /// in use on a machine whose Node object was deleted.
 pub fn is_out_of_service(volume: &PersistentVolume, nodes: &[Arc<Node>]) -> bool {
     let affinity =

@@ -42,8 +42,8 @@ pub fn set(arguments: &SetArguments) -> Result<(), Error> {
 }
 
 /// Returns the text of a YAML file with a new value for the last key of `path`. Adds a line for
-/// each missing key. All other bytes stay the same, including line ends and comments. Returns
-/// `None` unless the first key is on a line of its own, such as `spec:`.
+/// each missing key. All other bytes stay the same, including line ends and comments. The first key
+/// of `path` must be on a line of its own, such as `spec:`. Otherwise the result is `None`.
 fn edit(text: &str, path: &[&str], value: &str) -> Option<String> {
     let end = if text.lines().next().is_some_and(|first| text[first.len()..].starts_with("\r\n")) {
         "\r\n"

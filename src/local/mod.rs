@@ -1,15 +1,13 @@
-//! Implements `group0-operator local`, which performs an upgrade on processes of this machine
-//! instead of pods.
+//! Implements `group0-operator local`, which upgrades a cluster of local processes instead of pods.
 //!
 //! [`run`] checks all of its input before it starts anything. Then it reconciles and shows the
 //! progress until the upgrade is complete. Meanwhile the user may edit the file with the
 //! `Group0Upgrade`, as one edits an object in Kubernetes.
 //!
-//! At the end the program stops the nodes that it has started. It also stops nodes that were left
-//! behind in the same folder by an invocation of `local` that was killed. Two kinds of nodes keep
-//! running: nodes that an earlier invocation has left running because of `--keep-running`, and
-//! nodes that another program has started. With `--keep-running` the program stops no nodes, unless
-//! it ends with an error.
+//! At the end the program stops the nodes that it has started. If an earlier invocation of `local`
+//! in the same folder was killed, the program also stops the nodes from that invocation. It does
+//! not stop nodes that were kept by an earlier `--keep-running`, or nodes that another program has
+//! started. With `--keep-running` the program stops no nodes, unless it ends with an error.
 
 mod edit;
 mod folder;

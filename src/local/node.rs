@@ -67,7 +67,7 @@ pub struct Node {
     /// Whether the node's process keeps running when this program ends. This is so if the node was
     /// left running because of `--keep-running`, or if another program has started it.
     keeps_running: bool,
-    /// The version of the pod that the node stands for. It grows with every change.
+    /// The version of the simulated pod of this node. It grows with every change.
     version: u64,
 }
 
@@ -267,8 +267,8 @@ impl Node {
     }
 
     /// Ends the node's process and starts another one, as Kubernetes recreates a pod. Fails unless
-    /// the pod has this UID and this version. `flag` says whether the new process gets the Raft
-    /// flag and the setting that holds the upgrade back. The new environment is written to disk
+    /// the pod has this UID and this version. If `flag` is true, the new process gets two settings:
+    /// the Raft flag, and the hold that delays the upgrade. The new environment is written to disk
     /// first, so that each later start uses it.
     pub async fn recreate(&mut self, uid: &str, version: u64, flag: bool) -> Result<(), Failure> {
         let present = self.process.identity().to_string();
@@ -295,7 +295,7 @@ impl Node {
         }
         if !self.has_lost_its_data() {
             return Err(Failure::Refused(
-                "the pod still runs or still has its data, so its node is not replaced".into(),
+                "the node is not replaced: its pod is still running or still has its data".into(),
             ));
         }
         self.start_with_new_data(flag).map_err(|error| Failure::Unknown(error.to_string()))
@@ -321,11 +321,11 @@ impl Node {
 
     /// Restarts the node's process if it has ended by itself, as a kubelet does.
     ///
-    /// Returns an error if this program started the process and it ended without ever answering,
-    /// because a new process would fail in the same way. A process from an earlier invocation of
-    /// `local` is restarted even then, because that invocation may have stopped it. Also returns an
-    /// error if the process has ended too often ([`Restarts`]). A node without its data is not
-    /// restarted, like a pod without its volume.
+    /// Returns an error if a process started by this program ended without ever answering. A new
+    /// process would fail in the same way. This does not apply to a process from an earlier
+    /// invocation of `local`, because that invocation may have stopped it. Also returns an error if
+    /// the process has ended too often ([`Restarts`]). A node that has lost its data is not
+    /// restarted, just as a pod cannot start without its volume.
     pub fn restart_ended(&mut self) -> Result<(), Error> {
         let Some(how) = self.process.ended().filter(|_| !self.has_lost_its_data()) else {
             return Ok(());
@@ -380,7 +380,7 @@ impl Node {
 
 /// Returns the first version number for a pod that has no recorded version. The number is the
 /// present time, so that it is higher than all earlier versions. This matters if the node's
-/// `version` file was lost but the journal was not: the operator ignores a pod whose version is
+/// `version` file was lost but the journal was not. The operator ignores a pod whose version is
 /// lower than the one in the journal.
 fn initial_version() -> u64 {
     Timestamp::now().as_millisecond().unsigned_abs()

@@ -42,7 +42,7 @@ pub struct Network {
     seeds: Vec<String>,
     own: SocketAddr,
     /// The running lookup of the seeds' addresses, if any. Only one lookup runs at a time, because
-    /// it takes long if the DNS server does not answer.
+    /// a lookup is slow if the DNS server does not answer.
     resolving: Option<JoinHandle<()>>,
 }
 
@@ -57,8 +57,8 @@ struct Shared {
 
 impl Network {
     /// Creates the client side of the network, without any connection yet. `own` is the address at
-    /// which peers reach this node. `seeds` are the host names that are resolved when the core asks
-    /// for it.
+    /// which peers reach this node. `seeds` are the host names of the seeds, which are resolved
+    /// whenever the core requests a lookup.
     pub fn new(
         port: Port,
         metrics: Metrics,

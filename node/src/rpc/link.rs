@@ -1,10 +1,10 @@
 //! Sends one-way messages to peers. Each peer has a bounded queue, and a gRPC stream that sends the
 //! queued messages.
 //!
-//! Messages wait while the connection is being made, and are dropped if that fails, because gossip
-//! and Raft send them again. If the queue is full, a new message is dropped. The stream opens when
-//! there is a message to send. After a failure it opens again, with a pause of at most
-//! [`LONGEST_PAUSE`].
+//! Messages wait while the connection is being made. If it cannot be made, they are dropped, which
+//! is safe because gossip and Raft send them again. If the queue is full, a new message is dropped.
+//! The stream opens when there is a message to send. After a failure it reopens, following a pause
+//! of at most [`LONGEST_PAUSE`].
 
 use super::pool::{Lane, Line, Pool, is_broken};
 use futures::{Stream, StreamExt as _, stream};
@@ -21,8 +21,8 @@ use tonic::{Status, transport::Channel};
 /// The maximum number of messages that wait for one peer. Raft has at most a few hundred in flight.
 const QUEUE: usize = 1024;
 /// The first pause between two attempts to connect to a peer. Each further pause is twice as long,
-/// up to the longest pause. The longest pause is short, so that a peer that returns is soon
-/// reachable.
+/// up to the longest pause. Even that pause is short, so the node reconnects quickly when a peer
+/// comes back.
 const FIRST_PAUSE: Duration = Duration::from_millis(10);
 const LONGEST_PAUSE: Duration = Duration::from_millis(200);
 /// Links that were unused for this time are closed when the next link is opened.

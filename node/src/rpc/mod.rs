@@ -1,13 +1,13 @@
-//! Connects the node with its peers. Translates between the gRPC of [`group0_api`] and the types of
-//! [`group0_core::io`].
+//! Connects the node with its peers. Translates between the gRPC messages of [`group0_api`] and the
+//! types of [`group0_core::io`].
 //!
 //! * [`server`] turns requests of peers into inputs of the core.
 //! * [`client`] sends the core's calls and messages. Calls use the connections of [`pool`], one-way
 //!   messages the streams of [`link`].
 //! * [`wire`] checks and converts every message.
 //!
-//! Small requests and large data have separate connections, so that the transfer of a schema or a
-//! log never delays a small request.
+//! Small requests and bulk transfers use separate connections, so that the transfer of a schema or
+//! a log never delays a small request.
 
 pub mod client;
 pub mod link;
@@ -19,12 +19,12 @@ use group0_core::{group0, raft::MAX_PART_BYTES, schema};
 use std::time::Duration;
 
 /// The maximum size of a gRPC message in bytes. The largest gRPC message is a batch of Raft
-/// messages. One Raft message has up to [`MAX_PART_BYTES`] of commands, and the limit leaves as
-/// much space for the rest of the batch.
+/// messages. One Raft message contains up to [`MAX_PART_BYTES`] of commands. The limit allows the
+/// same amount again for the rest of the batch.
 pub const MESSAGE_BYTES: usize = 2 * MAX_PART_BYTES;
-/// The maximum size of a pulled schema in bytes, with the history of group 0. It exceeds the size
-/// that clients can reach ([`schema::BYTES_MAX`]), because earlier releases did not limit the
-/// schema.
+/// The maximum size in bytes of a schema pulled from a peer, including the history of group 0. It
+/// exceeds the largest schema that clients may create ([`schema::BYTES_MAX`]), because earlier
+/// releases did not limit the size of the schema.
 pub const SCHEMA_BYTES: usize = 256 << 20;
 const _: () = assert!(schema::BYTES_MAX + group0::HISTORY_BYTES_MAX <= SCHEMA_BYTES);
 /// The size of a chunk of a schema in bytes.
@@ -32,8 +32,8 @@ pub const CHUNK_BYTES: usize = 1 << 20;
 /// The interval of keep-alive pings on an idle connection. The reply must arrive within the same
 /// time, so a dead connection is detected within 2 s.
 pub const KEEP_ALIVE: Duration = Duration::from_secs(1);
-/// The HTTP/2 flow-control window of a stream in bytes. It is larger than a chunk of a schema and
-/// than most batches of Raft messages. So these need not wait for a window update.
+/// The HTTP/2 flow-control window of a stream in bytes. A schema chunk fits into it, and so do most
+/// batches of Raft messages. They can therefore be sent without waiting for a window update.
 pub const STREAM_WINDOW: u32 = 2 << 20;
 /// The flow-control window of a connection in bytes; see [`STREAM_WINDOW`].
 pub const CONNECTION_WINDOW: u32 = 8 << 20;

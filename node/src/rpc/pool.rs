@@ -39,8 +39,8 @@ pub struct Pool {
 
 impl Pool {
     /// Creates a pool without connections. If `tls` is given, connections use TLS. If `local` is
-    /// given, they are made from this address. That shows which node has made a connection if many
-    /// nodes share a machine.
+    /// given, it is their source address. When several nodes share a machine, the source address
+    /// shows which node made a connection.
     pub fn new(local: Option<IpAddr>, tls: Option<Client>) -> Self {
         Self { lines: Mutex::default(), local, tls }
     }

@@ -58,8 +58,8 @@ impl Peer {
         Ok(self.port.peer(wire::header_from(header)?, request)?)
     }
 
-    /// Returns the next message of a peer's stream. Ends the stream when the driver loop of the
-    /// node stops, because peers keep their streams open.
+    /// Returns the next message of a peer's stream. Ends the stream when this node's driver loop
+    /// stops, because the peer would otherwise keep the stream open.
     async fn next<M>(&self, messages: &mut Streaming<M>) -> Result<Option<M>, Status> {
         tokio::select! {
             message = messages.message() => message,

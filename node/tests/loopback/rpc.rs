@@ -1,5 +1,5 @@
-//! Tests the gRPC between two nodes with scripted state machines. Calls and messages must arrive
-//! unchanged, and every call must end with the specified outcome.
+//! Tests gRPC communication between two nodes that run scripted state machines. Calls and messages
+//! must arrive unchanged, and every call must end with the specified outcome.
 
 use crate::toy::{Replies, Toy, header, silent};
 use bytes::Bytes;
@@ -230,7 +230,7 @@ fn answer_with_much(input: &Input) -> Vec<Reply> {
 }
 
 /// Starts a proxy that limits the speed of a connection, and returns the proxy's address. The proxy
-/// connects to `address`, and forwards the replies from there at 64 KiB each 20 ms.
+/// connects to `address`, and forwards the replies from there at 64 KiB every 20 ms.
 async fn slow_way_to(address: SocketAddr) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let way = listener.local_addr().expect("an address");

@@ -1,6 +1,6 @@
-//! A node with a scripted state machine. The state machine passes every input to the test. It
-//! returns the effects that the test has set, and the replies that the test's [`Replies`] function
-//! computes.
+//! A node with a scripted state machine. The state machine passes every input to the test. The test
+//! controls its output: the test sets the effects, and supplies a [`Replies`] function that
+//! computes the replies.
 
 use group0_core::{
     ids::{HostId, Incarnation, Now},

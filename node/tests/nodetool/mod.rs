@@ -12,8 +12,8 @@ use tokio::time::{Instant, sleep};
 const OWN: &str = "127.23.0.6";
 
 /// The commands of `nodetool`, each with its requests. The first word of a request is the shape of
-/// the answer, as `has_shape` checks it. For example, `[text]` is a list of texts, and `{text}` a
-/// list of pairs whose values are texts.
+/// the answer, as `has_shape` checks it. For example, `[text]` is a list of texts, and `{text}` is
+/// a list of pairs whose values are texts.
 const COMMANDS: [(&str, &[&str]); 10] = [
     (
         "status",

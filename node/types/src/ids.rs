@@ -23,8 +23,8 @@ pub struct TimeUuid(pub Uuid);
 )]
 pub struct Micros(pub i64);
 
-/// The number of a group 0. Each recovery founds a new group, with a higher number than any group
-/// that its founder knows. So of two groups, the one with the higher number is the newer one.
+/// The number of a group 0. Each recovery founds a new group, and numbers it higher than any group
+/// known to the founding node. A higher number therefore means a newer group.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]

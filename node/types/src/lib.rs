@@ -2,8 +2,8 @@
 //! recovery plans. The module [`text`] decodes and encodes text files.
 //!
 //! The types are plain values without I/O. Nodes store them and exchange them in a binary encoding
-//! (postcard) that identifies variants and fields by position, so their order must never change. In
-//! JSON and YAML an id is text and a variant is a name.
+//! (postcard). This encoding identifies variants and fields by position, so their order must never
+//! change. In JSON and YAML an id is text and a variant is a name.
 
 mod ids;
 mod recovery;

@@ -31,10 +31,10 @@ pub struct Evidence {
     pub removed: BTreeSet<HostId>,
     /// The plan that was stored last.
     pub plan: Option<StoredPlan>,
-    /// Whether the recovery of this node is past its point of no return. True from when the node
-    /// deletes its group (`ResetGroup0`) until the recovery is closed, even if the node stores a
-    /// newer plan in between. During that time, the recovery cannot be withdrawn, and the node
-    /// cannot accept the excluded hosts again.
+    /// Whether the recovery of this node is past its point of no return. Becomes true when the node
+    /// deletes its group (`ResetGroup0`). Stays true until the recovery is closed, even if the node
+    /// stores a newer recovery plan in between. During that time, the recovery cannot be withdrawn,
+    /// and the node cannot accept the excluded hosts again.
     pub forward_only: bool,
 }
 

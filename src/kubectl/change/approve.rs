@@ -84,7 +84,7 @@ fn run(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
 fn already(upgrade: &Upgrade<'_>, what: &str) -> Refusal {
     let status = command(upgrade.object, "status");
     Refusal::Already(format!(
-        "{what} of {} is approved already; see what it waits for with: {status}",
+        "{what} of {} is approved already; to see what it is waiting for, run: {status}",
         upgrade.name
     ))
 }

@@ -25,7 +25,7 @@ pub(super) fn set_aside(
     let is_of_recovery = guard == DONOR_BEHIND;
     if spec.cluster_ref.moves_on_request() {
         return Err(Refusal::NotNow(format!(
-            "{} is a ScyllaDB cluster, whose checks cannot be overridden: {}",
+            "{} is a ScyllaDB cluster, whose checks cannot be overridden; to see them, run: {}",
             upgrade.name,
             command(upgrade.object, "check")
         )));
@@ -41,7 +41,7 @@ pub(super) fn set_aside(
     let mut overrides: Vec<_> = spec.overrides.iter().filter(is_other).cloned().collect();
     if overrides.len() >= MAX_OVERRIDES {
         return Err(Refusal::NotNow(format!(
-            "spec.overrides has {MAX_OVERRIDES} guards already: remove one"
+            "spec.overrides already lists the maximum of {MAX_OVERRIDES} guards: remove one"
         )));
     }
     overrides.push(GuardOverride {

@@ -33,8 +33,8 @@ pub(super) fn confirm_dead(
     };
     if spec.confirm_dead.len() >= MAX_DECLARED {
         return Err(Refusal::NotNow(format!(
-            "spec.recovery.confirmDead has {MAX_DECLARED} hosts already: remove the hosts whose \
-             recovery is finished"
+            "spec.recovery.confirmDead already lists the maximum of {MAX_DECLARED} hosts: remove \
+             those whose recovery is finished"
         )));
     }
     let declared = ConfirmedDead { host_id: id.clone(), reason: reason.into() };
@@ -55,9 +55,9 @@ pub(super) fn confirm_dead(
         shown: Vec::new(),
         follows: vec![
             counts,
-            "If the operator then removes it, it can never return, not even with its data.".into(),
+            "Once the operator removes this host, it can never return, even with its data.".into(),
             format!(
-                "To see what the operator does about it: {}",
+                "To see how the operator handles the loss, run: {}",
                 command(upgrade.object, "status")
             ),
         ],
@@ -80,7 +80,7 @@ fn not_lost(upgrade: &Upgrade<'_>, host: &str) -> Refusal {
     });
     if is_meant {
         return Refusal::NotNow(format!(
-            "{host} shows signs of life, so it is not lost: {}",
+            "{host} shows signs of life, so it is not lost; for details, run: {}",
             command(upgrade.object, "status")
         ));
     }

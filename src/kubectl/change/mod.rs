@@ -1,5 +1,6 @@
-//! Checks whether a command is valid in the current state of an upgrade, and computes its change to
-//! `spec` and the consequences. This module does no I/O: [`super::write`] applies the change.
+//! Checks whether a command is valid in the current state of an upgrade. Computes how the command
+//! changes `spec`, and what follows from that change. This module does no I/O: [`super::write`]
+//! applies the change.
 
 mod approve;
 mod guard;

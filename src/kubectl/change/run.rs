@@ -131,7 +131,8 @@ fn retry_cancelled(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
     }
     if upgrade.phase != Phase::Cancelled {
         return Err(Refusal::NotNow(format!(
-            "the cancelled run of {} is still being rolled back: wait for phase Cancelled with: {}",
+            "the cancelled run of {} is still being rolled back; to wait for phase Cancelled, \
+             run: {}",
             upgrade.name,
             command(upgrade.object, "status -w")
         )));

@@ -48,7 +48,7 @@ pub fn list(look: Look) -> String {
 pub fn explain(topic: &str, look: Look) -> Result<String, String> {
     let Some(name) = topics().into_iter().find(|name| name.eq_ignore_ascii_case(topic)) else {
         return Err(format!(
-            "the manual has no topic {topic}.{} To list all: {NAME} explain",
+            "the manual has no topic {topic}.{} To list all topics, run: {NAME} explain",
             change::meant(topic, topics())
         ));
     };
@@ -90,9 +90,12 @@ fn guard(name: &str) -> Option<String> {
     Some(format!("\nThe guard `{guard}` demands this: {meaning}. {can}\n"))
 }
 
-/// Returns the page of the manual about a topic. Tries in this order: the topic's own page, the
-/// first page that its description links to, the page on overrides (for a guard that can be
-/// overridden), and the first page that mentions the topic.
+/// Returns the page of the manual about a topic. Tries these pages in order:
+///
+/// 1. The topic's own page.
+/// 2. The first page that the topic's description links to.
+/// 3. The page on overrides, if the topic is a guard that can be overridden.
+/// 4. The first page that mentions the topic.
 fn page_about(name: &str) -> Option<(&'static str, &'static str)> {
     let is_own = |path: &&(&str, &str)| path.0 == runbook(name);
     let linked = Blocker::REFERENCE.iter().find(|(code, ..)| *code == name);

@@ -1,4 +1,4 @@
-//! Leaves secrets out of a report, and replaces addresses and names of machines by placeholders. The
+//! Leaves secrets out of a report, and replaces addresses and machine names with placeholders. The
 //! same address always gets the same placeholder, so that readers can still tell nodes apart.
 
 use serde_json::{Map, Value};
@@ -49,8 +49,9 @@ impl Redactor {
         )
     }
 
-    /// Leaves out the parts of a Kubernetes object that may contain secrets: the values of
-    /// environment variables, commands with their arguments, and copies of the object.
+    /// Leaves out the parts of a Kubernetes object that may contain secrets. These include
+    /// environment variable values, command lines, and the annotation that holds a copy of the
+    /// object.
     pub fn object(&mut self, value: &mut Value) {
         match value {
             Value::Object(fields) => {

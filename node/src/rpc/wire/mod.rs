@@ -45,8 +45,8 @@ pub enum WireError {
     Bad(&'static str),
     /// The schema of the peer is too large to copy. Contains its size in bytes.
     #[error(
-        "the schema of that host takes {0} bytes, and a node can copy at most {SCHEMA_BYTES}. Drop \
-         tables on a node that has them, or shorten their comments"
+        "the schema of that host takes {0} bytes, but a node can copy at most {SCHEMA_BYTES}. On a \
+         node with that schema, drop tables or shorten their comments"
     )]
     TooLarge(u64),
     /// The peer's release uses another format version.

@@ -28,8 +28,8 @@ fn status_error(status: &Status) -> CallError {
     }
 }
 
-/// Returns the text of the innermost error, which has the reason. The outer text of tonic is only
-/// "transport error".
+/// Returns the text of the innermost error, which gives the reason. The outer error, from tonic,
+/// says only "transport error".
 fn cause(status: &Status) -> String {
     let mut text = status.message().to_owned();
     let mut below = std::error::Error::source(status);
