@@ -1,4 +1,4 @@
-//! Tests `group0-operator check` with `group0-node` processes that imitate ScyllaDB, and with
+//! Tests `group0-operator check` against `group0-node` processes that imitate ScyllaDB, and against
 //! servers that are not databases.
 
 mod harness;
@@ -72,7 +72,7 @@ async fn a_cluster_is_followed_from_gossip_to_raft() {
 }
 
 /// `group0-operator check` must work with a node that uses TLS for CQL clients. It must still work
-/// after the certificates of the running node were replaced.
+/// after the certificates of the running node have been replaced.
 #[tokio::test]
 async fn a_cluster_is_checked_over_tls() {
     let mut cluster = Cluster::encrypted(1);

@@ -1,6 +1,6 @@
-//! Upgrades a cluster of real nodes that require TLS between nodes and on their Admin services.
-//! Clients change the schema meanwhile, and all certificates are replaced during the rolling
-//! restart.
+//! Upgrades a cluster of real nodes. TLS is required both between the nodes and for their Admin
+//! services. Clients change the schema meanwhile, and all certificates are replaced during the
+//! rolling restart.
 
 mod harness;
 

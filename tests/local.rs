@@ -1,5 +1,5 @@
-//! Tests `group0-operator local`: its error messages for mistakes of the user and for machines on
-//! which it cannot run, and the files that it leaves in its folder.
+//! Tests how `group0-operator local` reports user errors and unsuitable machines. Also tests which
+//! files the command leaves in its folder.
 
 #![expect(clippy::unwrap_used, reason = "in tests a panic reports a failure")]
 

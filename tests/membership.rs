@@ -1,6 +1,5 @@
-//! Tests changes of the members of a cluster of real nodes: decommission, removal of dead nodes,
-//! replacement, and new nodes. Clients change the schema meanwhile, and no acknowledged change may
-//! be lost.
+//! Tests membership changes in a cluster of real nodes: decommissioning, removing, replacing and
+//! adding nodes. Clients change the schema meanwhile, and no acknowledged change may be lost.
 
 mod harness;
 
@@ -129,8 +128,8 @@ async fn a_lost_node_can_be_replaced_at_its_address() {
     }
 }
 
-/// A person puts a node into recovery and ends the recovery, by CQL statements and restarts. The
-/// schema changes that the node acknowledged in recovery must reach all nodes.
+/// A person uses CQL statements and restarts to put a node into recovery mode and take it out
+/// again. The schema changes that the node acknowledged in recovery must reach all nodes.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_enters_and_leaves_recovery_by_cql() {
     let (mut cluster, workload) = upgraded(3).await;

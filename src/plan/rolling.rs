@@ -1,6 +1,6 @@
-//! Plans the rolling restart, and the point of no return after it. Each node is restarted with the
-//! Raft flag (`consistent_cluster_management`), and with the setting that holds its upgrade back
-//! until the operator sends `Proceed`.
+//! Plans the rolling restart and the point of no return that follows it. Each node is restarted
+//! with the Raft flag (`consistent_cluster_management`) and the hold. The hold keeps the node from
+//! starting the upgrade until the operator sends `Proceed`.
 
 use super::{
     Action, Approval, Blocker, Halt, Journal, forming, gate,
@@ -63,9 +63,9 @@ fn record_overrides(journal: &mut Journal, verdicts: &[guard::Verdict]) {
     }
 }
 
-/// Returns a plan that rolls back the first restarted pod (the canary) if that pod does not become
-/// ready with the Raft flag. The pod is recreated without the flag. Then the run waits until a
-/// person has changed spec or a pod template.
+/// Plans a rollback if the first restarted pod (the canary) does not become ready with the Raft
+/// flag. The pod is recreated without the flag. Then the run waits until a person changes `spec` or
+/// a pod template.
 fn halted(input: &PlanInput<'_>) -> Option<Plan> {
     let journal = input.journal;
     if let Some(halt) = &journal.halted

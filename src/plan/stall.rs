@@ -1,6 +1,7 @@
 //! Reacts when the upgrade is stalled, which means that it has made no progress for
-//! `deadlines.noProgress`. The total duration of the run does not matter. Permanent losses and
-//! unknown node states count as a stall at once, except the loss of a minority during the upgrade.
+//! `deadlines.noProgress`. The total duration of the run does not matter. An unknown node state
+//! counts as a stall immediately. So does a permanent loss of nodes, unless only a minority is lost
+//! during the upgrade.
 //!
 //! The class of the stall decides what the operator may do. If nodes are permanently lost, the
 //! operator may remove them or begin a recovery. If a node was left in recovery mode, the operator
@@ -35,7 +36,7 @@ pub(super) fn answer(input: &PlanInput<'_>, plan: &mut Plan) {
     let stalled_at = after(since, input.spec.deadlines.no_progress.into());
     plan.report.deadline = Some(stalled_at);
     // Nothing triggers a reconcile when a host has been unresponsive for long enough to count as
-    // lost. So the next reconcile is planned for that time at the latest.
+    // lost. So schedule the next reconcile no later than that moment.
     plan.reconcile_at =
         input.cluster.next_loss_at.map_or(plan.reconcile_at, |at| plan.reconcile_at.min(at));
     if input.spec.cluster_ref.moves_on_request() {
@@ -98,7 +99,7 @@ fn report(input: &PlanInput<'_>, plan: &mut Plan, since: Timestamp, stalled_at: 
 }
 
 /// Describes a stall of no known class by its first blocker. If there is no blocker, names the
-/// action that is planned again and again, with its last failure if there was one.
+/// action that the operator keeps retrying, and the last error of that action, if any.
 fn unclassified(plan: &Plan) -> String {
     let planned = plan
         .actions
@@ -158,9 +159,9 @@ fn act_on(input: &PlanInput<'_>, plan: &mut Plan, class: StallClass, is_complete
 /// Reports a node that is in recovery mode while group 0 works without it.
 ///
 /// With `recovery.mode: Automatic` the operator also ends that mode. It deletes the node's stored
-/// `recovery` state and then restarts the node, which keeps its group. Before it deletes that
-/// state, the upgrade must have made no progress for `recovery.deadAfter`, because a person may be
-/// at work on the node.
+/// `recovery` state and then restarts the node. The node stays in its group. A person may be
+/// working on the node, so the operator first waits until the stall has lasted for
+/// `recovery.deadAfter`.
 fn end_stray_recovery(
     input: &PlanInput<'_>,
     plan: &mut Plan,

@@ -8,8 +8,8 @@ use crate::{
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::time::Duration;
 
-/// Returns the value of a part of the observation if it is at most [`answer_max`] old. Otherwise
-/// returns the reason as the error.
+/// Returns an observed value if it is no older than [`answer_max`]. Otherwise returns an error that
+/// says why the value cannot be used.
 pub(super) fn fresh<'a, T>(spec: &Group0UpgradeSpec, part: &'a Part<T>) -> Result<&'a T, String> {
     match part {
         Part::Known { value, age } if *age <= answer_max(spec) => Ok(value),

@@ -14,9 +14,9 @@ const DAYS_AHEAD: i32 = 8;
 /// that.
 const AGAIN: SignedDuration = SignedDuration::from_hours(1);
 
-/// While the window is closed, returns the reason for the wait and the time of the next opening.
-/// Returns `None` while the window is open. A window that cannot be parsed never opens; the time is
-/// then [`AGAIN`] from now.
+/// While the maintenance window is closed, returns the reason for the wait and the time at which
+/// the window next opens. Returns `None` while the window is open. A window that cannot be parsed
+/// never opens. For such a window, the returned time is now plus [`AGAIN`].
 pub(super) fn wait(window: &Window, now: Timestamp) -> Option<(Blocker, Timestamp)> {
     let Some(parsed) = parse(window) else {
         return Some((Blocker::WindowUnknown { zone: window.time_zone.clone() }, now + AGAIN));
@@ -49,8 +49,8 @@ pub fn is_time_zone(name: &str) -> bool {
     TimeZone::get(name).is_ok()
 }
 
-/// Returns when the window of this day opens and closes. It closes on the next day if its end is
-/// not after its start.
+/// Returns the opening and closing times of the maintenance window that starts on `date`. If `end`
+/// is not later than `start`, the window closes on the next day.
 fn hours(date: Date, start: Time, end: Time, zone: &TimeZone) -> Option<(Zoned, Zoned)> {
     let end_date = if end > start { date } else { date.tomorrow().ok()? };
     let at = |date: Date, time: Time| date.to_datetime(time).to_zoned(zone.clone()).ok();

@@ -16,8 +16,8 @@ pub struct Replication(
 );
 
 impl Replication {
-    /// Reads the column `replication` of `system_schema.keyspaces`. A number of replicas may also
-    /// be written as a list of racks.
+    /// Reads the column `replication` of `system_schema.keyspaces`. The column gives each
+    /// replication factor as a number or as a list of racks.
     pub fn read(column: &BTreeMap<String, String>) -> Self {
         let count = |text: &str| match text.trim().strip_prefix('[') {
             Some(racks) => racks
@@ -63,8 +63,8 @@ impl Level {
     }
 }
 
-/// The number of lost replicas for some keyspaces in one data centre. The number is the worst case:
-/// no row can have lost more.
+/// The number of replicas that a group of keyspaces has lost in one data centre. The number is the
+/// worst case: no row can have lost more.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Loss {
@@ -116,10 +116,10 @@ pub fn of(
 /// Returns the worst case for a single row: how many replicas it has lost, and how many it has
 /// left.
 ///
-/// `NetworkTopologyStrategy` uses as many racks as possible. If there are at least as many racks as
-/// replicas, no rack has two replicas of a row. So a row loses at most one replica in each rack
-/// with lost nodes. If there are fewer racks, every rack has a replica of each row. So a row keeps
-/// at least one replica in each rack without lost nodes.
+/// `NetworkTopologyStrategy` spreads the replicas of a row over as many racks as possible. If there
+/// are at least as many racks as replicas, no rack has two replicas of a row. So a row loses at
+/// most one replica in each rack with lost nodes. If there are fewer racks, every rack has a
+/// replica of each row. So a row keeps at least one replica in each rack without lost nodes.
 fn at_worst(
     members: &BTreeMap<Uuid, Location>,
     lost: &BTreeSet<Uuid>,

@@ -3,12 +3,12 @@
 //! that a person has declared lost. Making a plan changes nothing. If the procedure uses recovery
 //! mode, the plan can be made again at any time, and then marks the steps that are done.
 //!
-//! The *former group 0* is the one that has lost its majority. A survivor *forgets* it by deleting
-//! its id and the data that belongs to it. Only then can the survivor join the new group 0.
+//! The *former group 0* is the one that has lost its majority. A survivor *forgets* this group by
+//! deleting the group's id and data. Only then can the survivor join the new group 0.
 //!
-//! [`survivors`] reads how far each surviving node is, [`refusal`] has the reasons for which there
-//! is no plan, [`losses`] says which replicas are gone, and [`steps`] has the commands. If the
-//! operator carries the plan out, [`mod@next`] chooses what it does next.
+//! [`survivors`] reads the progress of each surviving node. [`refusal`] explains why no plan can be
+//! made. [`losses`] says which replicas are gone, and [`steps`] lists the commands. If the operator
+//! carries out the plan, [`mod@next`] chooses the operator's next task.
 
 pub mod losses;
 pub mod next;
@@ -131,8 +131,9 @@ pub fn is_over(situation: &Situation) -> bool {
 }
 
 /// Returns the manual work that remains once [`is_over`] is true. If `namespace` is given, the last
-/// lines are the commands that replace one lost pod in it. The commands appear only while every
-/// member answers. Otherwise the unresponsive pod could be a survivor or a joining node.
+/// lines are the commands that replace one lost pod in that namespace. The commands appear only
+/// while every remaining member answers. Otherwise a pod that seems lost could belong to a survivor
+/// or a joining node.
 pub fn remaining_work(situation: &Situation, namespace: Option<&str>) -> Vec<String> {
     let survivors = survivors::of(situation);
     let is_on_raft = survivors.iter().all(|node| node.facts.stored_topology == Progress::Raft);
@@ -147,9 +148,10 @@ pub fn remaining_work(situation: &Situation, namespace: Option<&str>) -> Vec<Str
     });
     if let (true, Some(namespace), Some(Node { name, .. })) = (is_complete, namespace, lost) {
         lines.push(format!(
-            "Replace {name} next, unless its new node is starting already. If another operator \
-             owns the StatefulSet, follow its procedure. Otherwise run these commands. They delete \
-             the data of the lost node, and assume that the volume claim template is named 'data':"
+            "Replace {name} next, unless its replacement is already starting. If another operator \
+             owns the StatefulSet, follow that operator's procedure. Otherwise run these commands. \
+             They delete the data of the lost node, and assume that the volume claim template is \
+             named 'data':"
         ));
         lines.extend(pods::replacement(namespace, name));
     }
@@ -161,9 +163,9 @@ pub fn is_irreversible(situation: &Situation) -> bool {
     survivors::of(situation).iter().any(|node| node.reached >= Reached::Forgot)
 }
 
-/// Returns a display name for each lost host: the name of its node, if that is known. The first
-/// fallback is the name of an unresponsive node whose host id is unknown. The second is the address
-/// of the host.
+/// Returns a display name for each lost host. Uses the name of the host's node, if known. Otherwise
+/// uses the name of an unresponsive node whose host id is unknown. If there is no such node, uses
+/// the host's address.
 fn names_of_the_lost(situation: &Situation, lost: &BTreeMap<Uuid, String>) -> Vec<String> {
     let silent = || situation.nodes.iter().filter(|node| node.answer.is_err());
     let mut unnamed = silent().filter(|node| node.host_id.is_none()).map(|node| node.name.clone());

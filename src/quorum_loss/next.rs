@@ -21,10 +21,10 @@ pub enum Next<'a> {
     Wait(&'a Step),
 }
 
-/// Returns the next task or wait, or `None` if every step is done. Skips the step that isolates the
-/// lost nodes, because a person does that before approving the plan. `has_restarted` says whether a
-/// node has restarted since its stored `recovery` state was deleted, which the node itself does not
-/// report.
+/// Returns what to do or wait for next, or `None` if every step is done. Skips the step that
+/// isolates the lost nodes, because a person does that before approving the plan. `has_restarted`
+/// says whether a node has restarted since its stored `recovery` state was deleted. The node itself
+/// does not report this.
 pub fn next(plan: &Plan, has_restarted: impl Fn(&str) -> bool) -> Option<Next<'_>> {
     let is_isolation =
         |step: &Step| step.orders.iter().all(|order| order.request == Request::Isolate);

@@ -10,9 +10,9 @@ pub fn is_pod(name: &str) -> bool {
     name.parse::<IpAddr>().is_err() && name.parse::<Uuid>().is_err()
 }
 
-/// Returns the command that blocks all traffic to and from a pod with a NetworkPolicy. The policy
-/// has no effect without a network plugin that enforces such policies. The JSON comes last and
-/// contains spaces, so that the command stays valid if a terminal wraps it.
+/// Returns the command that creates a NetworkPolicy to block all traffic to and from a pod. The
+/// policy has no effect without a network plugin that enforces such policies. The JSON comes last
+/// and contains spaces, so a terminal can wrap the command there without breaking it.
 pub fn isolation(namespace: &str, pod: &str) -> String {
     let kind = r#""apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy""#;
     let pods = format!(r#"{{"matchLabels": {{"statefulset.kubernetes.io/pod-name": "{pod}"}}}}"#);

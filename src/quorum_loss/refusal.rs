@@ -79,7 +79,7 @@ pub fn of_pods(outdated: Vec<String>, blocked: Vec<String>) -> Vec<Refusal> {
 }
 
 /// How nodes return from recovery mode to their group 0.
-const WAY_BACK: &str = "These nodes are in recovery mode, or enter it with their next start. To \
+const WAY_BACK: &str = "These nodes are in recovery mode, or will enter it at their next start. To \
                         take them back to their group 0, run on each of them: UPDATE \
                         system.scylla_local SET value = 'use_post_raft_procedures' WHERE key = \
                         'group0_upgrade_state' IF value = 'recovery'; then restart them, one after \
@@ -143,9 +143,9 @@ impl Judge<'_> {
         self.survivors.iter().any(|node| node.reached >= Reached::Forgot)
     }
 
-    /// Returns a refusal about the members that did not answer and that nobody has declared lost.
-    /// Such a member may be alive behind a broken network. If the CQL role lacks the permission to
-    /// read a node, returns a refusal about that instead.
+    /// Refuses a recovery if some members did not answer and nobody has declared them lost. Such a
+    /// member may be alive behind a broken network. If the CQL role lacks the permission to read a
+    /// node, reports the missing permission instead.
     fn silent(&self) -> Vec<Refusal> {
         let answered: BTreeSet<_> = self.survivors.iter().map(|node| node.facts.host_id).collect();
         let voters = self.survivors.iter().flat_map(|node| &node.facts.voters);
@@ -174,9 +174,9 @@ impl Judge<'_> {
             let why = if why.is_empty() { why } else { format!(" ({why})") };
             let message = format!(
                 "These members do not answer{why}, and may be alive. Start them: a majority of \
-                 voters is all that group 0 needs. Only if they are permanently lost, with their disks or \
-                 their machines, add their host ids to --lost, or to spec.recovery.confirmDead in \
-                 the Group0Upgrade: {}",
+                 voters is all that group 0 needs. Declare them lost only if their disks or \
+                 machines are permanently gone. To do so, add their host ids to --lost, or to \
+                 spec.recovery.confirmDead in the Group0Upgrade: {}",
                 ids.join(",")
             );
             let nodes = silent.iter().map(name).collect();
@@ -202,7 +202,7 @@ impl Judge<'_> {
         let message = "The node is in recovery mode, is about to enter it, or has just left it, \
                        although every member answers. If a recovery is under way, repeat this \
                        command with the same --lost as before. If no node was lost, and recovery \
-                       mode was ordered by mistake, repeat this command with --lost none.";
+                       mode was requested by mistake, repeat this command with --lost none.";
         refuse(Code::AlreadyBegun, begun, message)
     }
 
@@ -224,8 +224,8 @@ impl Judge<'_> {
                 .map(|(host, location)| format!("{host} ({})", location.address))
                 .collect();
             let message = format!(
-                "No survivor knows this host. Correct --lost, or spec.recovery.confirmDead in the \
-                 Group0Upgrade. The members are: {}",
+                "No survivor knows this host. Correct the host id in --lost, or in \
+                 spec.recovery.confirmDead in the Group0Upgrade. The members are: {}",
                 members.join(", ")
             );
             let nodes = unknown.into_iter().map(ToString::to_string).collect();
@@ -233,8 +233,8 @@ impl Judge<'_> {
         })
     }
 
-    /// Returns a refusal about the hosts that are declared lost and show a sign of life. Once a lost
-    /// host was removed, the recovery cannot be undone, and the other lost hosts must stay off.
+    /// Refuses a recovery if a host is declared lost but shows a sign of life. After the first lost
+    /// host has been removed, the recovery cannot be undone, so the other lost hosts must stay off.
     fn alive(&self) -> Option<Refusal> {
         let lost = &self.situation.lost;
         let is_removed = |host: &Uuid| !self.members.contains_key(host);
@@ -259,16 +259,16 @@ impl Judge<'_> {
              no longer be undone: switch this host off, and keep it off."
         } else {
             "The host is declared lost, but it answers, or a survivor sees it up. If it has just \
-             stopped, try again in half a minute. If it runs, do not recover. Keep it running, and \
-             remove its host id from --lost, or from spec.recovery.confirmDead in the \
-             Group0Upgrade. In the Group0Upgrade, also delete spec.recovery.approvedPlanHash."
+             stopped, try again in half a minute. If it is running, do not start a recovery. Keep \
+             it running, and remove its host id from --lost, or from spec.recovery.confirmDead in \
+             the Group0Upgrade. In the Group0Upgrade, also delete spec.recovery.approvedPlanHash."
         };
         (!alive.is_empty()).then(|| Refusal::new(Code::LostNodeAlive, alive, message))
     }
 
     /// Refuses a recovery while group 0 has a majority of voters, or can have one again. There is
-    /// one exception: if a member is lost while schema or topology move to Raft, only a recovery
-    /// ends this move.
+    /// one exception: if a member is lost while the schema or the topology is moving to Raft, that
+    /// move is stuck until a recovery.
     ///
     /// If some members neither answer nor are declared lost, only the voters that answer count:
     /// nobody knows whether the others can return.
@@ -302,9 +302,8 @@ impl Judge<'_> {
         }
         (left * 2 > voters.len()).then(|| {
             let message = format!(
-                "{left} of {} voters of group 0 are left, which is a majority: group 0 works, or \
-                 works again as soon as they are up. Replace or remove the lost nodes in the usual \
-                 way.",
+                "{left} of {} voters of group 0 are left, which is a majority: group 0 works \
+                 whenever these voters are up. Replace or remove the lost nodes in the usual way.",
                 voters.len()
             );
             Refusal::new(Code::NotNeeded, vec![], message)
@@ -312,7 +311,8 @@ impl Judge<'_> {
     }
 
     /// Refuses to go on if all survivors are in recovery mode although only a minority is lost. In
-    /// this mode no node reports the voters, so the majority is computed over all members.
+    /// this mode no node reports which members are voters, so all members count towards the
+    /// majority.
     fn entered_with_majority(&self) -> Option<Refusal> {
         let is_majority = self.survivors.len() > self.situation.lost.len();
         (is_majority && !self.has_forgotten()).then(|| {
@@ -322,10 +322,10 @@ impl Judge<'_> {
         })
     }
 
-    /// Refuses to go on if a host was lost after a survivor had left the recovery. To remove that
-    /// host, the survivor must be put back into recovery mode, which takes a restart. A person must
-    /// do this, because the node's answers do not show whether it has restarted since the state
-    /// `recovery` was stored.
+    /// Refuses to continue if a host was lost after a survivor had left recovery mode. To remove
+    /// that host, the survivor must be put back into recovery mode, which takes a restart. A person
+    /// must do this, because the node's answers do not show whether it has restarted since the
+    /// state `recovery` was stored.
     fn left_too_early(&self) -> Option<Refusal> {
         let is_lost = |member: &Member| {
             member.host_id.is_some_and(|host| self.situation.lost.contains(&host))
@@ -333,10 +333,11 @@ impl Judge<'_> {
         let has_left = |node: &Survivor<'_>| {
             node.reached == Reached::Left && node.facts.members.iter().any(is_lost)
         };
-        let message = "A lost host is still a member, and the node has left the recovery already. \
-                       Put the node back into recovery mode. Run on it: UPDATE system.scylla_local \
-                       SET value = 'recovery' WHERE key = 'group0_upgrade_state' IF value = null; \
-                       then restart it, and the recovery goes on.";
+        let message = "A lost host is still a member, but this node has already left recovery \
+                       mode. Put the node back into recovery mode. Run on it: UPDATE \
+                       system.scylla_local SET value = 'recovery' WHERE key = \
+                       'group0_upgrade_state' IF value = null; then restart it, and continue the \
+                       recovery.";
         self.if_any(Code::AlreadyBegun, has_left, message)
     }
 
@@ -375,16 +376,16 @@ impl Judge<'_> {
             self.survivors.iter().filter_map(|node| node.facts.group).collect();
         if groups.len() > 1 && !self.has_forgotten() {
             let message = "The survivors are not all in the same group 0. Perhaps one survivor was \
-                           removed from the cluster, or recovered, earlier. Ask ScyllaDB's support \
-                           which survivor has the right data.";
+                           removed from the cluster in the past, or went through an earlier \
+                           recovery. Ask ScyllaDB's support which survivor has the right data.";
             found.push(Refusal::new(Code::GroupsDiffer, vec![], message));
         }
         found
     }
 
     /// Chooses the procedure according to whether the topology is on Raft or on gossip. Ignores
-    /// survivors in recovery mode: they may already have deleted the table that shows this, even if
-    /// they still have the id of their former group 0.
+    /// survivors in recovery mode, because they may already have emptied `system.topology`, even if
+    /// they still store the id of their former group 0.
     fn by_topology(&self) -> Result<Procedure, Refusal> {
         let release = self.release()?;
         let remembers = |node: &&Survivor<'_>| node.reached < Reached::InRecovery;
@@ -395,7 +396,7 @@ impl Judge<'_> {
             .partition(|node| node.facts.stored_topology == Progress::Raft);
         if !on_raft.is_empty() && !not.is_empty() {
             let message = "These survivors have their topology on Raft, and the others do not. No \
-                           known procedure fits. Ask ScyllaDB's support.";
+                           known recovery procedure covers this case. Ask ScyllaDB's support.";
             return Err(Refusal::new(Code::TopologyDiffers, names(on_raft), message));
         }
         let has_begun = self.survivors.iter().any(|node| node.reached != Reached::Nothing);
@@ -407,30 +408,30 @@ impl Judge<'_> {
             node.reached == Reached::Joined && node.facts.stored_topology == Progress::Raft
         });
         if release >= RECOVERY_LEADER_FROM && !led.is_empty() {
-            let message = "The node is in a new group 0 already. Go on with the plan that was \
-                           printed before.";
+            let message = "The node is already in a new group 0. Continue with the recovery plan \
+                           that was printed earlier.";
             return Err(Refusal::new(Code::AlreadyBegun, led, message));
         }
         let tablets = self.those(|node| node.details.has_tablets);
         if !tablets.is_empty() {
             let message = "Some tables use tablets. After a recovery on this release, the cluster \
-                           looks healthy, and crashes at the next CREATE TABLE. Copy the data out \
-                           while it can be read, and ask ScyllaDB's support.";
+                           would look healthy but crash at the next CREATE TABLE. Copy the data \
+                           out while it can be read, and ask ScyllaDB's support.";
             return Err(Refusal::new(Code::Tablets, tablets, message));
         }
         Ok(Procedure::RecoveryState)
     }
 
-    /// Refuses to choose a recovery leader unless every survivor reports its commit index. A
-    /// survivor without one may have forgotten its group 0 in a recovery that has already begun,
-    /// and the leader of that recovery must not change.
+    /// Refuses to choose a recovery leader unless every survivor reports its commit index. If a
+    /// survivor reports no index, a recovery may already be under way and have deleted the
+    /// survivor's group 0 data. The leader of that recovery must not change.
     fn leader_can_be_chosen(&self) -> Option<Refusal> {
         let is_unknown = |node: &Survivor<'_>| {
             node.facts.group.is_none_or(|group| !node.details.committed.contains_key(&group))
         };
         let message = "The node does not report its commit index of group 0, so no leader can be \
-                       chosen. If a recovery is under way, go on with the plan that was printed \
-                       before: its leader must stay the same.";
+                       chosen. If a recovery is under way, continue with the plan that was printed \
+                       earlier, because the recovery leader must not change.";
         self.if_any(Code::AlreadyBegun, is_unknown, message)
     }
 
@@ -446,8 +447,8 @@ impl Judge<'_> {
             }
             [_] => {
                 let message = format!(
-                    "This program knows no recovery for release {}, only for 6.0 to 6.2, and for \
-                     2024.2 and later. Follow ScyllaDB's manual for your release.",
+                    "This program has no recovery procedure for release {}. It supports 6.0 to \
+                     6.2, and 2024.2 and later. Follow ScyllaDB's manual for your release.",
                     versions.into_iter().collect::<Vec<_>>().join(", ")
                 );
                 Err(Refusal::new(Code::UnknownRelease, vec![], message))

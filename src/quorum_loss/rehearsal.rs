@@ -11,8 +11,8 @@ use crate::readiness::{
 const DEFAULT_SUPERUSER: &str = "cassandra";
 
 /// The statements that check whether a later recovery would be possible. The first one tests
-/// whether the CQL role may write to the keyspace `system`: if not, the node refuses it. The
-/// statement never changes anything, because no node stores the key that it names.
+/// whether the CQL role may write to the keyspace `system`: if not, the node refuses the statement.
+/// The statement never changes anything, because it uses a key that exists on no node.
 pub const QUESTIONS: [Question; 2] = [
     question(
         Table::Permission,

@@ -2,8 +2,8 @@
 //!
 //! Most writes are conditional, so they do nothing if they are sent too late or twice. Two writes
 //! lack this protection. The write that empties a table has no condition. The write that stores the
-//! state `recovery` has one, but a recovered node satisfies it again. For this reason a plan names
-//! the group 0 for which it is valid.
+//! state `recovery` has a condition, but that condition is true again once the node has recovered.
+//! For this reason a plan names the group 0 for which it is valid.
 
 use super::{
     Procedure,
@@ -143,8 +143,8 @@ fn isolate(lost: &[String], has_begun: bool) -> Step {
 
 /// Returns one removal request for each lost host that a survivor still lists. ScyllaDB removes a
 /// host only if all other members are up, except those that the request tells it to ignore. So each
-/// request ignores the lost hosts that are removed later. It must not list hosts that are already
-/// removed, because ScyllaDB would refuse it.
+/// request ignores the lost hosts that are removed later. ScyllaDB would refuse a request that
+/// lists a host that is already removed.
 fn remove(survivors: &[Survivor<'_>], lost: &BTreeMap<Uuid, String>) -> Vec<Order> {
     let Some(first) = survivors.first() else { return Vec::new() };
     let members: BTreeSet<_> = survivors
@@ -249,8 +249,8 @@ pub(super) fn recovery_leader(
     let order = |node: &Survivor<'_>, request| Order::new(node.name, request);
     let setting = format!("recovery_leader: {}", leader.facts.host_id);
     let chosen = format!(
-        "The leader is {}, which has the largest commit index of group 0 now. Run this command \
-         again after the restarts of step 2: it may then name another leader.",
+        "The leader is {}, which has the largest commit index of group 0 now. Print this plan \
+         again after the restarts of step 2, because the choice of leader may change.",
         leader.name
     );
     let removal = format!(
@@ -336,8 +336,8 @@ pub(super) fn afterwards(
     let mut left = vec![
         "Run `group0-operator check`. It must find a quorum among the survivors.".to_owned(),
         format!(
-            "Add new nodes for the {lost} lost ones, one at a time, each on an empty disk. Do not \
-             start a lost node with its old disk."
+            "Replace each lost node ({lost} in total) with a new node on an empty disk, one at a \
+             time. Do not start a lost node with its old disk."
         ),
         "Repair every keyspace on every node (`nodetool repair -pr`). If all replicas of some data \
          were lost, restore that data from a backup."

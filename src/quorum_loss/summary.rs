@@ -11,8 +11,9 @@ use super::{
 /// maximum length.
 const NAMED_MAX: usize = 6;
 
-/// Returns the lost hosts, the lost replicas, every request of every step, and what is left to do
-/// afterwards. The pods are in `namespace`.
+/// Returns the recovery plan as lines of text. They list the lost hosts, the lost replicas, the
+/// requests of each step, and the work that remains afterwards. `namespace` is the namespace of the
+/// pods.
 pub fn lines(plan: &Plan, namespace: &str) -> Vec<String> {
     let lost =
         plan.lost.iter().map(|(host, address)| format!("permanently lost: {host} ({address})"));

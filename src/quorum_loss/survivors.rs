@@ -37,8 +37,8 @@ pub struct Details {
     pub keyspaces: BTreeMap<String, Replication>,
     /// Whether any table uses tablets.
     pub has_tablets: bool,
-    /// The index of the last log entry that the node knows to be committed, by group. The index is
-    /// exact only right after a start of the node.
+    /// The node's commit index for each Raft group. The index is exact only right after the node
+    /// has started.
     pub committed: BTreeMap<Uuid, i64>,
 }
 
@@ -137,9 +137,9 @@ pub fn of(situation: &Situation) -> Vec<Survivor<'_>> {
     survivors
 }
 
-/// Returns how far this node has come in the recovery. If the voters that the node reports include
-/// a lost host, the node is in the former group 0. Otherwise it is in the new one. A node in
-/// recovery mode reports no voters, because it does not start group 0.
+/// Returns how far this node has come in the recovery. If the node lists a lost host as a voter,
+/// the node is still in the former group 0. If it lists only other voters, it is in the new group
+/// 0. A node in recovery mode reports no voters, because it does not start group 0.
 fn reached(facts: &Facts, lost: &BTreeSet<Uuid>) -> Reached {
     let is_new = !facts.voters.is_empty() && !lost.is_empty() && facts.voters.is_disjoint(lost);
     match (&facts.schema, facts.group) {

@@ -23,8 +23,9 @@ pub enum Write {
 }
 
 impl Write {
-    /// Returns the CQL statements for a node with these facts, in their order. The id of the group
-    /// is deleted last, because its absence shows that the other deletions are done.
+    /// Returns the CQL statements for a node with these facts, in the order in which they must run.
+    /// The id of the group is deleted last, because its absence shows that the other deletions are
+    /// done.
     pub fn statements(self, facts: &Facts) -> Vec<String> {
         const STATE: &str = "WHERE key = 'group0_upgrade_state'";
         match self {
@@ -51,7 +52,7 @@ impl Write {
     /// not. `group` is the former group 0, which the recovery replaces.
     pub fn objection(self, facts: &Facts, group: Uuid) -> Option<String> {
         if let Some(other) = facts.group.filter(|other| *other != group) {
-            return Some(format!("the node is in group 0 {other}, and the plan is for {group}"));
+            return Some(format!("the node's group 0 is {other}, but the plan is for {group}"));
         }
         let is_in_recovery_mode = is_in_recovery_mode(facts);
         let objection = match self {
@@ -74,8 +75,8 @@ pub fn is_in_recovery_mode(facts: &Facts) -> bool {
     facts.schema == Progress::Recovery && facts.voters.is_empty()
 }
 
-/// Returns the path of the REST request that removes a lost host from the cluster. `ignore` has the
-/// other lost hosts that are still members.
+/// Returns the path of the REST request that removes a lost host from the cluster. `ignore` lists
+/// the other lost hosts that are still members.
 pub fn removal_path(host: &Uuid, ignore: &[Uuid]) -> String {
     let others: Vec<_> = ignore.iter().map(ToString::to_string).collect();
     format!("/storage_service/remove_node?host_id={host}&ignore_nodes={}", others.join(","))

@@ -14,8 +14,8 @@ const TOPOLOGY_FEATURE: &str = "SUPPORTS_CONSISTENT_TOPOLOGY_CHANGES";
 /// keeps the rows of such nodes.
 const GONE: [&str; 2] = ["left", "removed"];
 
-/// One row of a table, with the value of each column as JSON. UUIDs and IP addresses are text. If
-/// the client does not decode the type of a column, such as blobs, the value is null.
+/// One row of a table, with the value of each column as JSON. UUIDs and IP addresses are text. The
+/// value is null if this client cannot decode the column's type, such as `blob`.
 pub type Row = Map<String, Value>;
 
 /// A statement that is sent to each node.
@@ -160,8 +160,8 @@ pub struct Facts {
     pub schema: Progress,
     /// How far the topology has moved.
     pub topology: Progress,
-    /// How far the topology has moved according to the node's tables. `topology` differs from this
-    /// only in recovery mode, in which a node ignores these tables.
+    /// How far the topology has moved to Raft, according to the node's tables. The field `topology`
+    /// has the same value, except in recovery mode, in which a node ignores these tables.
     pub stored_topology: Progress,
     /// How far roles and permissions have moved.
     pub auth: Progress,
@@ -185,8 +185,9 @@ pub struct Facts {
     /// Whether `force_gossip_topology_changes` is set. With this setting, a node refuses to start
     /// if the topology of its cluster is on Raft.
     pub forces_gossip: bool,
-    /// The replication factor of the keyspace `system_auth`, which stores roles and permissions, by
-    /// data centre. A factor for the whole cluster has the key `replication_factor`.
+    /// The replication factor of the keyspace `system_auth` in each data centre. This keyspace
+    /// stores roles and permissions. A cluster-wide factor is stored under the key
+    /// `replication_factor`.
     pub auth_copies: BTreeMap<String, usize>,
 }
 

@@ -1,9 +1,9 @@
 //! Determines whether a ScyllaDB cluster has moved to Raft, which steps are left, and what prevents
 //! them. The result depends only on the answers of the nodes.
 //!
-//! The command `check` prints the [`verdict`]. The planner requests the move of the topology to
-//! Raft only if the verdict names it as the next step. [`facts`] reads the rows of a node's tables,
-//! and [`release`] has the requirements of each ScyllaDB release.
+//! The command `check` prints the [`verdict`]. The planner asks ScyllaDB to move the topology to
+//! Raft only if the verdict names this move as the next step. [`facts`] reads the rows of a node's
+//! tables, and [`release`] has the requirements of each ScyllaDB release.
 
 pub mod facts;
 pub mod release;

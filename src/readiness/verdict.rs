@@ -260,14 +260,14 @@ impl Scene<'_> {
         let recovery = "The node is in recovery mode, for a manual recovery of group 0. Finish \
                         that recovery first: `group0-operator recovery-plan` shows the steps that \
                         are left.";
-        let moving = "The schema is not on Raft yet. It moves by itself once every node is up, \
-                      runs this release, and does not have consistent_cluster_management: false \
-                      in scylla.yaml. Check again in a minute.";
+        let moving = "The schema is not on Raft yet. It moves automatically once every node is up \
+                      and runs this release, unless a node has consistent_cluster_management: \
+                      false in scylla.yaml. Check again in a minute.";
         let no_group = "The node says that its schema is on Raft, but it has no group 0 and will \
                         not get one by itself. Recover group 0 by ScyllaDB's manual procedure.";
-        let unfinished = "The node has its roles on Raft, but not its schema. So a manual recovery \
-                          of group 0 was begun and not finished. Finish it: `group0-operator \
-                          recovery-plan` shows the steps that are left.";
+        let unfinished = "The node's roles are on Raft, but its schema is not. This means that a \
+                          manual recovery of group 0 was begun and not finished. Finish it: \
+                          `group0-operator recovery-plan` shows the steps that are left.";
         let in_recovery = self.answered.iter().any(|(_, node)| node.schema == Progress::Recovery);
         let lost = quorum.filter(|quorum| quorum.up * 2 <= quorum.voters && !in_recovery);
         let lost = lost.map(|Quorum { up, voters }| {
@@ -316,8 +316,8 @@ impl Scene<'_> {
         findings.into_iter().flatten().collect()
     }
 
-    /// Returns a finding about the nodes that belong to an older group 0 than other nodes. The id
-    /// of a group shows when the group was created.
+    /// Returns a finding if the nodes are not all in the same group 0. The finding names the nodes
+    /// outside the newest group. The id of a group contains its creation time.
     fn other_group(&self) -> Option<Finding> {
         let created = |group: Uuid| group.get_timestamp().map(|time| time.to_unix());
         let groups = || self.answered.iter().filter_map(|(_, facts)| facts.group);
@@ -404,9 +404,8 @@ impl Scene<'_> {
         findings.into_iter().flatten().collect()
     }
 
-    /// Returns the findings that forbid a request to move the topology to Raft now. If it is sent
-    /// at the wrong moment, this request can crash a server or permanently leave a node out of the
-    /// topology.
+    /// Returns the reasons why the topology must not be moved to Raft now. At the wrong moment, the
+    /// request for this move can crash a server or permanently leave a node out of the topology.
     fn before_the_topology(&self) -> Vec<Finding> {
         let starting = self
             .nodes
@@ -441,9 +440,9 @@ impl Scene<'_> {
     /// Returns a finding about the setting that keeps nodes from starting once the topology is on
     /// Raft.
     fn gossip_forced(&self) -> Option<Finding> {
-        let message = "force_gossip_topology_changes is set. With it, no node starts again once \
-                       the topology is on Raft. Remove it from scylla.yaml on every node, and \
-                       restart the nodes one after the other.";
+        let message = "force_gossip_topology_changes is set. With this setting, a node refuses to \
+                       start once the topology is on Raft. Remove it from scylla.yaml on every \
+                       node, and restart the nodes one after the other.";
         self.if_any(Code::GossipForced, |node| node.forces_gossip, message)
     }
 
@@ -487,8 +486,8 @@ impl Scene<'_> {
     }
 
     /// Returns a finding if the keyspace `system_auth` has more replicas than there are nodes. The
-    /// move of the topology to Raft copies this keyspace from all replicas, and hangs if some of
-    /// them do not exist.
+    /// move of the topology to Raft reads this keyspace from all replicas. The move hangs if some
+    /// replicas do not exist.
     fn auth_copies(&self) -> Option<Finding> {
         let (_, facts) = self.answered.first()?;
         let mut places = BTreeMap::from([
@@ -521,8 +520,9 @@ impl Scene<'_> {
     }
 
     fn views(&self) -> Option<Finding> {
-        let message = "The state of view building is not on Raft yet. It moves by itself once \
-                       every node is up and runs this release. Check again in a minute.";
+        let message = "The build status of materialized views is not on Raft yet. It moves \
+                       automatically once every node is up and runs this release. Check again in a \
+                       minute.";
         self.if_any(Code::ViewsNotOnRaft, |node| node.views != Progress::Raft, message)
     }
 

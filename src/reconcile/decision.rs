@@ -16,9 +16,9 @@ use k8s_openapi::{
 /// How often the status is written during a run if only values such as times and log indexes have
 /// changed.
 const REFRESH_EVERY: SignedDuration = SignedDuration::from_secs(1);
-/// The interval between status writes after the upgrade is complete, if only values such as times
-/// and log indexes have changed. Every schema change by a client changes these values, so they are
-/// written less often than during a run.
+/// The interval between status writes after the upgrade is complete. It applies if nothing has
+/// changed except measurements, such as times and log indexes. Every schema change by a client
+/// alters these values, so they are written less often than during a run.
 const REFRESH_AFTER_COMPLETION: SignedDuration = SignedDuration::from_mins(1);
 
 /// The pause after an action, until its effect can be observed.
@@ -69,8 +69,8 @@ pub struct Decision {
 pub enum StatusChange {
     /// The two are equal.
     Nothing,
-    /// Only values such as times and log indexes have changed. They are written once this duration
-    /// has passed since the last write.
+    /// Nothing has changed except measurements, such as times and log indexes. They are written
+    /// when this duration has passed since the last write.
     Measurements(SignedDuration),
     /// Other values have changed, too.
     Decisions,
@@ -160,8 +160,8 @@ fn highest_epoch(journal: &Journal, observed: &Observation) -> u64 {
 }
 
 /// Whether another operator may have acted on this cluster, although this `Group0Upgrade` has no
-/// record of it. An operator leaves two traces: it records an owner in the StatefulSets before its
-/// first action, and it claims an epoch on the nodes.
+/// record of it. An operator leaves two traces. Before its first action, it marks the StatefulSets
+/// as owned by its `Group0Upgrade`. It also claims an epoch on the nodes.
 fn has_traces_of_another_operator(observed: &Observation) -> bool {
     let is_free = |set: &Part<Set>| set.known().is_some_and(|set| set.owner.is_none());
     let is_claimed = |view: &NodeView| view.node.known().is_some_and(|node| node.epoch > 0);
@@ -223,8 +223,8 @@ pub fn decide(
     }
 }
 
-/// Returns an event if the most important blocker has changed. Only a blocker that needs a person
-/// or is part of a recovery causes an event.
+/// Returns an event if the most important blocker has changed. A blocker causes an event only if it
+/// needs a person or is part of a recovery.
 fn events(plan: &Plan, before: &Group0UpgradeStatus) -> Vec<Event> {
     let deserves_event = |blocker: &&Blocker| blocker.needs_human() || blocker.is_of_recovery();
     let first = plan
@@ -268,9 +268,10 @@ impl Decision {
             }
             match outcome {
                 Ok(()) => record_success(journal, action),
-                // This action replaced the previous restart in the journal before it was sent. If a
-                // disruption budget refused the eviction, no pod was restarted. So restore the
-                // previous restart, whose outcome may still be unknown.
+                // Before this action was sent, it overwrote the journal's record of the previous
+                // restart. If a disruption budget refused the eviction, no pod was restarted. So
+                // restore that record, because the outcome of the previous restart may still be
+                // unknown.
                 //
                 // If a node refuses a restart in place, the refused restart stays recorded.
                 // Otherwise it would be repeated at once, and refused again.
@@ -304,8 +305,8 @@ impl Decision {
 }
 
 /// Records the effects of an action that took place. After the eviction of a pod, the journal
-/// stores a newer version for this pod. The planner then ignores a cache that still shows the
-/// evicted pod.
+/// stores a version higher than that of the evicted pod. The planner can then ignore a stale cache
+/// entry that still shows this pod.
 fn record_success(journal: &mut Journal, action: &Action) {
     match action {
         Action::Backup { node } => journal.nodes.entry(node.clone()).or_default().backed_up = true,

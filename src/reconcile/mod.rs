@@ -23,9 +23,9 @@ pub struct Operator {
     written_at: LastWrite,
 }
 
-/// The time at which this operator process last wrote the status. If only values such as times and
-/// log indexes have changed since, the next write is delayed. Comparisons of two [`Operator`]
-/// values ignore this time.
+/// The time at which this operator process last wrote the status. The next write is delayed if
+/// nothing has changed except measurements, such as times and log indexes. Comparisons of two
+/// [`Operator`] values ignore this time.
 #[derive(Clone, Copy, Debug, Default)]
 struct LastWrite(Option<Timestamp>);
 

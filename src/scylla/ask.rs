@@ -1,5 +1,5 @@
-//! Reads facts from one ScyllaDB node through CQL, and through its REST API if that answers.
-//! Changes nothing on the node.
+//! Reads facts from one ScyllaDB node through CQL. Also uses the node's REST API if it is
+//! reachable. Changes nothing on the node.
 
 use super::{
     cql::{Connection, Failure, Login},
@@ -110,8 +110,8 @@ impl Session {
                 if table == Table::Permission =>
             {
                 Unanswered::Other(format!(
-                    "the role {user} may not write the keyspace system; a superuser can permit it \
-                     in cqlsh: GRANT MODIFY ON KEYSPACE system TO {role};",
+                    "the role {user} may not write to the keyspace system; a superuser can permit \
+                     it in cqlsh: GRANT MODIFY ON KEYSPACE system TO {role};",
                     user = self.user,
                     role = quoted(&self.user)
                 ))

@@ -29,9 +29,9 @@ const HEADER_BYTES: usize = 9;
 const RESPONSE: u8 = 0x84;
 /// The first byte of a TLS alert.
 const TLS_ALERT: u8 = 0x15;
-/// The maximum size of an answer, in bytes. This client reserves memory for the size that a server
-/// announces, so a wrong size must not be accepted. The CQL protocol allows 256 MB, but the answers
-/// to the statements of this client are far smaller.
+/// The maximum size of an answer, in bytes. This client allocates as much memory as the server
+/// announces for an answer, so it must reject implausible sizes. The CQL protocol allows 256 MB,
+/// but the answers to the statements of this client are far smaller.
 const BODY_BYTES_MAX: usize = 64 << 20;
 
 /// A user of the database.
@@ -147,7 +147,7 @@ impl Connection {
         let broken =
             |error: std::io::Error| Failure::Unreachable(format!("the connection broke: {error}"));
         let garbled = |error: &dyn std::fmt::Display| {
-            Failure::Foreign(format!("its answer is no CQL: {error}"))
+            Failure::Foreign(format!("its answer is not valid CQL: {error}"))
         };
         let bytes = request.encode_with(Compression::None).map_err(|error| garbled(&error))?;
         self.stream.write_all(&bytes).await.map_err(broken)?;

@@ -1,8 +1,8 @@
 //! Reads the state of ScyllaDB nodes. [`ask`] reads tables through [`cql`], and further facts
 //! through [`rest`]. [`route`] connects to the ports of a node.
 //!
-//! Each node has its own content in the tables of keyspace `system`, so this client connects to
-//! each node separately.
+//! The tables of the keyspace `system` contain different rows on each node, so this client connects
+//! to each node separately.
 
 pub mod ask;
 pub mod cql;

@@ -1,5 +1,5 @@
 //! Carries out the tasks of a recovery on one ScyllaDB node. Each task first reads the state of the
-//! node again, and refuses a node on which the task would do harm.
+//! node again, and refuses to run if it would do harm there.
 
 use super::{
     ask::{Access, Session},
@@ -12,9 +12,9 @@ use crate::{
 };
 use uuid::Uuid;
 
-/// Parts of ScyllaDB's answer if the host to remove is no longer a member: `Node … not found in the
-/// cluster`. The similar answer `Host ID … not found` means instead that a host in `ignore_nodes`
-/// is no longer a member.
+/// Substrings of the error that ScyllaDB returns when asked to remove a host that is no longer a
+/// member: `Node … not found in the cluster`. The similar error `Host ID … not found` has a
+/// different meaning: a host in `ignore_nodes` is no longer a member.
 const REMOVED: [&str; 2] = ["Node ", "not found"];
 
 impl Access {

@@ -1,5 +1,5 @@
-//! Connects to the ports of a node, either directly or through a port-forward of the Kubernetes API
-//! server to the node's pod.
+//! Connects to the ports of a node, either directly or by port-forwarding to the node's pod through
+//! the Kubernetes API server.
 
 use crate::kubernetes::api_error_text;
 use k8s_openapi::api::core::v1::Pod;
@@ -68,8 +68,8 @@ impl Route {
             .map_err(|why| format!("port {port}: {why}"))
     }
 
-    /// Returns the names that are accepted in the node's certificate. If the pod cannot be read
-    /// within `limit`, returns only the pod's name and its known address.
+    /// Returns the names against which the node's certificate is verified. If the pod cannot be
+    /// read within `limit`, returns only the pod's name and its known address.
     pub async fn names(&self, limit: Duration) -> Vec<String> {
         let Self::Pod { pods, name, address } = self else { return vec![self.to_string()] };
         // The operator has the permission to list pods, but not to get one.
@@ -101,8 +101,8 @@ impl fmt::Display for Route {
     }
 }
 
-/// Returns the name, the DNS names and the address of a pod. The DNS names are those below the
-/// headless Service of its StatefulSet, and those of a Service with the name of the pod.
+/// Returns the name, the DNS names and the address of a pod. The DNS names come from two Services:
+/// the headless Service of the StatefulSet, and a Service named after the pod.
 pub(super) fn names_of(pod: &Pod) -> Vec<String> {
     let (name, namespace) = (pod.name_any(), pod.namespace().unwrap_or_default());
     let service = pod.spec.as_ref().and_then(|spec| spec.subdomain.as_ref());

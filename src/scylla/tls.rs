@@ -169,7 +169,7 @@ fn describe(error: &io::Error) -> String {
             ..
         })) => {
             format!(
-                "the server's certificate is only for {}; give one of these names with \
+                "the server's certificate is valid only for {}; give one of these names with \
                  --server-name, or in the key serverName of the Secret of \
                  spec.clusterRef.tlsSecretRef",
                 presented.join(", ")
@@ -185,8 +185,8 @@ fn describe(error: &io::Error) -> String {
         Some(TlsError::InvalidCertificate(CertificateError::Other(why)))
             if why.to_string().contains("CaUsedAsEndEntity") =>
         {
-            "the server uses a CA certificate as its own; configure the server with a certificate \
-             that a CA has issued for it"
+            "the server presents a CA certificate instead of a server certificate; configure the \
+             server with a certificate that a CA has issued for it"
                 .into()
         }
         Some(TlsError::AlertReceived(AlertDescription::CertificateRequired)) => {

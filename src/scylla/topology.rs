@@ -1,5 +1,5 @@
-//! Uses the REST API of a ScyllaDB node to read which heartbeats the node receives and which
-//! topology changes are in progress, and to request that the topology moves to Raft.
+//! Asks a ScyllaDB node, through its REST API, to move the topology to Raft. Also reads which
+//! heartbeats the node receives and which topology changes are in progress.
 
 use super::{
     ask::{Access, Session},
@@ -17,8 +17,8 @@ use tokio::time::timeout;
 
 /// The number of `HOST_ID` among the application states that nodes spread by gossip.
 const HOST_ID: u8 = 12;
-/// The time limit for the last checks before the request that moves the topology to Raft. The limit
-/// is short, because the proof that all members are alive soon becomes outdated.
+/// The time limit for the final checks before a node is asked to move the topology to Raft. The
+/// limit is short, because the proof that all members are alive soon becomes outdated.
 const CHECK_MAX: Duration = Duration::from_secs(2);
 const UPGRADE: &str = "/storage_service/raft_topology/upgrade";
 /// The lists that must be empty before the move. Each has a text for people that describes its
@@ -66,7 +66,7 @@ impl Session {
 }
 
 impl Access {
-    /// Requests that the cluster of this node moves its topology to Raft.
+    /// Asks this node to move the topology of its cluster to Raft.
     ///
     /// First checks that the node is up, because a node that is still starting may crash on this
     /// request. Such a node also reports that the topology has not moved, even if it has.
@@ -101,7 +101,7 @@ impl Access {
         let state = rest.get(UPGRADE).await?;
         if state != "not_upgraded" {
             return Err(format!(
-                "the move of the topology to Raft has begun: its state is {state}"
+                "the move of the topology to Raft has already begun and is in the state {state}"
             ));
         }
         Ok(rest)

@@ -30,8 +30,8 @@ impl From<bool> for ConditionStatus {
     }
 }
 
-/// Returns all conditions of the `Group0Upgrade`. Each condition has the generation of the spec
-/// from which it was computed, because `kubectl wait` ignores conditions with an older generation.
+/// Returns all conditions of the `Group0Upgrade`. Each condition records the generation of the spec
+/// from which it was computed. `kubectl wait` ignores conditions with an older generation.
 pub(super) fn all(
     plan: &Plan,
     observed: &Observation,
@@ -86,7 +86,8 @@ fn recovery_possible(
         _ if !is_database => None,
         Some(text) => Some((ConditionStatus::False, "NotPrepared", text)),
         None if are_all_checked && !databases.is_empty() => {
-            let text = "logins, permissions and releases allow a recovery of every node";
+            let text = "on every node, the login, the permissions and the ScyllaDB release allow a \
+                        recovery";
             Some((ConditionStatus::True, "Prepared", text.into()))
         }
         None => {
@@ -108,8 +109,8 @@ fn status_text(value: ConditionStatus) -> &'static str {
     }
 }
 
-/// Returns the reason and the message that all conditions except `RecoveryPossible` share. They
-/// come from the first blocker. If there is none, they come from the phase.
+/// Returns the reason and the message shared by all conditions except `RecoveryPossible`. Both come
+/// from the first blocker or, if nothing blocks the upgrade, from the phase.
 fn why(plan: &Plan) -> (&'static str, String) {
     match plan.report.blockers.first() {
         Some(why) => (why.code(), with_runbook(plan, why)),

@@ -53,8 +53,8 @@ pub fn write(journal: &Journal, status: &mut Group0UpgradeStatus) {
     status.forget_deprecated_fields();
 }
 
-/// Returns the journal in the form in which the status stores it. Error texts are cut, because the
-/// API server limits the size of the object.
+/// Returns the journal in the form in which the status stores it. Error texts are truncated,
+/// because the API server limits the size of the object.
 fn stored(journal: &Journal) -> Journal {
     let mut journal = journal.clone();
     journal.failed_action.iter_mut().for_each(|failed| failed.error = bounded(&failed.error));
@@ -62,7 +62,7 @@ fn stored(journal: &Journal) -> Journal {
 }
 
 /// Copies what the journal knows about a node into the node's status. If the journal has no host id
-/// for the node, the status keeps the host id that it already has, because people read it.
+/// for the node, the status keeps its previous host id, so that people can still look it up.
 fn fill(written: &mut NodeStatus, node: &KnownNode) {
     written.host_id = node.host.map(|host| host.to_string()).or(written.host_id.take());
     written.backed_up = node.backed_up;

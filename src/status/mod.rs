@@ -33,8 +33,8 @@ const MAX_APPROVER_CHARS: usize = 253;
 const MAX_OVERRIDDEN: usize = 10;
 
 /// Creates the status of the `Group0Upgrade` from the plan and the observation. `before` is the
-/// status that is stored now. The new status keeps its history. For a node that does not answer
-/// now, it also keeps what the node has reported last.
+/// status that is stored now. The new status keeps the history from `before`. It also keeps the
+/// last reported values of each node that does not answer now.
 pub fn render(
     plan: &Plan,
     observed: &Observation,
@@ -100,8 +100,8 @@ fn history(
         })
     };
     for run in ended.into_iter().flatten() {
-        // If the history is full and this run ended before all others in it, the run was dropped
-        // from the history earlier. It must not be added again.
+        // If the history is full and contains only newer runs, this run has already been dropped
+        // from the history. It must not be added again.
         let is_past = history.len() >= MAX_RUNS
             && history.iter().all(|known| known.ended_at.0 > run.ended_at.0);
         if !is_past && history.iter().all(|known| known.run_id != run.run_id) {
@@ -180,9 +180,9 @@ fn message(plan: &Plan) -> String {
     }
 }
 
-/// Returns for how long the upgrade has refused schema changes. This time begins when the first
-/// node stores the state `synchronize`, and ends when the last node has completed the upgrade.
-/// Returns `None` until every node has reported its times.
+/// Returns how long schema changes were refused during the upgrade. This period begins when the
+/// first node stores the state `synchronize`, and ends when the last node has completed the
+/// upgrade. Returns `None` until every node has reported its upgrade timestamps.
 fn synchronize_window_millis(observed: &Observation) -> Option<i64> {
     let upgrade_times: Option<Vec<_>> =
         observed.nodes.values().map(|view| view.node.known()?.upgrade_times).collect();

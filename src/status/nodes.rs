@@ -11,7 +11,7 @@ use k8s_openapi::{apimachinery::pkg::apis::meta::v1::Time, jiff::Timestamp};
 /// The maximum number of host ids in `doesNotSee`. Further hosts are only counted.
 const MAX_NOT_SEEN: usize = 10;
 /// The maximum number of characters of a node's message in the status. A hundred nodes may have a
-/// message each, and the API server limits the size of the object. `status.message` has the most
+/// message each, and the API server limits the size of the object. `status.message` shows the most
 /// important message in full.
 const MAX_NODE_MESSAGE_CHARS: usize = 256;
 /// The maximum number of characters of a node's upgrade state, as in the CRD. If a node reported a

@@ -13,8 +13,8 @@ const MAX_LINES: usize = 256;
 const MAX_LINE_CHARS: usize = 512;
 const MAX_BLOCKED: usize = 32;
 const MAX_STEP_CHARS: usize = 64;
-/// The maximum length of the prefix of a recovery's id, in characters. The id consists of this
-/// prefix, which is taken from the id of the run, and the number of the recovery plan.
+/// The maximum number of characters that a recovery id takes from the run id. A recovery id
+/// consists of these characters and the number of the recovery plan.
 const MAX_RUN_ID_CHARS: usize = 40;
 
 /// The status of the present or the last recovery, or of one that is refused. `None` if there was

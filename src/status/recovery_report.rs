@@ -28,7 +28,7 @@ fn silence(host: HostId, record: &UnresponsiveHost) -> String {
     let evidence = match record.evidence.as_ref().map(|evidence| evidence.loss) {
         Some(Loss::Machine) => "its Kubernetes node is out of service",
         Some(Loss::Volume) => "its volume is gone",
-        None => "Kubernetes does not prove that it is permanently lost",
+        None => "Kubernetes shows no proof that it is permanently lost",
     };
     let since = record.since.map_or_else(
         || "is seen up by other nodes".to_owned(),
@@ -46,7 +46,7 @@ fn survivor(name: &PodName, node: &ObservedNode, age: SignedDuration) -> String 
         format!("last answered {} s ago", age.as_secs())
     };
     format!(
-        "known: {name} (host {}) {answers}, is in upgrade state {}, and its Raft log ends at term \
+        "known: {name} (host {}) {answers} and is in upgrade state {}; its Raft log ends at term \
          {} index {} and is committed up to index {}",
         node.host, state, last.term, last.index, node.evidence.commit
     )
@@ -58,7 +58,7 @@ fn decisions(recovery: &Recovery) -> Vec<String> {
     };
     let donor = match recovery.donor {
         None => "once all survivors are in recovery mode, the one with the longest Raft log is \
-                 chosen, and every survivor adds the schema of that node to its own"
+                 chosen; every survivor then merges that node's schema into its own"
             .into(),
         Some(Donor::Nobody) => {
             "no survivor has a Raft log, so the survivors only exchange their schemas".into()

@@ -1,5 +1,5 @@
-//! Reads the journal of release 0.1.0, which stored it in many fields of `status`. Later releases
-//! store it in `status.journal`.
+//! Reads a journal written by release 0.1.0. That release spread the journal over many fields of
+//! `status`. Later releases store it in `status.journal`.
 
 use crate::{
     crd::{

@@ -1,6 +1,6 @@
-//! Tests the parts of the status on which users' scripts and the next operator rely. All conditions
-//! must be present, each with the generation of the spec. The journal must be the same after it was
-//! stored in the status and read again.
+//! Tests the parts of the status that are read by users' scripts and by the next operator process.
+//! All conditions must be present, each with the generation of the spec. Storing the journal in the
+//! status and reading it back must not change it.
 
 use super::*;
 use crate::{

@@ -94,8 +94,8 @@ fn is_an_upgrade(tree: &TreeWithLocation) -> Result<(), InvalidInput> {
 }
 
 /// Checks the time zone and the CEL rules of the CRD. Leaves out the rules that compare the object
-/// with an earlier version. Also leaves out the rule for ScyllaDB clusters, which can be upgraded
-/// only in Kubernetes.
+/// with an earlier version. Also leaves out the rule for ScyllaDB clusters, because such clusters
+/// can be upgraded only in Kubernetes.
 fn rules(spec: &Group0UpgradeSpec) -> Result<(), InvalidInput> {
     let names = &spec.cluster_ref.stateful_sets;
     if names.iter().collect::<BTreeSet<_>>().len() < names.len() {

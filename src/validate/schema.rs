@@ -62,8 +62,8 @@ fn spec_schema() -> Option<JSONSchemaProps> {
 
 fn bad_name(metadata: &TreeWithLocation, name: &Tree) -> InvalidInput {
     let location = metadata.value.get("name").map_or(metadata.referenced, |name| name.referenced);
-    let rule = "at most 253 lowercase letters, digits, '-' and '.', and must begin and end with a \
-                letter or digit";
+    let rule = "at most 253 lowercase letters, digits, '-' and '.' (with a letter or digit at each \
+                end)";
     InvalidInput::at(location, format!("metadata.name: must be made of {rule}, is {name}"))
 }
 

@@ -1,8 +1,9 @@
-//! Runs applications, one for each CQL driver, that change the schema while nodes restart.
+//! Runs one application for each CQL driver. The applications change the schema while nodes
+//! restart.
 //!
 //! Each application is a program with the arguments `NAME ADDRESS…`. It connects to all addresses
-//! with the retry policy that is the driver's default. In a loop it creates the table `w.NAME_1`,
-//! `w.NAME_2` and so on, and adds the column `wide` to it. It drops every second table again. No
+//! and uses the driver's default retry policy. In a loop it creates the tables `w.NAME_1`,
+//! `w.NAME_2` and so on, and adds the column `wide` to each. It also drops every other table. No
 //! statement is idempotent, and the application repeats none. It prints these lines:
 //!
 //! ```text
@@ -31,9 +32,9 @@ use tokio::{
     time::timeout,
 };
 
-/// Parts of the error messages with which a node says that a table or column already exists, or
-/// that a table is gone. An application gets such an error only if a driver or a node has repeated
-/// its change.
+/// Substrings of the errors for a table or column that already exists, and for a missing table. An
+/// application gets such an error only if a driver or a node has repeated the application's schema
+/// change.
 const REPEATED: [&str; 3] = ["already exist", "an existing column", "unconfigured table"];
 
 /// The results that an application has printed.

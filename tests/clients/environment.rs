@@ -1,5 +1,5 @@
-//! Creates two Python virtual environments with the CQL clients, once, and keeps them. There is one
-//! for Apache's cqlsh and one for ScyllaDB's, because both install a program with the name `cqlsh`.
+//! Creates and caches two Python virtual environments with the CQL clients. Apache's cqlsh and
+//! ScyllaDB's cqlsh need separate environments, because both install a program named `cqlsh`.
 
 use crate::install;
 use std::{

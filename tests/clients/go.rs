@@ -41,8 +41,8 @@ impl Go {
         .map(Self)
     }
 
-    /// Builds the same programs with ScyllaDB's fork of gocql. The fork has the import path of the
-    /// original, so it needs a module file of its own.
+    /// Builds the same programs with ScyllaDB's fork of gocql. The fork has the same import path as
+    /// the original gocql, so it needs a module file of its own.
     pub fn build_with_fork() -> Result<Self, String> {
         Self::build_in("go-scylla", "scylla.mod")
     }

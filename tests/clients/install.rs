@@ -8,10 +8,10 @@ use std::{
     process::Command,
 };
 
-/// Returns the folder `name` of the cache, which `install` fills. Calls `install` only if it has
-/// not yet succeeded, or if `sources` has changed since. If several tests need the folder at the
-/// same time, one installs and the others wait. The error says why the clients cannot be installed
-/// on this machine.
+/// Returns the cache folder `name`. Calls `install` to fill the folder, but only if no earlier call
+/// has succeeded, or if `sources` has changed since that call. If several tests need the folder at
+/// the same time, one test installs and the others wait. The error says why the clients cannot be
+/// installed on this machine.
 pub fn once(
     name: &str,
     sources: &str,

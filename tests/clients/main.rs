@@ -1,5 +1,5 @@
-//! Tests common clients before, during and after the upgrade of a cluster: two kinds of cqlsh, and
-//! the drivers for Python, Go, Java, Node.js and Rust.
+//! Tests common clients before, during and after the upgrade of a cluster. The clients are two
+//! kinds of cqlsh and the drivers for Python, Go, Java, Node.js and Rust.
 //!
 //! Their packages are installed from the registry of each language, and kept under `GROUP0_CACHE`
 //! or the build folder. If a client cannot be installed, its tests are skipped with a message. With
@@ -25,8 +25,8 @@ use std::{io::Write as _, process::Stdio, time::Duration};
 use tokio::{process::Command, time::timeout};
 
 const NODES: usize = 3;
-/// The time limit of the test that recovers a cluster by hand twice, with a dozen restarts each
-/// time. On a busy machine each restart takes seconds.
+/// The time limit of the manual recovery test. That test recovers a cluster twice, with a dozen
+/// restarts each time. On a busy machine each restart takes seconds.
 const HANDS_MAX: Duration = Duration::from_mins(10);
 /// The number of changes that each application must get acknowledged between two restarts.
 const CHANGES_BETWEEN: usize = 2;
@@ -88,7 +88,7 @@ async fn clients_before_during_and_after() {
     driver.quit().await;
 
     // Make each node kill itself right before it completes the upgrade. When the first node does
-    // so, all nodes are in `synchronize`, in which they refuse schema changes.
+    // so, all nodes are in the state `synchronize` and refuse schema changes.
     for index in 0..NODES {
         cluster
             .roll(

@@ -1,6 +1,6 @@
 //! Tests crashes while a host is removed or decommissioned. In the end the host must be permanently
-//! removed from the cluster. After the crash, the request for a removal is repeated, but the
-//! request for a decommission is not.
+//! removed from the cluster. After the crash, the tests repeat a removal request, but not a
+//! decommission request.
 
 use crate::{
     CrashTime,
@@ -31,8 +31,8 @@ async fn host_removed(crash_time: CrashTime) {
     let (mut cluster, workload) = upgraded(3).await;
     let dead = host(&cluster, 2).await;
     cluster.node(2).kill().await;
-    // Wait until both remaining nodes see the killed node as down. After the first node has crashed
-    // and restarted, it learns this again from the second node.
+    // Wait until both remaining nodes see the killed node as down. The first node forgets this when
+    // it crashes, and learns it again from the second node.
     for node in &cluster.nodes()[..2] {
         node.until("to notice that a node is dead", |status| is_down(status, &dead)).await;
     }
@@ -48,8 +48,9 @@ async fn host_removed(crash_time: CrashTime) {
     nothing_is_lost(&cluster, workload).await;
 }
 
-/// Kills a node during its decommission, before or after it has stored that it has left. After its
-/// restart the node must know that it has left. It learns this from its disk or from its peers.
+/// Kills a node during its decommission, before or after it records its departure on disk. After
+/// its restart the node must know that it has left the cluster. It learns this from its disk or
+/// from its peers.
 async fn left(crash_time: CrashTime) {
     let (mut cluster, workload) = upgraded(3).await;
     cluster.nodes()[2].inject(&crash_time.of(Point::Left)).await;

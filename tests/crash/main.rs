@@ -1,7 +1,6 @@
-//! Kills real node processes at every step of a procedure that writes to disk: once before the
-//! write is durable and once afterwards. The procedures are an [`upgrade`], the [`departure`] of a
-//! host, and a [`recovery`]. Clients change the schema continuously, and no acknowledged change may
-//! be lost.
+//! Kills real node processes at every disk write of a procedure: once before the write is durable
+//! and once afterwards. The procedures are an [`upgrade`], the [`departure`] of a host, and a
+//! [`recovery`]. Clients change the schema continuously, and no acknowledged change may be lost.
 
 mod departure;
 #[path = "../harness/mod.rs"]

@@ -96,9 +96,9 @@ async fn boot(cluster: &mut Cluster, victim: Option<(usize, &str)>) {
     cluster.settled().await;
 }
 
-/// Returns the index of the node to kill at the upgrade step `point`. The node must be one that
-/// executes this step: only the node with the smallest host id founds the group, and only the other
-/// nodes join it. If several nodes execute the step, the rounds kill them in turn.
+/// Returns the index of the node to kill at the upgrade step `point`. Not every node executes every
+/// step: the node with the smallest host id founds the group, and the others join it. If several
+/// nodes execute the step, each test round picks the next of them.
 async fn victim_of(cluster: &Cluster, point: Point, round: usize) -> usize {
     let mut hosts = Vec::new();
     for (index, node) in cluster.nodes().iter().enumerate() {

@@ -9,7 +9,8 @@ use std::{
 };
 
 /// Returns the path of the program `group0-node`. If the environment variable `GROUP0_NODE` is set,
-/// returns its value. Otherwise builds the program once, into the folder of `group0-operator`.
+/// returns its value. Otherwise builds the program on the first call, in the folder that contains
+/// `group0-operator`.
 pub fn group0_node() -> &'static Path {
     static PROGRAM: OnceLock<PathBuf> = OnceLock::new();
     PROGRAM.get_or_init(|| env::var_os("GROUP0_NODE").map_or_else(build, PathBuf::from))

@@ -56,9 +56,9 @@ impl Cluster {
         &mut self.nodes[index]
     }
 
-    /// Waits until the cluster is healthy. Then every node serves clients, sees every other node
-    /// up, and has compared schemas with it since both started. The operator waits for the same
-    /// conditions between two restarts.
+    /// Waits until the cluster is healthy: every node serves clients and sees every other node as
+    /// up. Each pair of nodes must also have compared schemas after both nodes last started. The
+    /// operator waits for the same conditions between two restarts.
     pub async fn settled(&self) -> Vec<Status> {
         let mut seen = Vec::new();
         for node in &self.nodes {
@@ -133,9 +133,9 @@ pub async fn same_schema(nodes: &[Node]) -> Vec<String> {
     rows.remove(0)
 }
 
-/// Whether the node with this status sees every other node up, and has compared schemas with it
-/// since both started. `lives` has the host id of each node and the gossip generation of its last
-/// start.
+/// Whether the node with this status sees every other node as up. It must also have compared
+/// schemas with each of them after both last started. `lives` lists the host id and the current
+/// gossip generation of each node.
 fn sees(status: &Status, lives: &[(String, u64)]) -> bool {
     lives.iter().filter(|(host, _)| *host != status.host_id).all(|(host, generation)| {
         let same = |peer: &&group0_api::v1::PeerStatus| {

@@ -1,6 +1,6 @@
 //! Runs real nodes as processes on a free subnet of 127.0.0.0/8.
 //!
-//! Tests do not sleep, but wait until the status of a node shows the expected state. When a
+//! Instead of sleeping, tests wait until the status of a node shows the expected state. When a
 //! [`Cluster`] is dropped, its processes end and its folder is removed. [`Node`] offers the status
 //! and the schema of a node. [`workload`] changes the schema continuously and records the
 //! acknowledged changes.
@@ -23,6 +23,6 @@ pub use status::brief;
 
 use std::time::Duration;
 
-/// The time limit of every wait for a state of a node. Elections, restarts and back-offs take
-/// seconds, and several test clusters may share two CPU cores.
+/// How long a test waits at most for a node to reach a state. Elections, restarts and back-offs
+/// take seconds, and several test clusters may share two CPU cores.
 pub const WAIT_MAX: Duration = Duration::from_mins(2);

@@ -35,8 +35,8 @@ const SIGKILL: i32 = 9;
 /// How a node is started.
 #[derive(Clone, Debug, Default)]
 pub struct Start {
-    /// Whether the node starts with the Raft flag (`consistent_cluster_management`) and with the
-    /// hold, which keeps the node from starting the upgrade until it receives `Proceed`.
+    /// Whether the node starts with the Raft flag (`consistent_cluster_management`) and the hold.
+    /// The hold keeps the node from starting the upgrade until it receives `Proceed`.
     pub flag_and_hold: bool,
     /// The error injection that kills the process. Its name is `before_` or `after_`, followed by
     /// the name of an injection point in the node's code.

@@ -1,6 +1,5 @@
-//! Finds states of a model from which no fault-free path leads to the goal. A single state does not
-//! show whether the goal can be reached, so this module records all transitions between states,
-//! except faults.
+//! Finds states of a model from which no fault-free path leads to the goal. This cannot be decided
+//! by looking at one state alone, so this module records every transition that is not a fault.
 
 use std::{
     collections::{HashMap, HashSet, hash_map::Entry},
@@ -73,7 +72,7 @@ impl Graph {
         }
     }
 
-    /// Returns for each state whether a goal can be reached from it. The index is the number of the
+    /// Returns one flag per state, indexed by state number: whether a goal can be reached from that
     /// state. Follows the transitions backwards, beginning at the goals.
     fn leads_to_goal(&mut self) -> Vec<bool> {
         self.edges.sort_unstable();

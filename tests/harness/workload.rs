@@ -1,8 +1,9 @@
 //! Runs one CQL client for each node. The clients change the schema continuously and record the
 //! acknowledged changes.
 //!
-//! A client never repeats a statement. If a node refuses a statement or its answer is lost, the
-//! client continues with another table name, and the test accepts both outcomes of that statement.
+//! A client never repeats a statement. If a statement is refused or gets no answer, the client
+//! continues with another table name. The test then passes whether or not that statement took
+//! effect.
 
 use super::Node;
 use group0_core::value::Value;

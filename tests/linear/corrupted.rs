@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 type History = (Vec<Row>, Vec<Operation>);
 
-/// A way to corrupt a correct history: its name, the function that corrupts the history, and the
-/// flaws that the checker may report afterwards. The function returns `None` if the history has
+/// A way to corrupt a correct history. The tuple contains a name, the corrupting function, and the
+/// anomalies that the checker may report afterwards. The function returns `None` if the history has
 /// nothing that can be corrupted in this way.
 type Corruption = (&'static str, fn(&mut History) -> Option<()>, &'static [Anomaly]);
 
@@ -88,9 +88,9 @@ fn deny((order, operations): &mut History) -> Option<()> {
     Some(())
 }
 
-/// Finds three reads of one node. The first read shows a column, which is dropped before the second
-/// read. Replaces the result of the third read by that of the first, so that the node seems to
-/// return to an older state.
+/// Finds three consecutive reads from the same node. The first read shows a column, which is
+/// dropped before the second read. Gives the third read the result of the first, so that the node
+/// seems to return to an older state.
 fn read_stale((_, operations): &mut History) -> Option<()> {
     let is_gone = |reads: &&[&Operation]| {
         reads[0].is_before(reads[1])

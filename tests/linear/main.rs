@@ -4,9 +4,9 @@
 //! [`history`] checks the answers. The simulator uses the same checker. [`processes`] kills real
 //! nodes at random while clients change the same tables, and checks all answers.
 //!
-//! Two more tests check the checker. It must give the same verdict as an exhaustive [`search`] on
-//! short random histories ([`random_histories`]), and it must find the errors in [`corrupted`]
-//! histories.
+//! Two more tests verify the checker itself. It must give the same verdict as an exhaustive
+//! [`search`] on short random histories ([`random_histories`]). It must also find the errors in
+//! [`corrupted`] histories.
 
 #![allow(
     clippy::unwrap_used,

@@ -2,7 +2,8 @@
 //! tables through all nodes. The answers to the clients must be linearizable.
 //!
 //! The test runs `GROUP0_LINEAR_RUNS` times, by default once. `make linear` runs it 10 times. The
-//! interval between kills is a random number of answers to clients, not a random time.
+//! interval between kills is random. It is measured by counting answers to clients, not by the
+//! clock.
 
 use crate::{
     corrupted,
@@ -31,9 +32,9 @@ const KILLS: [usize; 2] = [2, 5];
 /// it fails.
 const UPTIME: Range<u64> = 5..300;
 const DOWNTIME: Range<u64> = 0..150;
-/// How long nodes stay down if two of the three were killed, in answers to clients. The range is
-/// smaller than `DOWNTIME`, because answers are slow: a node without a majority refuses a change
-/// only after a timeout.
+/// How long nodes stay down if two of the three were killed. It is measured by counting answers to
+/// clients. The range is smaller than `DOWNTIME`, because answers are slow: a node without a
+/// majority refuses a change only after a timeout.
 const DOWNTIME_OF_TWO: Range<u64> = 0..12;
 /// The upgrade state in which changes go through group 0.
 const FINAL: &str = "use_post_raft_procedures";

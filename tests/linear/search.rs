@@ -1,6 +1,6 @@
 //! Decides by exhaustive search whether a history is linearizable (Wing and Gong, 1993). The search
-//! tries every order of the operations that agrees with real time. The history is linearizable if
-//! in one of these orders each operation has the result that its client received.
+//! tries every order of the operations that agrees with real time. The history is linearizable if,
+//! in at least one of these orders, each operation has the result that its client received.
 
 use crate::history::{Names, Operation, OperationKind, Reply, Row};
 

@@ -69,8 +69,8 @@ fn two_nodes_with_a_timeout() {
 }
 
 /// The first node knows no other node, so it founds group 0 alone and completes the upgrade at
-/// once. The second node then joins this group. It has schema rows that group 0 lacks, and these
-/// rows must not be lost, although a node crashes and a call times out.
+/// once. The second node then joins this group. The second node has schema rows that group 0 lacks.
+/// These rows must not be lost, even if a node crashes and a call times out.
 #[test]
 fn an_unlisted_node_joins() {
     let peers = vec![BTreeSet::new(), BTreeSet::from([0])];
@@ -105,8 +105,8 @@ fn an_unlisted_node_joins_during_schema_changes() {
     holds("an unlisted node joins during schema changes", setup);
 }
 
-/// Three nodes that know each other form group 0, and the node that founds the group crashes up to
-/// twice, at any moment. Exactly one group must form. Covers scenarios 12, 59 and 60 of
+/// Three nodes that know each other form group 0. The founding node crashes up to twice, at any
+/// moment. Exactly one group must form. Covers scenarios 12, 59 and 60 of
 /// `docs/contributing/scenarios.md`.
 #[test]
 fn three_nodes_join_group_0() {
@@ -143,9 +143,9 @@ fn three_nodes_discover_each_other() {
     );
 }
 
-/// Three nodes are members of group 0, but the first node learns late that the third one is a
-/// member. The first node must not complete the upgrade before the third one has reached
-/// `synchronize`. Covers scenario 56 of `docs/contributing/scenarios.md`.
+/// Three nodes are members of group 0, but the first node learns of the third node's membership
+/// only after a delay. The first node must not complete the upgrade before the third one has
+/// reached `synchronize`. Covers scenario 56 of `docs/contributing/scenarios.md`.
 #[test]
 fn a_late_configuration() {
     let peers = vec![BTreeSet::from([1]), BTreeSet::from([0, 2]), BTreeSet::from([0, 1])];
@@ -171,7 +171,8 @@ fn three_nodes_synchronize() {
 }
 
 /// Three nodes are members of group 0 and have not completed the upgrade. Meanwhile a client
-/// changes the schema through gossip. All three nodes must complete the upgrade, with this change.
+/// changes the schema through gossip. All three nodes must complete the upgrade, and each must have
+/// this change.
 #[test]
 fn three_nodes_synchronize_during_schema_changes() {
     let without_clients = 0b110;
@@ -282,8 +283,8 @@ fn a_node_joins_three_with_two_crashes() {
 }
 
 /// A new node joins three nodes that have completed the upgrade. A person puts one of the three
-/// into recovery at any moment and ends the recovery later, and a node crashes. All four nodes must
-/// end with a completed upgrade.
+/// into recovery at any moment and ends the recovery later, and a node crashes. In the end all four
+/// nodes must have completed the upgrade.
 ///
 /// The three nodes differ only by their ids. To explore fewer states, the first one is always the
 /// one in recovery, and the third one never crashes.
@@ -331,7 +332,7 @@ fn a_joining_node_is_lost() {
     holds("a joining node is lost", lost_joining_node());
 }
 
-/// A new node joins a group with two members, of which only one has completed the upgrade. The new
+/// A new node joins a group with two members. Only one of them has completed the upgrade. The new
 /// node must get the complete schema. Covers scenario 76 of `docs/contributing/scenarios.md`.
 #[test]
 fn a_node_joins_beside_an_unlisted_one() {
@@ -356,9 +357,9 @@ fn a_node_joins_one_by_gossip() {
     holds("a node joins one by gossip", setup);
 }
 
-/// A third node joins through gossip while two nodes enable the Raft feature. Possibly only one of
-/// the two knows about the joining node. All three nodes must become members of one group 0, and
-/// the search ends there.
+/// A third node joins through gossip while two nodes enable the Raft feature. One of the two may
+/// not know about the joining node. All three nodes must become members of one group 0, and the
+/// search ends there.
 #[test]
 fn a_node_joins_two_by_gossip() {
     holds(
@@ -380,9 +381,9 @@ fn a_node_is_lost_while_it_joins_by_gossip() {
     holds("a node is lost while it joins by gossip to two", node_lost_while_joining(setup));
 }
 
-/// The configuration of a new node has the hold, which keeps a node from starting the upgrade. The
-/// new node must join nevertheless, whether the cluster has completed its upgrade or not. Covers
-/// scenario 73 of `docs/contributing/scenarios.md`.
+/// A new node is configured with the hold, the setting that keeps a node from starting the upgrade.
+/// The new node must join nevertheless, whether the cluster has completed its upgrade or not.
+/// Covers scenario 73 of `docs/contributing/scenarios.md`.
 #[test]
 fn a_node_with_the_hold_joins() {
     holds("a node with the hold joins", joining_node_with_hold());

@@ -132,9 +132,9 @@ impl Driver<'_> {
     ///
     /// * Another member has completed the upgrade.
     /// * Every other member has reached `synchronize`, and this node has every schema row that was
-    ///   acknowledged before group 0.
+    ///   acknowledged before group 0 was in use.
     ///
-    /// A member that reached `synchronize` and entered recovery later counts as being in
+    /// If a member reached `synchronize` and then entered recovery, it still counts as being in
     /// `synchronize`. New nodes that are still joining do not matter, because they serve no clients
     /// yet. If the setup has recoveries, rows are not compared, because a node in recovery
     /// acknowledges changes that the others do not have.
@@ -154,19 +154,19 @@ impl Driver<'_> {
             || others().all(|node| node.is_new || is_synchronized(node)) && has_all
     }
 
-    /// Records a violation if the node completes the upgrade too early. Skips this check if the
-    /// setup has a node that no other node lists in `system.peers`, because nodes cannot wait for a
-    /// node that they do not know.
+    /// Records a violation if the node completes the upgrade too early. Skips this check if some
+    /// node is missing from `system.peers` on all other nodes. They cannot wait for a node that
+    /// they do not know.
     pub fn check_completion(&mut self, at: NodeIndex) {
         if !self.setup.has_unlisted && !self.may_be_final(at) {
             self.world.violation = Some(Violation::CompletedTooEarly);
         }
     }
 
-    /// Handles the schema rows that other nodes pushed to this node during its upgrade procedure,
-    /// and that this node deferred. Does nothing while the procedure still defers such rows. If the
-    /// node has completed the upgrade, it submits the rows to the log of group 0. If its procedure
-    /// has failed and will be repeated, it merges the rows into its tables.
+    /// Handles deferred schema rows: rows that other nodes pushed to this node during its upgrade
+    /// procedure. Does nothing while the procedure still defers such rows. If the node has
+    /// completed the upgrade, it submits the rows to the log of group 0. If its procedure has
+    /// failed and will be repeated, it merges the rows into its tables.
     fn merge_deferred_rows(&mut self, at: NodeIndex) {
         let process = self.world.process(at);
         let rows = process.deferred_rows;
@@ -189,7 +189,7 @@ impl Driver<'_> {
         }
     }
 
-    /// Adds schema rows to the log, unless the log contains them already. To add them again would
+    /// Adds schema rows to the log, unless the log contains them already. Adding them again would
     /// have no effect on the schema, but would make the number of states infinite.
     fn propose_merge(&mut self, rows: Bits) {
         let unlogged = rows & !self.world.logged_rows();
@@ -264,8 +264,8 @@ impl Driver<'_> {
     }
 
     /// Passes an event to a node's `joining` state machine. In setups that start before the Raft
-    /// feature is enabled, `system.peers` may have changed, so its hosts are first passed to the
-    /// node's discovery.
+    /// feature is enabled, `system.peers` may have changed. So the node's discovery first receives
+    /// the current hosts of that table.
     pub fn join(&mut self, at: NodeIndex, event: joining::Event) {
         if self.setup.starts_before_feature {
             let ring = indexes(self.world.node(at).ring.peers).map(peer).collect();
@@ -349,9 +349,8 @@ impl Driver<'_> {
         self.upgrade(at, machine::Event::Joined);
     }
 
-    /// Handles a peer exchange: during discovery, the node `at` asks the node `by` which nodes or
-    /// which group it knows. The node `by` answers at once, unless it may still found group 0
-    /// itself.
+    /// Handles a peer exchange: during discovery, the node `at` asks the node `by` for its list of
+    /// peers or its group. The node `by` answers at once, unless it may still found group 0 itself.
     pub fn serve_exchange(&mut self, at: NodeIndex, by: NodeIndex) {
         if self.world.node(by).is_new && self.setup.enforces(Rule::FirstBootWaits)
             || !self.world.is_in_service(by)

@@ -1,8 +1,9 @@
 //! Models the first boot of a node in a cluster that has enabled the Raft feature.
 //!
 //! The new node takes no part in the upgrade of the others. It waits until a member has completed
-//! the upgrade and adds it to the group as a non-voter. Then the new node takes the snapshot, waits
-//! for a read barrier, completes its own upgrade and becomes a voter.
+//! the upgrade. That member adds the new node to the group as a non-voter. Then the new node
+//! installs the member's snapshot, waits for a read barrier, completes its own upgrade and becomes
+//! a voter.
 
 use crate::{
     driver::Driver,

@@ -123,8 +123,8 @@ fn flag(setup: &Setup, node: &Node, at: NodeIndex) -> Flag {
     }
 }
 
-/// Whether a new node may join through group 0. Normally the hold does not prevent this. It does
-/// only in tests that switch off `Rule::HoldEndsWithTheFeature`.
+/// Whether a new node may join through group 0. Normally the hold does not prevent this. The
+/// exception is tests that switch off `Rule::HoldEndsWithTheFeature`.
 pub fn may_enter(setup: &Setup, world: &World, at: NodeIndex) -> bool {
     setup.enforces(Rule::HoldEndsWithTheFeature) || !flag(setup, world.node(at), at).is_held()
 }
@@ -153,7 +153,8 @@ fn may_enable(setup: &Setup, world: &World, at: NodeIndex) -> bool {
 }
 
 /// Returns what a node knows through gossip about the nodes in its `system.peers`. Gossip is never
-/// late in this model, because a delay would only make the node enable the Raft feature later.
+/// late in this model, because the only effect of a delay is that the node enables the Raft feature
+/// later.
 fn endpoints(setup: &Setup, world: &World, at: NodeIndex) -> Vec<Endpoint> {
     let endpoint = |of: NodeIndex| {
         let features = flag(setup, world.node(of), of)

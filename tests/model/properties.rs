@@ -152,8 +152,8 @@ fn remaining_nodes<'a>(setup: &'a Setup, world: &'a World) -> impl Iterator<Item
     setup.indexes().filter(|at| world.is_up(*at) || setup.lost & 1 << at == 0)
 }
 
-/// Whether the search has reached its goal: every node, except permanently lost ones, is running,
-/// has completed the upgrade and has applied the whole log.
+/// Whether the search has reached its goal: every node is running, has completed the upgrade and
+/// has applied the whole log. Permanently lost nodes are ignored.
 pub fn is_goal(setup: &Setup, world: &World) -> bool {
     let is_there = |node: &Node| {
         node.process.is_some()

@@ -1,5 +1,5 @@
-//! Models a schema change through group 0 with the core's real state machine. The command that
-//! carries the change may be lost on its way to the log, or be in the log twice.
+//! Models a schema change through group 0, using the core's real state machine. The command that
+//! carries the change may be lost on its way to the log, or may be appended twice.
 
 use crate::{
     driver::Driver,
@@ -73,9 +73,9 @@ pub fn perform(driver: &mut Driver<'_>, transition: Transition) {
 }
 
 /// Starts an attempt at a schema change by reading the current state id of the schema. The command
-/// takes effect only if this id is still current when the command is applied. If another node has
-/// already made the same change and this node has applied it, no command is needed: the statement
-/// completes after a read barrier.
+/// takes effect only if this id is still current when the command is applied. No command is needed
+/// if another node has already made the same change and this node has applied it. The statement
+/// then completes after a read barrier.
 fn guard(driver: &mut Driver<'_>, at: NodeIndex) {
     let applied = driver.world.node(at).applied;
     let based_on = driver.world.last_state(applied);
@@ -99,7 +99,7 @@ fn submit(driver: &mut Driver<'_>, at: NodeIndex, why: Event) {
 }
 
 /// Handles a command that this node has just applied. If the node submitted the command itself, and
-/// has not crashed since, it learns whether the command had an effect.
+/// has not crashed in the meantime, it learns whether the command had an effect.
 pub fn applied(driver: &mut Driver<'_>, at: NodeIndex, index: usize) {
     let entry = driver.world.log[index];
     let is_ours = driver

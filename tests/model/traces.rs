@@ -16,10 +16,10 @@ pub fn with_peers(peers: &[&[u8]]) -> Setup {
     }
 }
 
-/// Node N has not yet applied the log entry by which it learns that node B is a member of group 0.
-/// B still accepts schema changes through gossip. Normally, a read barrier makes N apply this entry
-/// first. This test switches that rule off. The model checker must find that N completes the
-/// upgrade without waiting for B.
+/// Node N has not yet applied the log entry that adds node B to group 0. B still accepts schema
+/// changes through gossip. Normally, a read barrier makes N apply this entry first. This test
+/// switches that rule off. The model checker must find that N completes the upgrade without waiting
+/// for B.
 #[test]
 fn trace_52_a_joining_node_that_knows_only_the_leader() {
     let setup = Setup {
@@ -39,9 +39,9 @@ fn trace_53_a_joining_node_that_founds_a_group() {
     finds_violation(setup, Rule::FirstBootWaits, "S6");
 }
 
-/// New node N takes its snapshot from a node that still lacks schema changes. This test switches
-/// off the rule that only a member with a completed upgrade adds a new node. The model checker must
-/// find that the nodes end with different schemas.
+/// New node N gets its snapshot from a node that still lacks schema changes. Normally, a member
+/// adds a new node only after completing its own upgrade. This test switches that rule off. The
+/// model checker must find that the nodes end with different schemas.
 #[test]
 fn trace_54_a_snapshot_before_the_last_pull() {
     let setup = Setup {
@@ -78,10 +78,9 @@ pub fn lost_joining_node() -> Setup {
     }
 }
 
-/// Node A has not yet applied the log entry by which it learns that node C is a member of group 0.
-/// The other nodes know all members. Normally, a read barrier makes A apply this entry first. This
-/// test switches that rule off. The model checker must find that A completes the upgrade without
-/// waiting for C.
+/// Node A has not yet applied the log entry that adds node C to group 0. The other nodes know all
+/// members. Normally, a read barrier makes A apply this entry first. This test switches that rule
+/// off. The model checker must find that A completes the upgrade without waiting for C.
 #[test]
 fn trace_56_a_late_configuration() {
     let setup = Setup {
@@ -93,8 +92,9 @@ fn trace_56_a_late_configuration() {
 }
 
 /// A node in recovery acknowledges a schema change that no other node has. Normally, after its
-/// recovery, the node submits the schema rows that its peers lack to group 0. This test switches
-/// that rule off. The model checker must find that the other node never gets the change.
+/// recovery, the node finds the schema rows that its peers lack and submits them to group 0. This
+/// test switches that rule off. The model checker must find that the other node never gets the
+/// change.
 #[test]
 fn trace_57_a_recovery_on_one_node() {
     let setup = Setup {
@@ -108,8 +108,9 @@ fn trace_57_a_recovery_on_one_node() {
 }
 
 /// A node leaves recovery while another member is dead. The third member has completed the upgrade,
-/// which is enough for this node to complete it, too. This test makes the node ignore the third
-/// member's state. The model checker must find that the node never completes the upgrade.
+/// which normally lets the recovered node complete it, too. This test makes the recovered node
+/// ignore the third member's state. The model checker must find that the recovered node never
+/// completes the upgrade.
 #[test]
 fn trace_58_a_node_leaves_recovery_beside_a_dead_member() {
     gets_stuck(recovery_beside_a_dead_member(), Rule::UpgradedMembersAreBelieved);
@@ -154,8 +155,8 @@ fn trace_60_a_group_founded_in_two_transactions() {
 }
 
 /// The node with the smallest host id founds the group, but its peers do not know this node.
-/// Normally, a node does not answer discovery requests between storing a group id and becoming a
-/// member of that group. This test switches that rule off. The model checker must find a second
+/// Normally, after a node has stored a group id, it does not answer discovery requests until it is
+/// a member of that group. This test switches that rule off. The model checker must find a second
 /// group.
 #[test]
 fn trace_61_a_founder_that_answers_discovery_too_early() {
@@ -268,9 +269,9 @@ fn trace_74_a_node_that_forgets_its_upgrade_state_in_recovery() {
 }
 
 /// Nodes A and B leave recovery, each with a schema change of its own. A compares its schema with
-/// its peers, and then B pushes its change to A. Normally, A defers such a push. This test makes A
-/// merge it at once. B then sees that A has the change, and so does not submit it to group 0. The
-/// model checker must find that the third node never gets the change.
+/// those of its peers, and then B pushes its change to A. Normally, A defers such a push. This test
+/// makes A merge it at once. B then sees that A has the change, and so does not submit it to group
+/// 0. The model checker must find that the third node never gets the change.
 #[test]
 fn trace_75_rows_merged_after_the_comparison() {
     finds_violation(two_recoveries(), Rule::PushesAreDeferred, "S7");
@@ -290,9 +291,9 @@ pub fn two_recoveries() -> Setup {
     }
 }
 
-/// New node N takes its snapshot from a member that has not completed the upgrade, and that lacks
-/// schema changes from before group 0. This test deliberately allows that. The model checker must
-/// find that N lacks these changes, too.
+/// New node N gets its snapshot from a member that has not completed the upgrade. This member lacks
+/// some schema changes that were made through gossip. This test deliberately allows that. The model
+/// checker must find that N lacks these changes, too.
 #[test]
 fn trace_76_a_snapshot_of_a_member_that_is_not_upgraded() {
     finds_violation(

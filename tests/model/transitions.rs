@@ -157,8 +157,8 @@ pub fn possible(setup: &Setup, world: &World) -> Vec<Transition> {
 }
 
 /// Whether a node may crash. In some setups, a node that joins through gossip never returns from a
-/// crash. Such a node may crash only before it has joined, because the model cannot remove a node
-/// that is lost later: the upgrade would wait for it forever.
+/// crash. Such a node may crash only before it has joined. The model cannot remove a node that is
+/// lost later, so the upgrade would wait for it forever.
 fn may_crash(setup: &Setup, world: &World, at: NodeIndex) -> bool {
     let is_member =
         setup.starts_before_feature && setup.lost & 1 << at != 0 && !world.node(at).is_new;
@@ -293,7 +293,7 @@ fn of_watches(setup: &Setup, world: &World, at: NodeIndex, transitions: &mut Vec
     }
 }
 
-/// Whether the node `at` still has to learn about a change of the upgrade state of `peer`. Changes
+/// Whether `peer` has changed its upgrade state and the node `at` has yet to learn of it. Changes
 /// that cannot influence the upgrade of `at` are skipped, to explore fewer states:
 ///
 /// * Until `at` has joined the group, and after its upgrade, no change matters.
@@ -315,7 +315,7 @@ fn has_unseen_state(setup: &Setup, world: &World, at: NodeIndex, peer: NodeIndex
 
 /// Returns the upgrade state of `node` as the model shows it to other nodes. A node on its first
 /// boot always shows the placeholder `Recovery`, whatever its real state is. Its peers therefore
-/// get only one notification about it, which keeps the search small. They need no more, because
+/// get only one notification about its state, which keeps the search small. One is enough, because
 /// their upgrade does not wait for that node.
 fn state_for_others(node: &Node) -> UpgradeState {
     if node.is_new { UpgradeState::Recovery } else { node.upgrade_state }
@@ -455,7 +455,7 @@ fn submitted(driver: &mut Driver<'_>, at: NodeIndex, event: machine::Event) {
 }
 
 /// Updates the pending messages after an event. A pending call can now return the new state of the
-/// called node. Pushed schema rows that the receiver already has are dropped, because they have no
+/// called node. Drops pushed schema rows if the receiver already has them, because they have no
 /// effect and would only increase the number of states.
 fn observe(setup: &Setup, world: &mut World) {
     for at in setup.indexes() {

@@ -54,14 +54,14 @@ pub struct Setup {
     /// Whether the search begins before the Raft feature is enabled, so that nodes may join through
     /// gossip.
     pub starts_before_feature: bool,
-    /// Nodes whose configuration has the hold. They do not advertise the Raft feature before they
-    /// receive `Proceed` from the operator, so the upgrade does not start earlier.
+    /// Nodes whose configuration has the hold. They advertise the Raft feature only after they
+    /// receive `Proceed` from the operator, so the upgrade cannot start before then.
     pub held: Bits,
     /// How often a call may time out although the peer is alive.
     pub timeouts: u8,
-    /// Whether nodes may receive outdated answers. If true, an answer describes any state that the
-    /// called node had since the request was sent. If false, it describes the state of the called
-    /// node when the answer arrives.
+    /// Whether nodes may receive outdated answers. If true, an answer may describe any state that
+    /// the called node was in after the request was sent. If false, it describes the state of the
+    /// called node when the answer arrives.
     pub stale_answers: bool,
     /// Whether to explore fewer states, by leaving out some orders of events:
     ///
@@ -80,10 +80,10 @@ pub struct Setup {
     /// The goal is that every node is in the group. The search does not continue beyond that.
     pub until_joined: bool,
     /// Whether some node is missing from the `system.peers` of all other nodes. They cannot wait
-    /// for a node that they do not know, so the model skips two invariants: that no node completes
-    /// the upgrade too early, and that no node changes the schema through gossip after another has
-    /// completed it. The unknown node exchanges missing schema rows later, when it completes its
-    /// own upgrade.
+    /// for a node that they do not know, so the model skips two invariants. The first forbids
+    /// completing the upgrade too early. The second forbids schema changes through gossip after any
+    /// node has completed the upgrade. The unknown node exchanges missing schema rows later, when
+    /// it completes its own upgrade.
     pub has_unlisted: bool,
     /// The rule that is switched off, to prove that the checker notices it.
     pub off: Option<Rule>,
@@ -100,8 +100,8 @@ pub enum Rule {
     VersionsAreCompared,
     /// A peer that has not reached `synchronize` is reported as such.
     UpgradeStatesAreTrue,
-    /// A node withholds its list of peers from discovery between storing a group id and becoming a
-    /// member of that group.
+    /// After a node has stored a group id, it withholds its list of peers from discovery until it
+    /// is a member of that group.
     FounderDelaysAnswers,
     /// An upgrade state is durable once it is entered.
     UpgradeStateIsDurable,
@@ -173,7 +173,7 @@ pub enum Violation {
     /// completed the upgrade.
     LateGossipDdl,
     /// A node completed the upgrade too early: some member could still change the schema through
-    /// gossip, or had schema rows that this node lacked.
+    /// gossip, or had schema rows that the upgraded node lacked.
     CompletedTooEarly,
     /// A second group was founded or adopted.
     SecondGroup,

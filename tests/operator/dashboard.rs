@@ -1,6 +1,6 @@
-//! Runs each query of the Grafana dashboard, and each alert, on a real Prometheus that has scraped
-//! the operator and the nodes during an upgrade. The conditions under which the alerts fire are
-//! tested by `make charts`.
+//! Runs every alert and every query of the Grafana dashboard on a real Prometheus. This Prometheus
+//! has scraped the operator and the nodes during an upgrade. The conditions under which the alerts
+//! fire are tested by `make charts`.
 
 use crate::{
     prometheus::{Prometheus, Target},
@@ -128,8 +128,8 @@ fn chart_file(name: &str) -> String {
     fs::read_to_string(chart.join(name)).expect("the chart has this file")
 }
 
-/// Returns a tuple for each query of the dashboard: the title of its panel (or the name of its
-/// variable), the query text, and whether it is an instant query.
+/// Returns a tuple for each query of the dashboard. The tuple contains the panel title or variable
+/// name, the query text, and whether it is an instant query.
 fn queries(dashboard: &Value) -> Vec<(String, String, bool)> {
     let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
     let panels = list(&dashboard["panels"]);

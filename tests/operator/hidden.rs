@@ -12,9 +12,9 @@ fn is_hidden(status: &Group0UpgradeStatus) -> bool {
     status.blocked_by == "SetUnknown"
 }
 
-/// To change an immutable field, people delete a StatefulSet without its pods and create it again.
-/// Meanwhile the operator must remember the pods, and must not pass the point of no return.
-/// Afterwards the upgrade must complete.
+/// To change an immutable field, people delete a StatefulSet, leave its pods running, and create
+/// the StatefulSet again. Meanwhile the operator must remember the pods, and must not pass the
+/// point of no return. Afterwards the upgrade must complete.
 #[tokio::test(flavor = "multi_thread")]
 async fn pods_of_a_recreated_stateful_set_are_remembered() {
     let Some(scene) = Scene::new(3).await else { return };

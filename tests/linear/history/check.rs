@@ -97,8 +97,8 @@ impl<'a> Check<'a> {
     }
 
     /// Checks that the state ids of the changes increase along the log. This matters because a
-    /// change overwrites only changes with smaller ids. Log entries that no client requested are
-    /// skipped: they only merge schema rows, and a merge takes effect even after an entry with a
+    /// change overwrites only changes with smaller ids. Skips log entries that no client requested.
+    /// Such entries only merge schema rows, and a merge takes effect even after an entry with a
     /// larger id.
     fn check_state_ids(&self) -> Verdict {
         let mut changes = self.order.iter().filter(|row| row.tag.is_some());
@@ -153,8 +153,8 @@ impl<'a> Check<'a> {
     }
 
     /// Checks the answers that only describe the schema: each must be true at some position in the
-    /// log. Handles the answers in the order of their requests and chooses the earliest possible
-    /// position for each, because that leaves the most positions for later answers.
+    /// log. Handles the answers in the order of their requests and gives each the earliest possible
+    /// position. This leaves the most positions for later answers.
     fn check_reads(&mut self) -> Verdict {
         let limits = Limits::of(self.operations, &self.positions);
         let by_request = sorted(self.operations, |operation| operation.requested_at);

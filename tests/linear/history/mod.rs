@@ -1,5 +1,5 @@
 //! Checks whether a history of schema changes through group 0 is linearizable. A history consists
-//! of the operations of the clients, with their answers, and of the log of group 0.
+//! of the clients' operations, the answers to them, and the log of group 0.
 //!
 //! A correct history has these properties:
 //!

@@ -2,8 +2,9 @@
 //! acknowledged change was lost.
 //!
 //! The command `work` appends a line to a file for each acknowledged change. The command `check`
-//! compares the file with the tables of each node. The client never retries a change of a table. If
-//! such a change was not acknowledged, its outcome is unknown, and `check` accepts both outcomes.
+//! compares the file with the tables of each node. The client never retries a statement that
+//! changes a table. If such a statement was not acknowledged, its outcome is unknown, and `check`
+//! accepts both outcomes.
 
 mod application;
 mod check;

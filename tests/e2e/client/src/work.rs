@@ -69,9 +69,9 @@ pub async fn work(nodes: &[String], file: &Path) -> Result<(), String> {
     Ok(())
 }
 
-/// Returns the number of the next table: the one after the last table in the file of acknowledged
-/// changes. The file already has tables if the client was killed and started again, for example
-/// together with its Kubernetes node.
+/// Returns the number of the next table to create. The numbering continues from the last table in
+/// the file of acknowledged changes. The file already lists tables if the client was killed and
+/// started again, for example together with its Kubernetes node.
 fn first_number(told: &str) -> u32 {
     let created =
         told.lines().filter_map(|line| line.strip_prefix("created t")?.parse::<u32>().ok());
