@@ -16,8 +16,9 @@ const PEER_VERSIONS: &str = "SELECT schema_version FROM system.peers";
 /// A node, and a SELECT of schema versions.
 type View = (SocketAddr, &'static str);
 
-/// Measures the time from a change on the first node until all nodes have the same schema version.
-/// Measures it twice: by asking every node, and by asking only one node, as a driver does.
+/// Measures how long the nodes take to agree on the schema version after a change on the first
+/// node. The time is measured in two ways: by asking every node, and by asking only one node, as a
+/// driver does.
 pub async fn measure(nodes: &[SocketAddr]) -> Result<(), Why> {
     let everywhere = nodes.iter().map(|node| (*node, LOCAL_VERSION)).collect();
     let of_driver = nodes.iter().take(1);

@@ -1,5 +1,5 @@
-//! Three members of etcd with default settings, and a client that writes one key over gRPC, as
-//! etcd's own clients do.
+//! Runs a three-member etcd cluster with default settings. Also provides a client that writes one
+//! key over gRPC, as etcd's own clients do.
 
 use crate::{Why, load::Client};
 use std::{

@@ -1,5 +1,5 @@
-//! Measures the machine itself. No replicated change can be faster than a round trip between two
-//! servers and a write to disk.
+//! Measures the machine itself. No replicated change can be faster than one round trip between two
+//! servers plus one write to disk.
 
 use crate::{Why, etcd::VALUE_BYTES, load::percentile, report};
 use std::{

@@ -1,16 +1,16 @@
 //! `make bench` measures how fast schema changes and reads are, and compares them with etcd in the
 //! same run.
 //!
-//! The program starts three nodes, which `group0-operator local` upgrades to group 0, and three
-//! members of etcd. All of them listen on loopback addresses and write to one folder, so both
+//! The program starts three etcd members and three nodes. `group0-operator local` upgrades the
+//! nodes to group 0. All six servers listen on loopback addresses and write to one folder, so both
 //! systems use the same disk. The clients are tasks of this process and share the processor cores
-//! with the servers. The program ends every server and removes the folder when it is done, also
-//! after an error or a signal.
+//! with the servers. At the end, the program stops every server and removes the folder, even after
+//! an error or a signal.
 //!
-//! [`floor`] measures the machine: no replicated change can be faster than a round trip and a write
-//! to disk. [`changes`] measures schema changes by one client and by many. [`sizes`] measures how
-//! the figures grow with the number of tables, and [`cycles`] measures what dropped tables leave
-//! behind.
+//! [`floor`] measures the machine: no replicated change can be faster than a round trip plus a
+//! write to disk. [`changes`] measures schema changes by one client and by many. [`sizes`] measures
+//! how the figures grow with the number of tables, and [`cycles`] measures what dropped tables
+//! leave behind.
 
 mod agreement;
 mod changes;

@@ -1,8 +1,8 @@
 //! Measures how the figures grow with the number of tables. Each schema size is measured on a new
 //! cluster.
 //!
-//! Most figures have no counterpart in etcd, so the report compares them with the figures of the
-//! first schema size.
+//! Most figures have no counterpart in etcd, so the report compares them with the figures for the
+//! first schema size instead.
 
 use crate::{
     Why,

@@ -1,5 +1,5 @@
-//! Alternates between measuring schema changes, writes to etcd and writes to disk, so that load
-//! from other programs affects all three alike.
+//! Measures three things in turn: schema changes, etcd writes and disk writes. Taking turns ensures
+//! that load from other programs affects all three alike.
 
 use crate::{
     Why,

@@ -77,8 +77,8 @@ pub fn kill(cluster: &Cluster, index: usize) -> Result<(), Why> {
     kill_process(pid, Signal::KILL).map_err(|error| error.to_string())
 }
 
-/// Starts the lost nodes again with their old data, on unused addresses. Returns the host ids of
-/// the nodes that noticed that the cluster has permanently removed them.
+/// Starts the lost nodes again with their old data, on unused addresses. The cluster has
+/// permanently removed these nodes. Returns the host ids of those that notice their removal.
 pub async fn come_back(cluster: &Cluster, lost: &[Lost]) -> Result<Vec<String>, Why> {
     println!("==> the lost nodes start again with their old data; the cluster must refuse them");
     let mut refused = Vec::new();

@@ -19,7 +19,7 @@ const MAJORITY: [usize; 3] = [0, 1, 2];
 /// Runs all events. Returns the lost hosts.
 pub async fn tell(cluster: &mut Cluster) -> Result<Vec<Lost>, Why> {
     // Make the first victim crash right before it enters `synchronize`. This is the worst moment:
-    // the other nodes enter this state, refuse schema changes and wait for the victim.
+    // the other nodes enter `synchronize`, refuse schema changes and wait for the victim.
     loss::arm(cluster, FIRST).await?;
     let held = until(cluster, |status| status.blocked_by == "AwaitingApproval").await?;
     say("all five nodes are ready to begin the upgrade, and the demo approves it");

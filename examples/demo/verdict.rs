@@ -98,8 +98,8 @@ impl Verdict {
         self.changes.iter().map(|changes| changes.acknowledged.len()).sum()
     }
 
-    /// Returns two numbers: the changes that this node acknowledged before it completed the
-    /// upgrade, and those that it acknowledged afterwards.
+    /// Returns how many schema changes the node at `index` acknowledged before it completed the
+    /// upgrade, and how many afterwards.
     fn before_and_after(&self, index: usize) -> (usize, usize) {
         let finished = self
             .statuses
@@ -228,7 +228,8 @@ fn millis(micros: i64) -> f64 {
 }
 
 /// Returns the number of nodes whose schema rows equal those of the first node. A node may apply an
-/// acknowledged change a little later, so this function waits up to 5 s until all nodes are equal.
+/// acknowledged change a little later, so this function waits up to 5 s for all nodes to have the
+/// same rows.
 async fn rows_equal_on(admins: &[Admin]) -> Result<usize, Why> {
     let since = Instant::now();
     loop {

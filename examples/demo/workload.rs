@@ -2,7 +2,7 @@
 //!
 //! A node that refuses a statement has changed nothing, so the client sends the statement again. If
 //! a statement gets no answer, its outcome is unknown. The client then never repeats the statement,
-//! but continues with a new table name. At the end, `make demo` reports how many of these
+//! but continues with a new table name. At the end, `make demo` reports how many unanswered
 //! statements took effect.
 
 #![allow(dead_code, reason = "each demo takes the part that it needs")]
@@ -202,9 +202,10 @@ impl Worker {
     }
 }
 
-/// Classifies an error of the CQL protocol. If the text says that the node refuses schema changes
-/// at present, nothing was changed. Otherwise, a code of 0x2000 or higher means that the statement
-/// is wrong. A lower code means that the server failed, and the statement may have taken effect.
+/// Classifies an error of the CQL protocol. If `message` says that the node is currently refusing
+/// schema changes, nothing was changed. Otherwise, a code of 0x2000 or higher means that the
+/// statement is wrong. A lower code means that the server failed, and the statement may have taken
+/// effect.
 fn judge(code: i32, message: String) -> Outcome {
     match code {
         _ if message.starts_with(REFUSED) => Outcome::Refused,

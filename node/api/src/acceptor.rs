@@ -56,7 +56,7 @@ impl Acceptor {
 
     /// Returns a stream of the accepted TCP connections. A connection appears in the stream as soon
     /// as its client has sent the first byte. A client that sends nothing for 5 s is disconnected,
-    /// and does not delay other clients, however many such clients there are.
+    /// and does not delay other clients. This holds for any number of idle clients.
     pub fn connections(self) -> impl Stream<Item = TcpStream> {
         let all = stream::unfold(self, async |mut acceptor| {
             let (stream, _) = acceptor.accept().await;

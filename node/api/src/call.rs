@@ -12,8 +12,8 @@ use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, codec::Streaming};
 
 /// The margin by which the server's time limit exceeds the caller's deadline. The caller's deadline
-/// must expire first. Otherwise the caller would get the error `Cancelled`, which looks like an
-/// abort.
+/// must expire first. Otherwise the server would end the call with the error `Cancelled`, and the
+/// timeout would look like an abort.
 const SERVER_GRACE: Duration = Duration::from_millis(50);
 
 /// The abort and the deadline of a call, which end it if it has no answer yet.
@@ -71,7 +71,7 @@ impl Call {
     }
 
     /// Called before the request is sent. Returns an error if the call was aborted or its deadline
-    /// has passed. If both are true, the error says aborted.
+    /// has passed. If both apply, the error reports the abort.
     pub fn check(&self) -> Result<(), CallError> {
         if self.abort.is_cancelled() {
             Err(CallError::Aborted { sent: false })
@@ -136,8 +136,8 @@ impl<A> Answers<A> {
         self.call.run(self.answers.message()).await
     }
 
-    /// Sets the deadline to `time` from now. If a stream has an unknown length, call this method
-    /// before each of its answers, so that each answer has its own time limit.
+    /// Sets the deadline to `time` from now. For a stream of unknown length, call this method
+    /// before reading each answer. Each answer then has its own time limit.
     pub fn extend(&mut self, time: Duration) {
         self.call.deadline = Some(Instant::now() + time);
     }

@@ -9,7 +9,7 @@ use futures::{
 use std::collections::BTreeMap;
 
 /// Runs at most `max` of the futures at the same time, and returns their results in the order of
-/// completion. Calls `dropped` each time that a future is dropped before it has completed.
+/// completion. Calls `dropped` whenever an unfinished future is dropped to make room for a new one.
 pub fn displacing<F: Future>(
     futures: impl Stream<Item = F>,
     max: usize,

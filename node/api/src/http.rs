@@ -1,5 +1,5 @@
-//! Serves HTTP/1.1 for the REST API and the metrics. Limits the time for receiving the head of a
-//! request, and the number of connections. `axum::serve` limits neither.
+//! Serves HTTP/1.1 for the REST API and the metrics. Limits the number of connections and the time
+//! that a client may take to send the request headers. `axum::serve` limits neither.
 
 use crate::acceptor::Acceptor;
 use axum::{Extension, Router, extract::ConnectInfo};
@@ -15,8 +15,8 @@ use tokio::{
     task::JoinSet,
 };
 
-/// The time limit for receiving the head of an HTTP request. It begins when the client has sent the
-/// first byte, and again after each response. If it passes, the connection is closed.
+/// The time limit for receiving the headers of an HTTP request. The timer starts at the client's
+/// first byte and restarts after each response. If it expires, the connection is closed.
 const REQUEST_MAX: Duration = Duration::from_secs(10);
 /// The maximum number of connections of one listener. Further clients wait until a connection ends.
 const CONNECTIONS_MAX: usize = 512;

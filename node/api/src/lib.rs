@@ -1,12 +1,12 @@
 //! The gRPC services of a node: `Peer` between nodes, and `Admin` for the operator. The files in
 //! `proto/` define them.
 //!
-//! Messages, clients and servers are generated into [`v1`] at build time. For each rpc that these
-//! files mark as cancellable, the client also has a method that ends in `_with_abort`. The other
-//! modules:
+//! Messages, clients and servers are generated into [`v1`] at build time. If a `.proto` file marks
+//! an rpc as cancellable, the client has a second method for it, whose name ends in `_with_abort`.
+//! The other modules:
 //!
 //! * [`call`]: deadlines and aborts of calls, and their errors
-//! * [`refusal`]: how a status carries a typed refusal
+//! * [`refusal`]: how a gRPC status carries a typed refusal
 //! * [`tls`]: mutual TLS
 //! * [`acceptor`]: accepts TCP connections
 //! * [`http`]: serves REST and metrics

@@ -1,6 +1,5 @@
 //! The client side of mutual TLS. The client presents its own certificate. It accepts a server only
-//! if a trusted authority has issued the server's certificate, and if this certificate has the
-//! expected name.
+//! if the server's certificate comes from a trusted authority and contains the expected name.
 
 use super::{
     HANDSHAKE_MAX, SERVER_NAME,
@@ -35,8 +34,8 @@ pub struct Client {
 }
 
 impl Client {
-    /// Creates a client that presents `identity`. It accepts only servers whose certificate has
-    /// `name` and comes from an authority that `identity` trusts.
+    /// Creates a client that presents `identity`. It accepts a server only if the server's
+    /// certificate is issued for `name` and comes from an authority that `identity` trusts.
     pub fn new(identity: Identity, name: ServerName<'static>) -> Self {
         Self { identity, name, failure_log: Arc::default() }
     }

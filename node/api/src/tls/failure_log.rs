@@ -21,8 +21,8 @@ pub struct FailureLog {
 }
 
 impl FailureLog {
-    /// Whether to log this message now. It is due if it differs from the last logged message about
-    /// this address, or if that message is a minute old.
+    /// Whether to log this message now. Returns `true` if it differs from the last message logged
+    /// about this address, or if that message is at least a minute old.
     pub fn is_due(&self, of: IpAddr, why: &str, now: Instant) -> bool {
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         let is_repeated = last.get(&of).is_some_and(|(logged, at)| {

@@ -48,14 +48,14 @@ enum Source {
 
 struct Held {
     material: Material,
-    /// Metadata of the files from which `material` was read. The metadata was taken before reading.
-    /// So if a file changed during the read, the next check notices the change.
+    /// Metadata of the files from which `material` was read. It is recorded before the files are
+    /// read, so the next check notices a file that changed during the read.
     stamps: Stamps,
     checked_at: Instant,
     logged_error: Option<String>,
 }
 
-/// Metadata by which a check notices that a file has changed. For a symbolic link, it is the
+/// The file metadata that is compared to detect a changed file. For a symbolic link, it is the
 /// metadata of the target. [`Stamps`] contains `None` for a file that cannot be accessed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Stamp {
@@ -87,8 +87,8 @@ impl Identity {
     }
 
     /// Checks the certificate files every 5 s until the returned future is dropped, and reloads
-    /// them after a change. Without this method, the files are checked only at new connections, and
-    /// nobody notices an invalid file until the next connection needs it.
+    /// them after a change. Without this method, the files are checked only when a connection is
+    /// opened. An invalid file would go unnoticed until then.
     pub async fn follow(&self) {
         let mut checks = tokio::time::interval(FOLLOW_EVERY);
         loop {

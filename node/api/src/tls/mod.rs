@@ -5,7 +5,7 @@
 //! restart. New connections use the current certificates; existing connections stay open.
 //!
 //! [`Server`] accepts connections and [`Client`] makes them. For `Peer` and `Admin`, both sides
-//! must present a certificate. These services support only TLS 1.3, since both ends are part of
+//! must present a certificate. These services support only TLS 1.3, because both ends are part of
 //! this project. CQL clients may use TLS 1.2, and need a certificate only if the configuration says
 //! so.
 //!
@@ -29,8 +29,8 @@ pub use tokio_rustls::rustls::pki_types::ServerName;
 
 use std::time::Duration;
 
-/// The DNS name in the certificate of each node, and the name that clients expect, unless the
-/// configuration sets another name.
+/// The default DNS name that clients expect in the certificate of every node. The configuration can
+/// set another name.
 pub const SERVER_NAME: &str = "group0-node";
 
 /// The time limit of a handshake, which needs two messages each way and some milliseconds of

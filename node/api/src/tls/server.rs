@@ -1,6 +1,6 @@
 //! The server side of TLS. It runs many handshakes at once, and returns only the connections whose
-//! handshake succeeded. Clients must present a trusted certificate, except CQL clients if the
-//! configuration does not require one.
+//! handshake succeeded. Clients of `Peer` and `Admin` must present a trusted certificate. CQL
+//! clients need one only if the configuration requires it.
 
 use super::{HANDSHAKE_MAX, error::in_words, failure_log::FailureLog, identity::Identity};
 use crate::{acceptor::Acceptor, displace::displacing, log_limit::LogLimit};
@@ -12,9 +12,9 @@ use tokio::{
 };
 use tokio_rustls::{TlsAcceptor, server::TlsStream};
 
-/// The maximum number of TLS handshakes at the same time. At the limit, each new connection aborts
-/// the oldest handshake, so that stalled clients cannot delay other clients. A cluster has at most
-/// 100 nodes, which need a few connections each.
+/// The maximum number of concurrent TLS handshakes. At the limit, each new connection aborts the
+/// oldest handshake, so that stalled clients cannot delay other clients. A cluster has at most 100
+/// nodes, which need a few connections each.
 const HANDSHAKES_MAX: usize = 1024;
 
 /// Accepts TLS connections.

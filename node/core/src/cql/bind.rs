@@ -14,14 +14,14 @@ use crate::{
     value::CqlType,
 };
 
-/// The maximum number of columns for which the bind marker in `(a, b, …) = ?` gets a tuple type.
-/// With more columns, its type is blob. Each marker holds a copy of its type, so this bounds the
-/// memory of a statement with many markers.
+/// The bind marker in `(a, b, …) = ?` gets a tuple type for up to this many columns. With more
+/// columns, it gets the type blob. Each marker holds a copy of its type, so this limit bounds the
+/// memory used by a statement with many markers.
 const TUPLE_COLUMNS_MAX: usize = 32;
 
-/// Returns the statement with `values` in place of its bind markers. Values without names replace
-/// the markers in their order. A value with a name replaces the marker `:name`, or the marker `?`
-/// that stands for a value of the column with this name.
+/// Returns the statement with `values` in place of its bind markers. Unnamed values are bound by
+/// position. A value named `x` replaces the marker `:x`, or a marker `?` that stands for a value of
+/// the column `x`.
 pub fn bind(
     prepared: &Prepared,
     values: &[(Option<String>, Bound)],
@@ -126,9 +126,8 @@ pub fn describe(
     Ok(found)
 }
 
-/// Returns the position, name and type of the bind markers in clauses that the parser drops, such
-/// as `USING TTL ?` or the key in `DELETE m[?]`. The parser drops these clauses because the node
-/// ignores them.
+/// Returns the position, name and type of each bind marker in a clause that the parser drops. The
+/// parser drops clauses that the node ignores, such as `USING TTL ?` or the key in `DELETE m[?]`.
 fn unparsed(
     prepared: &Prepared,
     text: &str,
@@ -308,8 +307,8 @@ impl Markers<'_> {
     }
 
     /// Assigns names and types to the bind markers in the arguments of a call. The parser also
-    /// represents three assignments as calls: `c = c + ?` as `sum`, `c = c - ?` as `difference`,
-    /// and `m[k] = ?` as `element`.
+    /// represents three kinds of assignment as calls: `c = c + ?` as `sum`, `c = c - ?` as
+    /// `difference`, and `m[k] = ?` as `element`.
     fn call(&mut self, function: &str, terms: &[Term], column: &str, kind: &CqlType) {
         match (function, terms, kind) {
             ("difference", _, CqlType::Map(key, _)) => {

@@ -58,8 +58,8 @@ enum Source {
 }
 
 impl Computed {
-    /// Resolves the columns and functions in `expression`. Returns an error if the table does not
-    /// have one of the columns, or if a function does not exist for the types of its arguments.
+    /// Resolves the columns and functions in `expression`. Returns an error if a column is missing
+    /// from the table, or if a function does not exist for the types of its arguments.
     pub fn new(table: &TableData, expression: &SelectExpression) -> Result<Self, CqlError> {
         match expression {
             SelectExpression::Column(column) => {

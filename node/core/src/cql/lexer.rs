@@ -1,10 +1,10 @@
-//! Splits the text of a statement into tokens. Limits the number of tokens and how deeply brackets
-//! nest, so that no statement can make the parser work without bound.
+//! Splits the text of a statement into tokens. Limits the number of tokens and the nesting depth of
+//! brackets, which bounds the parser's work on any statement.
 
 use super::parse::Failure;
 
-/// The maximum number of tokens in a statement. It limits the memory that one statement can take,
-/// and allows about 60 tokens for each of the 1,500 columns that a table may have.
+/// The maximum number of tokens in a statement. It limits the memory that one statement can take. A
+/// table may have 1,500 columns, and this limit allows about 60 tokens for each.
 pub const TOKENS_MAX: usize = 100_000;
 
 /// The maximum number of brackets that are open at the same time. The parser recurses only at an
@@ -64,8 +64,8 @@ impl Token<'_> {
 pub(super) struct Tokens<'t> {
     /// Never empty.
     pub list: Vec<Token<'t>>,
-    /// The bind markers in the order of the statement. Each `?` is `None`. A named marker is listed
-    /// only once, even if the statement uses it several times.
+    /// The bind markers in the order of the statement. Each `?` is listed as `None`. A named marker
+    /// is listed by its name and only once, even if the statement uses it several times.
     pub markers: Vec<Option<String>>,
 }
 

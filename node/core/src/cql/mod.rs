@@ -1,4 +1,4 @@
-//! The CQL native protocol and language, without connections.
+//! Implements the CQL language and its native protocol, but no network I/O.
 //!
 //! [`frame`] reads the bytes of requests and writes the bytes of answers. [`parse`] turns the text
 //! of a statement into an [`ast::Statement`], and [`bind`] replaces its markers by bound values.
@@ -23,7 +23,7 @@ pub mod wire;
 use sha2::{Digest, Sha256};
 
 /// Returns the id of a prepared statement. The id is the same on every node. CQL drivers rely on
-/// that: if a node does not know the id, the driver prepares the statement there, and executes it
+/// that. If a node does not know the id, the driver prepares the statement on that node and retries
 /// with the same id.
 pub fn prepared_id(keyspace: Option<&str>, text: &str) -> [u8; 16] {
     let mut digest = Sha256::new();

@@ -36,8 +36,9 @@ impl Page {
     ///
     /// This method is for results whose rows have no key, such as those of `DESCRIBE`. This node
     /// sends such a result as a single page, as ScyllaDB does, because a second page could not
-    /// continue exactly where the first one ended. But nodes of release 0.1.0 split it into pages,
-    /// and a client that received a page from such a node may request the next page from this node.
+    /// continue exactly where the first one ended. But nodes of release 0.1.0 do split such
+    /// results. A client may get one page from a 0.1.0 node and request the next page from this
+    /// node.
     pub fn skip(&self, set: &mut ResultSet) {
         set.rows.drain(..self.start.rows.min(set.rows.len()));
     }

@@ -23,8 +23,8 @@ use std::{cmp::Ordering, collections::BTreeMap};
 pub const RESULT_BYTES_MAX: usize = 96 << 20;
 
 /// The maximum memory, in bytes, of the rows in one page. A page ends early at this limit, but
-/// always has at least one row. The usual page size of drivers, 5,000 rows, stays below the limit
-/// for `system_schema.columns`.
+/// always has at least one row. Drivers usually request 5,000 rows per page, and that many rows of
+/// `system_schema.columns` fit within this limit.
 const PAGE_BYTES_MAX: usize = 4 << 20;
 
 /// The role of a column in its table.
@@ -91,7 +91,7 @@ impl TableData {
     }
 }
 
-/// Returns the rows that `select` asks for at this moment. The caller must have resolved
+/// Returns the rows of `table` that currently match `select`. The caller must have resolved
 /// `select.from` to `table`.
 pub fn select(
     table: &TableData,
@@ -264,8 +264,8 @@ fn is_by_row(outputs: &[Output]) -> bool {
     outputs.iter().all(|output| matches!(output.source, Source::Row(_)))
 }
 
-/// Computes the result from the selected rows. Stops after `size` rows, or earlier if their size
-/// reaches [`PAGE_BYTES_MAX`]. If there is no `size`, the result has all rows.
+/// Computes the result from the selected rows. Stops after `size` rows, or earlier if the rows take
+/// up [`PAGE_BYTES_MAX`] bytes. If `size` is `None`, the result contains all rows.
 fn project(
     table: &TableData,
     outputs: &[Output],
@@ -336,8 +336,8 @@ fn limit(term: Option<&Term>) -> Result<usize, CqlError> {
 /// The order of the rows of a result.
 struct Order<'t> {
     table: &'t TableData,
-    /// The positions of the columns by which the result is sorted, each with `true` for descending
-    /// order. The columns of `ORDER BY` come before those of the primary key.
+    /// The columns by which the result is sorted: the position of each column, and whether its
+    /// order is descending. The columns of `ORDER BY` come before those of the primary key.
     columns: Vec<(usize, bool)>,
 }
 
@@ -400,7 +400,7 @@ impl<'t> Order<'t> {
     }
 
     /// The position at which the next page begins. `last` is the last row of this page, and `rows`
-    /// the number of rows in all pages so far.
+    /// is the number of rows in all pages so far.
     fn after(&self, last: &Row, rows: usize) -> Position {
         let key = self.columns.iter().map(|(position, _)| last.get(*position).cloned().flatten());
         Position { rows, after: Some(key.collect()) }
@@ -525,8 +525,8 @@ fn matches(operator: Operator, ordering: Ordering, pair: Option<(&Value, &Value)
     }
 }
 
-/// Returns the values with which a condition compares its columns. There is more than one only for
-/// `IN ?`, whose marker is bound to a list.
+/// Returns the candidate values that a condition compares with its columns. Only `IN ?` can have
+/// several candidates, because its marker is bound to a list.
 fn candidates(
     table: &TableData,
     relation: &Relation,

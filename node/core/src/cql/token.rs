@@ -52,8 +52,8 @@ fn little_endian(bytes: &[u8]) -> u64 {
     bytes.iter().rev().fold(0, |number, byte| number << 8 | u64::from(*byte))
 }
 
-/// Combines the last bytes of the key into a number. Each byte counts as a signed number. This is a
-/// bug in Cassandra, which every compatible implementation must reproduce.
+/// Combines the last bytes of the key into a number. Each byte is treated as signed. Cassandra does
+/// so by mistake, and every compatible implementation must reproduce the bug.
 fn signed(bytes: &[u8]) -> u64 {
     let extended = |byte: &u8| i64::from(byte.cast_signed()).cast_unsigned();
     (0_u32..).zip(bytes).fold(0, |number, (i, byte)| number ^ extended(byte) << (8 * i))

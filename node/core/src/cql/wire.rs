@@ -50,8 +50,8 @@ const USER_TYPE: u16 = 0x30;
 const TUPLE: u16 = 0x31;
 const MARSHAL: &str = "org.apache.cassandra.db.marshal";
 
-/// Writes a type, which the protocol calls `[option]`. If a user type is missing from `user_types`,
-/// it is written as blob.
+/// Writes a CQL type in the encoding that the protocol calls `[option]`. If a user type is missing
+/// from `user_types`, it is written as blob.
 pub fn write_type(writer: &mut Writer, kind: &CqlType, keyspace: &str, user_types: &UserTypes) {
     TypeWriter { writer, keyspace, user_types, left: TYPES_MAX }.write(kind);
 }
@@ -62,7 +62,7 @@ struct TypeWriter<'w> {
     keyspace: &'w str,
     user_types: &'w UserTypes,
     /// The number of types that may still be written. Without this limit, the output could grow
-    /// exponentially if user types contain each other.
+    /// exponentially with nested user types.
     left: usize,
 }
 

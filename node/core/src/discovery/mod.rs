@@ -4,9 +4,9 @@
 //! that they know. The host with the smallest id founds the group, but only after every host that
 //! it knows has responded.
 //!
-//! Discovery is a state machine without time, random ids or side effects: [`step`] returns the
-//! actions. The known peers must be durable before any message that depends on them is sent, so
-//! [`Action::Persist`] always comes first.
+//! Discovery is a state machine without a clock, randomness or side effects: [`step`] returns
+//! actions for the caller to perform. [`Action::Persist`] always comes first, because the list of
+//! known peers must be durable before any message that depends on it is sent.
 
 use crate::{
     ids::{Generation, GroupId, HostId, Incarnation},
@@ -21,9 +21,9 @@ use std::{
 #[cfg(test)]
 mod tests;
 
-/// The state of discovery on one host: the peers that the host knows, by host id, and which of them
-/// have responded. If several addresses of a peer are reported, the address with the highest
-/// generation is kept. It may still be outdated.
+/// The state of discovery on one host: the known peers, keyed by host id, and which of them have
+/// responded. If several addresses are reported for a peer, discovery keeps the one from the peer's
+/// latest process (the highest generation). Even that address may be outdated.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Discovery {
     me: HostId,
@@ -146,9 +146,13 @@ impl Discovery {
     }
 
     /// Whether this host will found group 0 once all known hosts have responded. That requires
-    /// three things: this host knows the ids of all these hosts, its own id is the smallest, and
-    /// [`Self::seeking_members`] was not called. Such a host does not answer discovery requests
-    /// until it is a member of a group.
+    /// three things:
+    /// - This host has learned the host id of every known host.
+    /// - Its own id is the smallest.
+    /// - [`Self::seeking_members`] was not called.
+    ///
+    /// A host that meets these conditions does not answer discovery requests until it is a member
+    /// of a group.
     pub fn may_found_group(&self) -> bool {
         self.may_found && self.unidentified.is_empty() && self.known.keys().next() == Some(&self.me)
     }

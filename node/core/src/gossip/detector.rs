@@ -1,5 +1,5 @@
-//! Failure detection: the protocol SWIM as the crate `foca` implements it, with timers of this
-//! project.
+//! Detects failed hosts with the SWIM protocol. The `foca` crate implements the protocol, and this
+//! module supplies the timers.
 //!
 //! A host that was declared down can never return with the same identity. If the host is in fact
 //! alive, it learns from other hosts that they consider it down. It then renews its identity and
@@ -26,8 +26,8 @@ use std::{
 /// UDP do not apply, because the datagrams are sent over a stream.
 const FOCA_BYTES_MAX: NonZeroUsize = NonZeroUsize::MIN.saturating_add((16 << 10) - 1);
 
-/// The number of members that this host asks to probe an unresponsive member. Also the number of
-/// members to which it sends a rumour (a change of membership) at once.
+/// When a member does not answer a probe, this host asks this many other members to probe it. This
+/// host also sends each rumour (a change of membership) to this many members at a time.
 const FANOUT: NonZeroUsize = NonZeroUsize::MIN.saturating_add(2);
 
 /// The number of times that each node passes a rumour on. The documentation of `foca` recommends 5
@@ -35,8 +35,8 @@ const FANOUT: NonZeroUsize = NonZeroUsize::MIN.saturating_add(2);
 const TRANSMISSIONS_MAX: NonZeroU8 = NonZeroU8::MIN.saturating_add(9);
 
 /// The minimum time between two renewals of this host's identity. A host renews its identity after
-/// others have declared it down. If two processes run with the same host id, each renewal makes the
-/// other process renew as well. This limit slows them down.
+/// others have declared it down. If two processes run with the same host id, a renewal by one makes
+/// the other renew as well. This limit slows that loop down.
 const RENEWAL_PAUSE: Duration = Duration::from_millis(200);
 
 /// The number of exchange periods between two requests for the member list of a random member.
@@ -115,8 +115,9 @@ impl Detector {
         self.settle(now, &outcome);
     }
 
-    /// Handles a host's own report that its process with this generation has ended. Declares the
-    /// host down, unless a process with a higher generation is active.
+    /// Called when `host` itself reports that its process has ended. `generation` identifies that
+    /// process. Declares the host down, unless a newer process of the host (with a higher
+    /// generation) is active.
     pub fn end(&mut self, now: Duration, host: HostId, generation: Generation) {
         let ended =
             self.active().find(|it| it.host == host && it.generation <= generation).copied();
@@ -125,8 +126,8 @@ impl Detector {
         }
     }
 
-    /// Declares the host down permanently. The failure detector does not pass this on: each node
-    /// records removals itself.
+    /// Declares the host down permanently. The failure detector does not announce this to other
+    /// nodes: each node records removals itself.
     pub fn declare_removed(&mut self, host: HostId, now: Duration) {
         self.declare_down(now, Identity::tombstone(host, self.foca.identity().address), false);
     }

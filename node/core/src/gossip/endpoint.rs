@@ -6,8 +6,8 @@ use std::{collections::BTreeSet, fmt, net::SocketAddr};
 use uuid::Uuid;
 
 /// The facts that a host publishes about itself. Only the host itself changes its endpoint, and all
-/// other hosts pass it on. If two copies of an endpoint differ, the copy with the larger pair of
-/// generation and version wins.
+/// other hosts pass it on. If two copies of an endpoint differ, the copy with the higher generation
+/// wins. Within one generation, the higher version wins.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Endpoint {
     /// The host that publishes this endpoint.
@@ -65,9 +65,9 @@ impl RingStatus {
         matches!(self, Self::Joining | Self::Normal | Self::Leaving | Self::Shutdown)
     }
 
-    /// Returns the status that a host with this status reports when its process ends. A host in the
-    /// ring reports `Shutdown`. A host outside the ring keeps its status, because `Shutdown` would
-    /// mean that the host is in the ring.
+    /// Returns the status that a host reports when its process ends, given its current status. A
+    /// host in the ring reports `Shutdown`. A host outside the ring keeps its status, because
+    /// `Shutdown` would mean that the host is in the ring.
     pub const fn at_shutdown(self) -> Self {
         match self {
             Self::Waiting | Self::Joining | Self::Left => self,

@@ -7,9 +7,9 @@ use super::{
 use crate::ids::{Generation, HostId};
 use std::{collections::BTreeSet, net::SocketAddr, time::Duration};
 
-/// The maximum number of times that a process raises its own generation because another host
-/// remembers a higher one. One raise is needed after a restore from a backup. But if two processes
-/// run with the same host id, each would raise its generation above the other's without end.
+/// The maximum number of times that a process raises its own generation. It does so when a peer
+/// remembers a higher generation of this host, which happens once after a restore from a backup.
+/// Without this limit, two processes with the same host id would outbid each other forever.
 const GENERATION_RAISES_MAX: u32 = 3;
 
 /// How long a dead host is remembered if it has not joined the ring (status `WAITING`). If a node
@@ -20,9 +20,9 @@ const WAITING_KEPT: Duration = Duration::from_hours(1);
 
 impl Gossip {
     /// Exchanges endpoints with one random live peer, if an exchange is due. Also contacts
-    /// addresses where a host may have returned: the seed addresses without a live host, and one
-    /// other known host that is down. If no peer is alive, contacts up to [`CONTACTS_MAX`] hosts
-    /// that are down instead of one.
+    /// addresses at which a host may have come back:
+    /// - the seed addresses at which no host is alive;
+    /// - one non-seed host that is down, or up to [`CONTACTS_MAX`] of them if no peer is alive.
     pub(super) fn exchange_if_due(&mut self, now: Duration) {
         if now < self.exchange_at {
             return;
@@ -47,9 +47,9 @@ impl Gossip {
         }
     }
 
-    /// Forgets dead hosts that had not joined the ring: those that had the status `WAITING` and
-    /// have been dead for [`WAITING_KEPT`]. Peers may remember such a host for longer and keep
-    /// reporting it, so reports about it are ignored for another [`WAITING_KEPT`].
+    /// Forgets hosts that never joined the ring (status `WAITING`) and have been dead for
+    /// [`WAITING_KEPT`]. Peers may remember such a host for longer and keep reporting it, so
+    /// reports about it are ignored for another [`WAITING_KEPT`].
     fn forget_dead_joining_hosts(&mut self, now: Duration) {
         self.forgotten.retain(|_, (_, at)| now.saturating_sub(*at) < WAITING_KEPT);
         let waiting = self
@@ -196,8 +196,10 @@ impl Gossip {
         self.announce_if_unknown(now, from, address);
     }
 
-    /// Returns the answer to a digest with these entries: the endpoints that the sender lacks, the
-    /// hosts whose endpoints we lack, and the hosts in the digest that were permanently removed.
+    /// Returns the answer to the digest `entries`, which `asker` has sent. The answer contains:
+    /// - the endpoints that `asker` lacks;
+    /// - the hosts whose endpoints this node lacks;
+    /// - the permanently removed hosts that the digest still lists.
     fn answer_to(&self, asker: HostId, entries: &[Entry]) -> Delta {
         let theirs = |host: HostId| entries.iter().find(|entry| entry.host == host);
         let is_lacked = |mine: &Endpoint| {
@@ -255,8 +257,8 @@ impl Gossip {
         }
     }
 
-    /// Tells the failure detector if a received endpoint shows that the process of its host has
-    /// shut down, or that a new process has started.
+    /// Checks a received endpoint for signs that its host has shut down or started a new process.
+    /// Reports either event to the failure detector.
     fn detect(&mut self, now: Duration, endpoint: &Endpoint) {
         let Endpoint { host, generation, address, status, .. } = *endpoint;
         if status == RingStatus::Shutdown {

@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 use std::net::SocketAddr;
 
 /// The identity of a host's process in failure detection. It changes when the process restarts, and
-/// when the host was declared down by mistake. The library `foca` keys its member list by the host
-/// id, so a host has a single entry even if its IP address changes.
+/// when a live host learns that others have declared it down. The library `foca` keys its member
+/// list by the host id, so a host has a single entry even if its IP address changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Identity {
     /// The host.

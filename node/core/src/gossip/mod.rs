@@ -1,18 +1,19 @@
-//! Gossip: finds out which hosts the cluster has, what each reports about itself, and which ones
+//! Gossip: finds out which hosts are in the cluster, what each reports about itself, and which ones
 //! are alive.
 //!
 //! Two protocols share one stream of datagrams ([`packet`]):
 //! - Failure detection is SWIM, implemented by `foca` ([`detector`]). A host is identified by its
-//!   host id. The generation, the number of renewals and the address show which report about a host
-//!   is the newest ([`identity`]).
+//!   host id. To find the newest report about a host, nodes compare its [`identity`]: its
+//!   generation, how often it has renewed the identity after being declared down, and its address.
 //! - Each host publishes one [`Endpoint`] about itself ([`exchange`]), and pushes each change to
 //!   every live peer at once. Such a push may get lost. Therefore, hosts also exchange digests of
-//!   all endpoints that they know: in each exchange period with a random live peer and with seeds
-//!   and other hosts that seem dead, and at once with each host that comes up.
+//!   all endpoints that they know. In each exchange period, a host sends its digest to one random
+//!   live peer. It also tries the seeds that seem dead, and at least one other dead host if there
+//!   is any. A host that comes up gets a digest immediately.
 //!
-//! This module does no I/O: [`Gossip::step`] takes the time and an input, and returns datagrams,
-//! events and the time of the next step. Datagrams may be lost, duplicated, delayed and reordered.
-//! A host whose endpoint is known may still be down.
+//! This module does no I/O: [`Gossip::step`] takes the current time and an input. It returns
+//! datagrams, events, and the time at which to call it next. Datagrams may be lost, duplicated,
+//! delayed and reordered. A host whose endpoint is known may still be down.
 
 mod detector;
 mod endpoint;
@@ -44,8 +45,8 @@ use std::{
 /// number of members. Without a limit, a faulty peer could fill the memory.
 pub const HOSTS_MAX: usize = 1024;
 
-/// The maximum number of seeds that a node contacts in one round. A node without any live peer also
-/// contacts at most this number of other known hosts.
+/// The maximum number of seeds that a node contacts in one round. If the node has no live peer, it
+/// also contacts up to this many known hosts that are not seeds.
 const CONTACTS_MAX: usize = 32;
 
 /// One node's view of the cluster.
@@ -72,8 +73,9 @@ pub struct Gossip {
     changed: BTreeSet<HostId>,
     /// The hosts with status `WAITING` that are not alive, and since when.
     dead_since: BTreeMap<HostId, Duration>,
-    /// Dead hosts that were forgotten because they had not joined the ring (status `WAITING`). Each
-    /// has the last known version of its endpoint, and the time at which the host was forgotten.
+    /// Dead hosts that were forgotten because they had not joined the ring (status `WAITING`). The
+    /// value holds the last known version of the host's endpoint, and the time at which the host
+    /// was forgotten.
     forgotten: BTreeMap<HostId, (Entry, Duration)>,
     /// Hosts that another host reports as removed.
     reported_removed: BTreeSet<HostId>,
@@ -123,9 +125,9 @@ pub enum GossipEvent {
     Up(HostId),
     /// The host is not alive any more, or was removed.
     Down(HostId),
-    /// The endpoint of a host is new or has changed. If the event names this node itself, another
-    /// host remembered a later endpoint of this node. Gossip has then raised the version of the
-    /// node's endpoint, and possibly its generation.
+    /// The endpoint of a host is new or has changed. If the event names this node itself, a peer
+    /// had a copy of this node's endpoint that looked newer than the current one. To supersede that
+    /// copy, gossip has raised the version of the current endpoint, and possibly its generation.
     Changed(HostId),
     /// Another host reports that the named host was permanently removed from the cluster. The
     /// caller decides whether the report is true. If it is, the caller must pass
@@ -148,8 +150,8 @@ pub struct Ignored {
 
 impl Gossip {
     /// Creates the gossip state of a node that knows no live peer yet. `known` holds the stored
-    /// addresses of peers, which are contacted like seeds. The first step is due at `now`, and
-    /// contacts the seeds and the known peers, at most `CONTACTS_MAX` of each.
+    /// addresses of peers, which are contacted like seeds. The first call of `step` is due at
+    /// `now`. It contacts the seeds and the known peers, at most `CONTACTS_MAX` of each.
     pub fn new(
         me: Endpoint,
         seeds: Vec<SocketAddr>,

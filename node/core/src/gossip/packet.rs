@@ -5,8 +5,8 @@ use crate::ids::{Generation, HostId};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-/// The maximum size of a gossip datagram in bytes, sent or received. A digest with [`HOSTS_MAX`]
-/// hosts fits. The size is far below the 16 MiB limit of the transport.
+/// The maximum size of a gossip datagram in bytes, sent or received. It is large enough for a
+/// digest of [`HOSTS_MAX`] hosts, and far below the 16 MiB limit of the transport.
 pub(super) const PACKET_BYTES_MAX: usize = 512 << 10;
 
 /// The approximate size in bytes at which a datagram with endpoints is split. Without splitting,
@@ -19,8 +19,8 @@ pub(super) enum Packet {
     /// A message of the failure detector.
     Foca(Bytes),
     /// The sender's endpoint, and the versions of all endpoints that the sender knows. The receiver
-    /// answers with the endpoints that the sender lacks, and requests those that the receiver
-    /// lacks.
+    /// answers with the endpoints that the sender lacks, and requests the endpoints that it lacks
+    /// itself.
     Digest(Digest),
     /// Endpoints that are new or were requested.
     Delta(Delta),

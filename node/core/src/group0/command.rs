@@ -12,8 +12,9 @@ pub struct Command {
     /// The changed rows.
     pub rows: Rows,
     /// The id of the schema state on which the command is based (`system.group0_history`). The
-    /// command takes effect only if this is still the last state when the command is applied.
-    /// `None` for a command that only merges schema rows. Such a command always takes effect.
+    /// command takes effect only if this is still the latest schema state when the command is
+    /// applied. `None` for a command that only merges schema rows. Such a command always takes
+    /// effect.
     pub previous: Option<PreviousState>,
     /// The state id after the command.
     pub state: TimeUuid,

@@ -1,8 +1,8 @@
 //! The table `system.group0_history`. It lists the applied commands of group 0 in the order of the
 //! log. Each command is identified by its state id, the id of the schema state that it created.
 //!
-//! The last state id is that of the command applied last. It need not be the largest one. A command
-//! that only merges schema rows always takes effect, even after a command with a larger id.
+//! The last state id belongs to the most recently applied command. It need not be the largest id: a
+//! command that only merges schema rows always takes effect, even after a command with a larger id.
 
 use super::{Command, HistoryRow, Mark};
 use crate::{
@@ -11,13 +11,13 @@ use crate::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The maximum age of a history row in microseconds, measured from the row being appended. Each
-/// append removes the oldest rows that are past this age.
+/// The maximum age of a history row in microseconds, relative to the timestamp of the row being
+/// appended. Each append removes the oldest rows that are past this age.
 const KEPT_MICROS: i64 = 7 * 24 * 3600 * 1_000_000;
 
 /// The maximum number of rows in the history. If a new row exceeds the limit, the oldest row is
-/// removed. A full history takes about 100 MiB in memory and in a snapshot, including the stored
-/// parts of the statements.
+/// removed. A full history takes about 100 MiB in memory and in a snapshot, including the statement
+/// text that each row stores.
 const ROWS_MAX: usize = 100_000;
 
 /// The maximum size of the history in a snapshot, in bytes. A row has an id and a description,
@@ -30,9 +30,10 @@ pub struct History {
     rows: BTreeMap<u64, HistoryRow>,
     states: BTreeSet<TimeUuid>,
     /// State ids up to this one may be missing from the history although their commands took
-    /// effect. Either this process has removed rows because of [`ROWS_MAX`], or it has installed a
-    /// snapshot with so many rows that the sender may have removed some. Removals by earlier
-    /// processes do not matter, because a process searches only for the ids of its own commands.
+    /// effect. This happens when this process removes rows to stay within [`ROWS_MAX`]. It also
+    /// happens when an installed snapshot has so many rows that its sender may have removed some.
+    /// Rows removed before the last restart do not matter, because a process searches only for the
+    /// ids of its own commands.
     dropped: Option<TimeUuid>,
 }
 
@@ -93,8 +94,9 @@ impl History {
         command.applies_to(self.last()) && !self.contains(command.state)
     }
 
-    /// Appends a row to the history. Removes the rows that are too old or exceed [`ROWS_MAX`]. The
-    /// result depends only on the rows, so the history is the same on every member.
+    /// Appends a row to the history. Removes expired rows, and then the oldest rows as needed to
+    /// stay within [`ROWS_MAX`]. The result depends only on the rows, so the history is the same on
+    /// every member.
     pub fn append(&mut self, persist: &mut Persist, row: HistoryRow) {
         let limit = oldest_kept(row.state);
         while self.rows.first_key_value().is_some_and(|(_, oldest)| oldest.state.micros() < limit) {

@@ -2,9 +2,9 @@
 //! configuration of the group contains the node. Knowing the group id is not enough.
 //!
 //! Every node begins with discovery. A node without a group id adopts the id of the group that it
-//! finds, or founds a group. A node that already has an id looks for members of exactly that group,
-//! and asks them to add it until the applied configuration contains it. If it finds another group
-//! instead, joining fails.
+//! finds, or founds a group. A node that already has a group id looks for members of exactly that
+//! group. It keeps asking them to add it until it appears in the applied configuration. If the node
+//! finds another group instead, joining fails.
 
 use crate::{
     discovery::{self, Discovery},

@@ -1,13 +1,13 @@
 //! The state machine of one schema change through group 0. The change is validated against the
 //! schema of this node, and proposed to the group as a command that is based on this schema. If
 //! another change comes first, the leader rebuilds the command on the newer schema. If the leader
-//! cannot do that, the command has no effect, and the change starts again, until its time limit has
-//! passed.
+//! cannot do that, the command has no effect. The change is then retried from the start until its
+//! time limit has passed.
 //!
 //! The schema of this node may lag behind the group. A command that is based on an outdated schema
 //! is harmless, because it has no effect. But an answer that needs no command, such as "the table
-//! already exists", could be wrong. So before such an answer, the change waits for a read barrier
-//! and is validated again.
+//! already exists", could be wrong. So before giving such an answer, the node waits for a read
+//! barrier and validates the change again.
 //!
 //! A proposal may get lost, or its outcome may be unknown. In both cases the identical command is
 //! submitted again. That is harmless: each command has an id, and a command whose id is already in

@@ -31,9 +31,9 @@ pub struct Source {
 }
 
 impl Source {
-    /// Turns an encoded command into a proposal by appending this `Source`, unless the result would
-    /// be too large for a log entry. Release 0.1.0 ignores bytes after a command, so nodes of that
-    /// release accept the proposal too.
+    /// Turns an encoded command into a proposal by appending this `Source`. Appends nothing if the
+    /// result would be too large for a log entry. Release 0.1.0 ignores bytes after a command, so
+    /// nodes of that release accept the proposal too.
     pub fn append_to(&self, command: &mut Vec<u8>) {
         let source = postcard::to_allocvec(self).unwrap_or_default();
         if command.len() + source.len() <= MAX_COMMAND_BYTES {

@@ -18,9 +18,8 @@ pub enum AdminRequest {
     WatchStatus,
     /// Refuse orders with a lower epoch than this from now on.
     ClaimEpoch(NonZeroU64),
-    /// Release the hold: the setting `consistent_cluster_management_hold` no longer holds the
-    /// upgrade back. The node advertises the cluster feature `SUPPORTS_RAFT_CLUSTER_MANAGEMENT`
-    /// from now on.
+    /// Let the upgrade proceed despite the setting `consistent_cluster_management_hold`. The node
+    /// advertises the cluster feature `SUPPORTS_RAFT_CLUSTER_MANAGEMENT` from now on.
     Proceed(Order),
     /// Start a failed upgrade procedure again.
     RetryUpgrade(Order),
@@ -75,7 +74,8 @@ pub enum AdminRequest {
         /// The operator that orders the step.
         order: Order,
         /// The number of the recovery plan to which the step belongs. Only the step `LiftFence` may
-        /// have the number 0. It then clears a stored `recovery` state that belongs to no plan.
+        /// have the number 0. With 0, that step clears a stored `recovery` state that belongs to no
+        /// recovery plan.
         number: u64,
         /// The step.
         step: RecoveryStep,

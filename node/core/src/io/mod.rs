@@ -5,11 +5,11 @@
 //! in `group0-node`, and each simulator has its own. These are the rules between the driver loop
 //! and the core:
 //! 1. The driver loop carries out the effects of a step in the order persist → send → apply →
-//!    reply. It may join several steps into one turn with [`Effects::then`]. All writes of a turn
-//!    become durable in one transaction before anything is sent or answered, except with
-//!    [`Persist::is_deferred`].
-//! 2. If a transaction fails, the driver loop sends and answers nothing of that turn, and takes no
-//!    further step.
+//!    reply. It may combine the effects of several steps into one *turn* with [`Effects::then`].
+//!    All writes of a turn form one transaction. Unless [`Persist::is_deferred`] is set, that
+//!    transaction is durable before anything is sent or answered.
+//! 2. If a transaction fails, the driver loop drops the messages and replies of that turn, and
+//!    takes no further step.
 //! 3. Every [`Send::Call`] gets exactly one [`Input::Answer`], even after [`Send::Abort`]. A watch
 //!    gets any number of [`Input::Update`]s before its answer.
 //! 4. Messages may be lost, delayed, duplicated and reordered. Each answer names the call that it
@@ -42,8 +42,8 @@ use std::{net::SocketAddr, time::Duration};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct CallId(pub u64);
 
-/// Identifies a request that a peer, a CQL client or a caller of the Admin service sent to this
-/// node. The driver loop of the node assigns the id, which is unique within one process.
+/// Identifies a request to this node from a peer, a CQL client or a caller of the Admin service.
+/// The driver loop of the node assigns the id, which is unique within one process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RequestId(pub u64);
 
@@ -136,7 +136,7 @@ pub enum Input {
 #[derive(Debug, Default)]
 pub struct Effects {
     /// Messages that may be sent before `persist` is durable. The leader of group 0 sends its log
-    /// entries this way, so that the followers write them to disk in parallel with the leader.
+    /// entries this way. The followers and the leader then write them to disk in parallel.
     pub ahead: Vec<Send>,
     /// Must be durable before any of the following effects is carried out.
     pub persist: Persist,
@@ -208,8 +208,8 @@ pub enum Reply {
         /// The reply.
         reply: ClientReply,
     },
-    /// The reply to a CQL client that reads the schema. The reply is not computed yet: the I/O
-    /// layer runs `read` outside the driver loop, because the cost grows with the schema.
+    /// The reply to a CQL client's schema query. The reply is not computed yet: the I/O layer runs
+    /// `read` outside the driver loop, because the cost grows with the schema.
     SchemaRead {
         /// The request.
         id: RequestId,
@@ -247,8 +247,8 @@ pub enum Apply {
     /// Whether this node can serve CQL. If it cannot, the text says why. The process opens or
     /// closes the CQL listener accordingly, and shows the text in `/readyz`.
     Ready(Result<(), String>),
-    /// Whether the schema of this node lags behind that of the cluster. `/readyz` shows it. The CQL
-    /// listener stays open, and answers reads from the schema that the node has.
+    /// Whether the schema of this node lags behind that of the cluster. `/readyz` shows the lag.
+    /// The CQL listener stays open, and reads return the node's local schema.
     Lagging(Option<Lagging>),
     /// The node has announced its shutdown. The process may end.
     Drained,

@@ -66,9 +66,9 @@ pub enum PeerRequest {
     SchemaCheck,
     /// Asks for the schema rows.
     MigrationRequest {
-        /// The Raft group whose snapshot the caller needs. If set, the reply contains not only the
-        /// schema, but also the history and the position of the snapshot: index, term and
-        /// configuration. All parts describe the same moment.
+        /// The Raft group whose snapshot the caller needs. If set, the reply contains the history
+        /// of group 0 in addition to the schema. It also contains the Raft index, term and
+        /// configuration of the snapshot. All parts describe the same moment.
         snapshot_of: Option<GroupId>,
         /// The digests of the caller's schema. If set, the reply may omit rows that the caller has.
         known: Option<Digests>,
@@ -88,8 +88,8 @@ pub enum PeerRequest {
         /// The host to remove.
         host: HostId,
         /// If false, the receiver only answers whether it agrees to the removal. If true, the
-        /// receiver permanently removes the host: all live hosts have agreed, or the host itself
-        /// sends the request because it is leaving.
+        /// receiver permanently removes the host. The field is true after all live hosts have
+        /// agreed, or if the host is leaving and sends the request itself.
         agreed: bool,
     },
 }
@@ -155,7 +155,7 @@ pub enum PeerReply {
         /// The answer.
         reply: ExchangeReply,
         /// The incarnation of the replying host's current or last group 0. This number grows with
-        /// each recovery: the founder of a group picks a higher incarnation than any that it knows.
+        /// each recovery: the founder of a group picks a higher incarnation than any it has seen.
         incarnation: Incarnation,
     },
     /// To `Group0ModifyConfig`, once the change is applied.

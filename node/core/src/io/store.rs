@@ -13,8 +13,8 @@ pub struct Persist {
     pub changes_log: bool,
     /// Whether messages and replies may be sent before this transaction is durable. This is allowed
     /// if the transaction only applies log entries, which the node can apply again after a power
-    /// failure. The next transaction without this flag makes all earlier transactions durable, even
-    /// if it has no writes itself.
+    /// failure. The next transaction that is not deferred makes all earlier transactions durable,
+    /// even if it writes nothing itself.
     pub is_deferred: bool,
 }
 
@@ -80,8 +80,8 @@ pub type Image = Vec<(Table, Vec<u8>, Vec<u8>)>;
 
 macro_rules! points {
     ($($(#[$doc:meta])* $variant:ident = $name:literal,)*) => {
-        /// A named step of booting, joining, upgrading, leaving or recovering that the node stores
-        /// on disk. Tests crash a node at such a step, right before or right after the step is
+        /// A named point at which the node stores its progress in booting, joining, upgrading,
+        /// leaving or recovering. Tests crash a node right before or right after that write becomes
         /// durable.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub enum Point { $($(#[$doc])* $variant,)* }

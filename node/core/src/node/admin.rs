@@ -1,7 +1,7 @@
 //! Answers the requests of the Admin service. Some requests only read, others change this node. An
 //! operator sends its epoch with each *order*, a request that changes the node. The epoch grows
-//! whenever another operator process takes over. The node refuses an order if an operator has
-//! already claimed a higher epoch.
+//! whenever another operator process takes over. The node refuses an order if its epoch is lower
+//! than the highest epoch that an operator has claimed.
 
 use super::{Node, barrier::Waiter, local::key};
 use crate::{
@@ -127,8 +127,8 @@ impl Node {
         AdminReply::Done
     }
 
-    /// Returns a refusal if a higher epoch than `epoch` was claimed. Another operator has then
-    /// taken over, and the orders of the earlier operator must no longer have any effect.
+    /// Returns a refusal if an epoch higher than `epoch` was claimed. In that case another operator
+    /// has taken over, and the orders of the earlier operator must no longer have any effect.
     fn check_epoch(&self, epoch: u64) -> Result<(), AdminReply> {
         let claimed = self.operator_epoch();
         if epoch >= claimed {
@@ -141,10 +141,10 @@ impl Node {
         )))
     }
 
-    /// Carries out a request that changes something, and logs it. `order` names the operator that
-    /// sent the request, and its epoch. The request is refused if another operator has claimed a
-    /// higher epoch. `order` is `None` if a person sent the request, because people need no epoch.
-    /// Returns `None` if the answer follows later.
+    /// Carries out a request that changes something, and logs it. `order` contains the name and the
+    /// epoch of the operator that sent the request. The request is refused if another operator has
+    /// claimed a higher epoch. `order` is `None` if a person sent the request, because people need
+    /// no epoch. Returns `None` if the answer follows later.
     fn carry_out_order(
         &mut self,
         verb: &str,
@@ -167,8 +167,8 @@ impl Node {
     fn read_barrier(&mut self, id: RequestId, within: Option<Duration>) -> Option<AdminReply> {
         if self.group0.raft.is_none() {
             return Some(AdminReply::Refused(
-                "this node is not in group 0, so it has no read barrier. Ask a node that has \
-                 completed the upgrade"
+                "this node is not in group 0, so it cannot perform a read barrier. Ask a node that \
+                 has completed the upgrade"
                     .into(),
             ));
         }
@@ -376,7 +376,7 @@ impl Node {
     }
 
     /// Returns the current step of the upgrade procedure, or `None` if the procedure is not
-    /// running. The simulator calls this function to record in which step a node completed the
+    /// running. The simulator calls this function to record the step at which a node completed the
     /// upgrade.
     pub fn procedure_step(&self) -> Option<UpgradeStep> {
         self.upgrade.machine.step()

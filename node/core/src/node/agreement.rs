@@ -1,6 +1,6 @@
 //! Delays the answer to a schema change until all live nodes have the change, or until a short time
-//! limit has passed. This saves time, because CQL drivers compare the schema versions of the nodes
-//! right after a change, and sleep if the versions differ.
+//! limit has passed. The delay saves the client time overall: CQL drivers compare the schema
+//! versions of the nodes right after a change, and sleep if the versions differ.
 
 use super::{Node, Timer};
 use crate::{
@@ -9,8 +9,8 @@ use crate::{
 };
 use std::{collections::BTreeSet, time::Duration};
 
-/// The maximum time for which the answer to a client waits for all live nodes to get the schema
-/// change. The change is already durable by then, so a slower node does no harm.
+/// The maximum delay of the answer to a client while a schema change spreads to all live nodes. The
+/// change is already durable, so it is safe to answer before a slow node has it.
 const AGREEMENT_LIMIT: Duration = Duration::from_millis(500);
 
 /// A completed schema change whose client has not been answered yet. The client gets its answer
@@ -26,8 +26,8 @@ pub struct Agreement {
 pub enum Missing {
     /// Hosts that have not answered our push.
     Pushes(BTreeSet<HostId>),
-    /// The state id of the change. The client waits until every live host that has completed the
-    /// upgrade reports this id, or a later one, as its schema version.
+    /// The state id of the change. The client waits until every live, fully upgraded host reports
+    /// this id or a later one as its schema version.
     Versions(TimeUuid),
 }
 
@@ -82,8 +82,9 @@ impl Node {
 }
 
 /// Whether a host has applied the command with this state id. `version` is the schema version that
-/// the host reports. After the upgrade, that is the time-based id of its last command. If the host
-/// has applied no command yet, it is a digest of the schema, which contains no time.
+/// the host reports. After the upgrade, the version is the time-based id of the last command that
+/// the host applied. If the host has applied no command yet, the version is a digest of the schema,
+/// which contains no time.
 fn has_applied(version: uuid::Uuid, state: TimeUuid) -> bool {
     version.get_version_num() == 1 && TimeUuid(version) >= state
 }

@@ -1,7 +1,7 @@
 //! Carries out the first boot of a node, which ends when the node is in the ring:
 //! - If there is no ring yet, the first configured seed founds one.
 //! - Before the upgrade to group 0, a new node joins through gossip.
-//! - During the upgrade, a new node waits, unless a member has approved its join before the upgrade
+//! - During the upgrade, a new node waits, unless a member approved its join before the upgrade
 //!   began.
 //! - After the upgrade, a member that has completed the upgrade adds the new node to group 0.
 
@@ -27,16 +27,17 @@ use std::{
 /// The time between two rounds of join requests.
 const RETRY: Duration = Duration::from_millis(500);
 
-/// How long a new node waits for an unresponsive host before it founds a ring, as a multiple of the
-/// failure detection timeout. The unresponsive host may belong to an existing ring that this node
-/// cannot reach at the moment. A host that has only crashed usually returns within this time.
-/// ScyllaDB waits 30 s in the corresponding phase, its shadow round.
+/// How long a new node waits for an unresponsive host before founding a ring. The value is a
+/// multiple of the failure detection timeout. The unresponsive host may belong to an existing ring
+/// that this node cannot reach at the moment. A host that has only crashed usually returns within
+/// this time. ScyllaDB waits 30 s in the corresponding phase, which it calls the shadow round.
 const FOUNDING_DELAY: u32 = 2;
 
 /// How long a new node listens for messages of an existing ring before it founds a new ring. The
-/// node may be a seed of the existing ring and have lost its data. The members of that ring then
-/// still contact its address once in each exchange period. If the node founded a second ring, each
-/// ring would later have its own group 0, and hosts could not find out which group is newer.
+/// node may be a seed that belonged to an existing ring and has lost its data. The members of that
+/// ring then still contact its address once in each exchange period. If the node founded a second
+/// ring, each ring would later have its own group 0, and hosts could not find out which group is
+/// newer.
 const LISTENING: Duration = Timing::EXCHANGE_PERIOD.saturating_mul(3);
 
 /// The answer of a node that a person has drained.
@@ -58,16 +59,16 @@ pub enum Boot {
         /// The last event of the join, for the status.
         progress: String,
     },
-    /// The node has permission to join through gossip, and pulls the schema of a member. Contains
-    /// the error of the last pull, if it failed.
+    /// The node's join through gossip was approved, and the node is pulling the schema of a member.
+    /// Contains the error of the last pull, if it failed.
     PullingSchema(Option<String>),
-    /// The node joins this group 0 with the help of a member that has completed the upgrade. It
-    /// becomes a non-voter, then completes its own upgrade, and then becomes a voter. Contains the
-    /// current step of the join, and the last error.
+    /// The node joins this group 0 with the help of a member that has completed the upgrade. The
+    /// node becomes a non-voter, then completes its own upgrade, and then becomes a voter. Contains
+    /// the current step of the join, and the last error.
     JoiningGroup0(GroupId, JoinStep, Option<String>),
     /// The node is ready to enter the ring, and waits until the hosts of the ring see it up.
     AwaitingPeers {
-        /// The host that permitted this node to join through gossip. `None` after a join through
+        /// The host that approved this node's join through gossip. `None` after a join through
         /// group 0. This node must see that host in the ring before it enters the ring itself.
         /// Otherwise this node would consider itself the only host of the ring.
         by: Option<HostId>,
@@ -146,11 +147,11 @@ impl Boot {
                 Some(format!("joining the ring: {failure}; trying again"))
             }
             Self::AwaitingPeers { by: Some(by), .. } => Some(format!(
-                "waiting until gossip reports {by}, the host that approved the join, and until the \
-                 other hosts of the ring see this host up"
+                "host {by} approved the join; waiting until that host appears in gossip and the \
+                 other hosts of the ring see this host as up"
             )),
             Self::AwaitingPeers { by: None, .. } => {
-                Some("waiting until the other hosts of the ring see this host up".into())
+                Some("waiting until the other hosts of the ring see this host as up".into())
             }
             Self::RequestingApproval { progress, .. } => {
                 Some(format!("waiting for approval to join the ring: {progress}"))
@@ -158,7 +159,7 @@ impl Boot {
             Self::JoiningGroup0(group, step, last_error) => {
                 let goal = match step {
                     JoinStep::Learner => {
-                        format!("to be added to group 0 {group}, and for its snapshot")
+                        format!("to be added to group 0 {group} and to receive its snapshot")
                     }
                     JoinStep::Barrier => format!("for a read barrier of group 0 {group}"),
                     JoinStep::Voter => format!("to become a voter of group 0 {group}"),
@@ -262,8 +263,8 @@ impl Node {
         }
     }
 
-    /// Repeats the join request at once if the changed gossip state of a peer shows that this node
-    /// may be able to join now.
+    /// Called when the gossip state of a peer has changed. Repeats the join request immediately if
+    /// the change suggests that the request could now succeed.
     pub(super) fn boot_endpoint_changed(&mut self, endpoint: &Endpoint) {
         let may_approve = endpoint.is_final || endpoint.status == RingStatus::Normal;
         let is_requested = || self.calls.any(|purpose| matches!(purpose, Purpose::JoinRing(_)));
@@ -321,9 +322,9 @@ impl Node {
         }
     }
 
-    /// Whether this node may found a ring. Only the first configured seed may, and only if it does
-    /// not replace another host. A node that has ever learned of an existing ring may not: that
-    /// ring may still exist, even if none of its hosts can be reached at the moment.
+    /// Whether this node may found a ring. The node must be the first configured seed, and must not
+    /// be replacing another host. It must also never have learned of an existing ring: that ring
+    /// may still exist, even if none of its hosts can be reached at the moment.
     fn may_found_ring(&self) -> bool {
         let ring_is_known = self
             .cluster
@@ -387,9 +388,9 @@ impl Node {
         self.call_address(address, Some(host), self.pull_request(None), Purpose::BootPull);
     }
 
-    /// Handles a failed schema pull. After a pause, the node asks again for permission to join. A
-    /// pull has no time limit as a whole, because a large schema takes long. Instead, each part of
-    /// the schema must arrive within a time limit.
+    /// Handles a failed schema pull. After a pause, the node asks again for approval to join. A
+    /// pull has no overall time limit, because copying a large schema takes a long time. Instead,
+    /// each part of the schema must arrive within a time limit.
     pub(super) fn boot_pull_failed(&mut self, error: &CallError) {
         if let Boot::PullingSchema(failure) = &mut self.boot {
             *failure = Some(format!("copying the schema of a member failed: {error}"));
@@ -405,8 +406,8 @@ impl Node {
         }
     }
 
-    /// Starts to wait until the other hosts see this host as up. CQL clients expect that a host
-    /// that accepts connections is also reported as up by its peers.
+    /// Starts to wait until the other hosts see this host as up. If a host accepts connections, CQL
+    /// clients expect its peers to report it as up.
     fn await_peers(&mut self, by: Option<HostId>) {
         let until = self.now.elapsed + self.settings.failure_detector_timeout;
         self.boot = Boot::AwaitingPeers { by, status: self.boot.ring_status(), until };
@@ -432,16 +433,16 @@ impl Node {
         }
     }
 
-    /// Completes the first boot once the other hosts of the ring see this node up, or after a time
-    /// limit. If the host that permitted the join is not in the ring at the time limit, that host
-    /// may have left. This node then asks for permission again.
+    /// Completes the first boot once the other hosts of the ring see this node as up, or after a
+    /// time limit. If the host that approved the join is not in the ring by then, that host may
+    /// have left. In that case, this node asks for approval again instead.
     pub(super) fn settle_boot(&mut self) {
         let Boot::AwaitingPeers { until, by, .. } = self.boot else { return };
         if let Some(by) = by.filter(|by| !self.cluster.members().contains(by)) {
             if self.now.elapsed >= until {
                 self.boot = Boot::begin(self.now.elapsed);
                 self.report_progress(format!(
-                    "host {by} approved the join, but has not appeared in the ring since"
+                    "host {by} approved the join, but still has not appeared in the ring"
                 ));
                 self.ask_to_join();
             }
@@ -530,8 +531,8 @@ impl Node {
     }
 
     /// Continues a join to group 0 after this node has installed the snapshot. The next step is a
-    /// read barrier. It does not need a member that has completed the upgrade. So it can pass even
-    /// if a person has put the only such member into recovery.
+    /// read barrier. The barrier needs no help from a fully upgraded member. So it can pass even if
+    /// a person has put the only fully upgraded member into recovery.
     fn continue_in_group(&mut self, group: GroupId) {
         self.forget_calls(|purpose| matches!(purpose, Purpose::JoinRing(_)));
         self.boot = Boot::JoiningGroup0(group, JoinStep::Barrier, None);
@@ -550,9 +551,9 @@ impl Node {
         self.state_entered(UpgradeState::PreRaft);
     }
 
-    /// Returns the newest group 0 that live hosts report, with its incarnation. Only hosts that
-    /// have completed the upgrade count. Returns `None` if the group is not newer than the one that
-    /// this host is joining.
+    /// Returns the id and incarnation of the newest group 0 that a live host reports. Only hosts
+    /// that have completed the upgrade count. Returns `None` if the group is not newer than the one
+    /// that this host is joining.
     fn newer_group(&self) -> Option<(GroupId, Incarnation)> {
         let live = self.cluster.live().filter_map(|host| self.cluster.endpoints().get(&host));
         let newer = live.filter(|it| it.is_final && it.incarnation > self.local.incarnation());

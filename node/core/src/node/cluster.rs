@@ -15,8 +15,8 @@ use std::{
     time::Duration,
 };
 
-/// The interval at which this node resolves the host names of the seeds again while a peer is down.
-/// If all nodes have new addresses, they can find each other only by these names.
+/// While a peer is down, this node re-resolves the host names of the seeds at this interval. If all
+/// nodes have new addresses, they can find each other only by these names.
 const RESOLVE_EVERY: Duration = Duration::from_secs(2);
 
 /// The hosts of the cluster.
@@ -120,8 +120,8 @@ impl Node {
     }
 
     /// Asks the hosts of the ring for their upgrade state, to find out whether this host was
-    /// removed. Other hosts ignore the gossip of a removed host, but they refuse its calls with
-    /// that reason.
+    /// removed. Gossip cannot reveal that, because other hosts ignore the gossip of a removed host.
+    /// But when they refuse its calls, they name the removal as the reason.
     fn check_whether_removed(&mut self) {
         self.forget_calls(|purpose| matches!(purpose, Purpose::CheckRemoved));
         for host in self.cluster.hosts().clone() {

@@ -1,9 +1,10 @@
-//! Decides whether a step may skip the wait for the disk: see [`crate::io::Persist::is_deferred`].
+//! Decides whether a step of the node may send its replies before its writes are durable: see
+//! [`crate::io::Persist::is_deferred`].
 //!
 //! A committed command is durable in the logs of a majority, so its client need not wait until the
-//! applied rows are durable too. Only the steps that process a schema change skip the wait. Every
-//! read waits for the disk, so that no client sees a schema that a power failure could undo. Every
-//! Raft tick also waits, which limits how long a write can remain non-durable.
+//! applied rows are durable too. Only the steps that process a schema change skip the wait for the
+//! disk. Every read waits for the disk, so that no client sees a schema that a power failure could
+//! undo. Every Raft tick also waits, which limits how long a write can remain non-durable.
 
 use crate::io::{AdminReply, Apply, Effects, Input, Point, Reply, Send, Table, Write};
 
@@ -16,9 +17,9 @@ pub fn permits_input(input: &Input) -> bool {
     }
 }
 
-/// Whether the effects do nothing but apply commands from the Raft log and report the results.
-/// Valid only after this node has completed the upgrade, because only then do all schema rows come
-/// from the log.
+/// Whether the effects do nothing but apply commands from the Raft log and report the results. The
+/// result is valid only after this node has completed the upgrade, because only then do all schema
+/// rows come from the log.
 pub fn permits_effects(Effects { persist, send, apply, reply, .. }: &Effects) -> bool {
     let follows_from_log = |write: &Write| {
         let (Write::Put(table, ..) | Write::Delete(table, _) | Write::DeleteRange(table, ..)) =

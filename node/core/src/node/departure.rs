@@ -1,22 +1,22 @@
-//! Lets this node leave the cluster, or removes another host that is down. This module calls both a
-//! departure.
+//! Lets this node leave the cluster, or removes another host that is down. Either case is called a
+//! *departure*.
 //!
 //! After the upgrade, a single change of the Raft configuration removes a host from both group 0
 //! and the ring. Each node that applies the new configuration permanently removes the host in the
 //! same transaction. If a request is repeated after that, it succeeds at once.
 //!
 //! Before the upgrade and during a recovery, a departure does not go through group 0. Instead, each
-//! node records it. A recorded removal spreads by gossip and can never be undone, so all live nodes
-//! must agree first. This takes two rounds of requests to them:
+//! node records the departure locally. A recorded removal spreads by gossip and can never be
+//! undone, so all live nodes must agree first. This takes two rounds of requests to them:
 //! - In the first round, each live node must agree to the removal. No node stores anything.
-//! - In the second round, each live node checks again that the host need not be removed through
-//!   group 0. It then records the removal.
+//! - In the second round, each live node checks again that the removal may bypass group 0. The node
+//!   then records the removal.
 //!
 //! Nodes that are down learn of the removal later.
 //!
-//! If a node leaves the cluster by itself and its departure does not go through group 0, it first
-//! sends its schema to all live nodes, and then asks them to record the departure. In every case, a
-//! node that has left also announces that by gossip.
+//! A node may also leave the cluster by itself without going through group 0. It first sends its
+//! schema to all live nodes, and then asks them to record the departure. With or without group 0, a
+//! node that has left announces its departure by gossip.
 
 use super::{
     Node, Purpose, Timer,
@@ -57,8 +57,8 @@ const ALIVE: &str = "the node being removed is alive, maybe you should use decom
 pub struct Departures {
     /// The current departure.
     current: Option<Departure>,
-    /// The host and the error of the last departure, if it failed and no request was waiting for
-    /// its outcome. The next request to replace that host returns the error.
+    /// The departing host and the error, if the last departure failed while no request was waiting
+    /// for its outcome. The next request to replace that host returns the error.
     failed: Option<(HostId, String)>,
 }
 
@@ -101,16 +101,16 @@ enum Round {
     /// Each host agrees to the removal or refuses it, for example because it sees the departing
     /// host up.
     Agree,
-    /// Each live host records the departure. A host that leaves the cluster by itself stops all
-    /// participation before this round. Otherwise it could join a group 0 while other hosts
+    /// Each live host records the departure. A host that leaves the cluster by itself stops taking
+    /// part in the cluster before this round. Otherwise it could join a group 0 while other hosts
     /// consider it gone.
     Record,
 }
 
 impl Node {
-    /// Permanently removes a host that is down. If the removal does not use group 0, all other
-    /// hosts that are up must agree, and only the hosts in `ignore` may be down. Returns `None`
-    /// while the removal is in progress; the request is then answered later.
+    /// Permanently removes a host that is down. If the removal does not use group 0, all live hosts
+    /// must agree to it. Any other host that is down must then be listed in `ignore`. Returns
+    /// `None` while the removal is in progress; the request is then answered later.
     pub(super) fn remove_node(
         &mut self,
         id: RequestId,
@@ -289,9 +289,9 @@ impl Node {
             || self.died_while_leaving(host)
     }
 
-    /// Whether the host announced that it was leaving, and then went down before any group 0
-    /// existed. Such a host may have left without any peer recording that. It then never returns,
-    /// so its peers must be able to remove it.
+    /// Whether the host went down after announcing its departure, and before any group 0 existed.
+    /// Such a host may have left although no peer has recorded its departure. It will then never
+    /// return, so its peers must be able to remove it.
     fn died_while_leaving(&self, host: HostId) -> bool {
         let known =
             self.cluster.endpoints().get(&host).or_else(|| self.cluster.peers.rows().get(&host));
@@ -302,9 +302,9 @@ impl Node {
             && self.group0.joining.group().is_none()
     }
 
-    /// Whether the host went down before it had completed its join. This includes hosts that had no
-    /// permission to join yet. The upgrade begins only when every known host is up, so a lost host
-    /// would block it indefinitely. Such a host can therefore be removed without group 0.
+    /// Whether the host went down before it had completed its join. This includes hosts whose join
+    /// was not approved yet. The upgrade begins only when every known host is up, so a lost host
+    /// would block the upgrade indefinitely. Such a host can therefore be removed without group 0.
     fn died_while_joining(&self, host: HostId) -> bool {
         let has_begun = match self.cluster.peers.rows().get(&host) {
             Some(row) => {
@@ -316,23 +316,23 @@ impl Node {
                 .get(&host)
                 .is_none_or(|it| it.status == RingStatus::Waiting),
         };
-        // After the upgrade, the removal goes through group 0 instead. Its read barrier shows
-        // whether the host has completed its join in the meantime.
+        // After the upgrade, the removal goes through group 0 instead. The removal then starts with
+        // a read barrier, which shows whether the host has completed its join in the meantime.
         has_begun && self.upgrade_state() != UpgradeState::PostRaft && !self.group0.has_member(host)
     }
 
-    /// Whether this node has completed the upgrade and `host` is not in its group 0. The host
-    /// either belonged to a former group, which a recovery has replaced, or went down before it had
-    /// joined the group.
+    /// Whether this node has completed the upgrade and `host` is not in this node's group 0. Such a
+    /// host either belonged to a former group that a recovery has replaced, or went down before it
+    /// could join.
     fn is_outside_group(&self, host: HostId) -> bool {
         self.upgrade_state() == UpgradeState::PostRaft
             && self.group0.raft.is_some()
             && !self.group0.has_member(host)
     }
 
-    /// Prevents the last usable host from leaving. If `host` is this host, returns an error unless
-    /// another live host has the status `Normal` (joined and not leaving) and satisfies `is_whole`.
-    /// For any other `host`, returns `Ok`.
+    /// Prevents the last usable host from leaving. Another host is usable if it is alive, has the
+    /// status `Normal` (joined and not leaving), and satisfies `is_whole`. Returns an error if
+    /// `host` is this host and no other host is usable.
     fn check_another_host_stays(
         &self,
         host: HostId,
@@ -511,8 +511,8 @@ impl Node {
 
     /// Handles a peer's request for a removal that does not go through group 0. If `agreed` is
     /// `false`, only checks whether this node agrees to the removal. If `agreed` is `true`, records
-    /// the removal: all live hosts have agreed, or `host` itself has sent the request because it is
-    /// leaving.
+    /// the removal. `true` means that all live hosts have agreed, or that `host` is leaving and has
+    /// sent the request itself.
     pub(super) fn remove_host_as_requested(
         &mut self,
         host: HostId,
@@ -554,8 +554,9 @@ impl Node {
     }
 
     /// Handles another host's report that `host` was permanently removed. If `host` is this host,
-    /// it stops taking part. Otherwise the report is ignored while `host` is in the Raft
-    /// configuration of this node, because only group 0 decides on its members.
+    /// the node stops taking part in the cluster. A report about any other host is ignored while
+    /// that host is in this node's Raft configuration, because only group 0 decides who its members
+    /// are.
     pub(super) fn removal_reported(&mut self, host: HostId) {
         if host == self.host {
             self.removed_by_peers();
@@ -596,8 +597,8 @@ impl Node {
     /// configuration no longer contains the host, because the leader's answer alone does not prove
     /// the outcome.
     ///
-    /// If this host itself has left and its departure does not go through group 0, asks the hosts
-    /// that have not confirmed the departure once more to record it.
+    /// If this host itself has left without going through group 0, repeats the request to record
+    /// its departure. Only hosts that have not confirmed the departure get the request.
     pub(super) fn request_removal_from_group0(&mut self) {
         let Some(departure) = &mut self.departures.current else { return };
         let host = departure.host;
@@ -622,8 +623,8 @@ impl Node {
         let (is_leader, leader) = (status.is_leader, status.leader);
         if is_leader && host == self.host {
             // A leader that removes itself could not tell the other members that the change is
-            // committed. So this leader first hands leadership to another member, which then
-            // removes it.
+            // committed. So this node first hands leadership to another member, which then removes
+            // this node.
             self.hand_over_leadership(|_| true);
         } else if is_leader {
             // A dropped change is requested again later.
@@ -637,10 +638,10 @@ impl Node {
         }
     }
 
-    /// Handles the leader's answer to the request to remove `host` from group 0. If this node
-    /// itself is leaving, this answer may be the only way for it to learn that it was removed,
-    /// because the group sends nothing more to a removed member. An answer that belongs to the
-    /// departure of another host is ignored.
+    /// Handles the leader's answer to the request to remove `host` from group 0. The group sends
+    /// nothing more to a removed member. So if this node itself is leaving, it may learn of its
+    /// removal only from this answer. An answer that belongs to the departure of another host is
+    /// ignored.
     pub(super) fn departure_answered(
         &mut self,
         host: HostId,
@@ -727,8 +728,8 @@ impl Node {
     pub(super) fn end_departure(&mut self, outcome: &Result<(), String>) {
         let Some(departure) = self.departures.current.take() else { return };
         self.timers.unset(Timer::DepartureRetry);
-        // Drop the open requests of this departure. Otherwise a late answer could count for the
-        // next departure, which may wait for an answer to a similar request.
+        // Drop the open requests of this departure. Otherwise a late answer could be mistaken for
+        // the answer to a similar request of the next departure.
         self.forget_calls(|purpose| {
             matches!(purpose, Purpose::RemoveHost(_) | Purpose::Departure(_))
         });

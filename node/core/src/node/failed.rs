@@ -1,6 +1,6 @@
 //! Answers requests after the store of this node has failed. The node still answers CQL reads and
-//! requests for its status from memory. These answers may be slightly newer than the data on disk.
-//! The node refuses all other requests, because it could not make their results durable.
+//! status requests, using the data in memory. These answers may be slightly newer than the data on
+//! disk. The node refuses all other requests, because it could not make their results durable.
 
 use super::Node;
 use crate::{

@@ -23,15 +23,15 @@ impl Node {
         tracing::info!(target: "raft_group0", group = %id, %incarnation, "founding group 0");
         let stored = Group::founding(self.member());
         if self.start_group(id, incarnation, "founder", stored) {
-            // If this host has the log of a former group, it is the configured `recovery_leader`. A
-            // person has chosen this host because of its log. So the whole log is applied, as in a
-            // planned recovery.
+            // A founder that still has the log of a former group must be the configured
+            // `recovery_leader`. A person has chosen this host because of that log. So apply the
+            // whole log, just as a recovery that follows a recovery plan does.
             self.apply_dormant_log();
             self.recovery.dormant = None;
             if self.upgrade_state() == UpgradeState::PostRaft {
-                // The node had completed the upgrade and stays in that state. Store the state
-                // again, because this also records that the node has reached it in the new group.
-                // After a later recovery, the node relies on that record.
+                // The node has already completed the upgrade, so its upgrade state does not change.
+                // Store it anyway: the write also records that the node has reached this state in
+                // the new group. The node relies on that record after a later recovery.
                 self.local.set_upgrade_state(&mut self.effects.persist, UpgradeState::PostRaft);
             }
             self.effects.persist.points.push(Point::Founded);
@@ -58,8 +58,8 @@ impl Node {
 
     /// Returns this node to the state `synchronize`. The node had completed the upgrade in a former
     /// group 0, and may have schema rows from there that the new group lacks. It submits these rows
-    /// and then completes the upgrade again. The state is durable, so the node resumes this work
-    /// after a crash.
+    /// and then completes the upgrade again. The upgrade state is stored on disk, so the node
+    /// resumes this work after a crash.
     fn complete_upgrade_again(&mut self) {
         self.local.set_upgrade_state(&mut self.effects.persist, UpgradeState::Synchronize);
         self.state_entered(UpgradeState::Synchronize);

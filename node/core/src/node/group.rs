@@ -72,10 +72,10 @@ impl Group0 {
 }
 
 impl Node {
-    /// Starts to transfer leadership of group 0 to a live voter that takes part in the group and
-    /// that `may_lead` accepts. Returns `false` if there is no such voter, or if this node does not
-    /// lead. A leader calls this before it stops, so that the other members need not wait for an
-    /// election timeout.
+    /// Starts to transfer leadership of group 0 to another voter. That voter must be alive, take
+    /// part in the group, and satisfy `may_lead`. Returns `false` if there is no such voter, or if
+    /// this node is not the leader. A leader calls this before it stops, so that the other members
+    /// need not wait for an election timeout.
     pub(super) fn hand_over_leadership(&mut self, may_lead: impl Fn(&Endpoint) -> bool) -> bool {
         let Some((id, group)) = &mut self.group0.raft else { return false };
         let endpoints = self.cluster.endpoints();
@@ -86,9 +86,9 @@ impl Node {
         group.transfer_leadership(&targets)
     }
 
-    /// If this node leads group 0 and its stored state is `recovery`, transfers leadership to a
-    /// member that has completed the upgrade. The node cannot serve as leader: until its restart,
-    /// it refuses membership changes, and other members refuse its snapshots.
+    /// If this node leads group 0 and its stored upgrade state is `recovery`, transfers leadership
+    /// to a fully upgraded member. This node cannot serve as leader: until its restart, it refuses
+    /// membership changes, and other members refuse its snapshots.
     pub(super) fn step_down_in_recovery(&mut self) {
         if self.group0.is_leader() && self.upgrade_state() == UpgradeState::Recovery {
             self.hand_over_leadership(|endpoint| endpoint.is_final);
@@ -112,8 +112,9 @@ impl Node {
         format!("group 0 did not answer in {limit:?}: {}", self.voters_report())
     }
 
-    /// Describes the voters for error messages: how many there are, which ones seem dead, and which
-    /// ones are up but take no part in the group, for example because they are in recovery.
+    /// Describes the voters of group 0 for error messages. The text says how many voters there are
+    /// and which ones seem dead. It also lists voters that are up but take no part in the group,
+    /// for example because they are in recovery.
     pub(super) fn voters_report(&self) -> String {
         let Some((id, group)) = &self.group0.raft else { return "this node has no group 0".into() };
         let voters = &group.configuration().voters;

@@ -1,5 +1,5 @@
-//! Shows the state of the node to simulators, in addition to its status. These functions are cheap
-//! enough to call after every step.
+//! Lets simulators read internal state of the node, beyond what the node's status reports. These
+//! functions are cheap enough to call after every step.
 
 use super::Node;
 use crate::{

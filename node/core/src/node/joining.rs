@@ -1,6 +1,6 @@
-//! Joins group 0. The state machine [`crate::group0::joining`] decides on the next action. It
-//! includes discovery, which finds an existing group or the host that founds one. This module
-//! performs the actions and reports their outcome.
+//! Joins group 0. The state machine [`crate::group0::joining`] decides on the next action. That
+//! state machine includes discovery, which finds an existing group or decides which host founds
+//! one. This module performs the actions and reports their outcome.
 
 use super::{Node, Purpose, Timer};
 use crate::{
@@ -32,7 +32,7 @@ pub struct JoinRetry {
 
 impl Node {
     /// Joins group 0. If this host is the configured `recovery_leader` and has no group, it founds
-    /// a new one. Every other host searches for a group with the help of its peers.
+    /// a new group. Otherwise it searches for a group with the help of its peers.
     pub(super) fn join_group(&mut self) {
         let founds = self.settings.recovery_leader == Some(self.host)
             && self.group0.joining.group().is_none();
@@ -183,10 +183,10 @@ impl Node {
         }
     }
 
-    /// Whether the reply names a group 0 that this node was in and has forgotten. The node no
-    /// longer knows how it voted there, so it must never join that group again. The node has stored
-    /// the id of the last group that it has forgotten. It recognises earlier groups by their lower
-    /// incarnation, a number that grows with each recovery.
+    /// Whether the reply names a former group 0 of this node, whose Raft state the node has
+    /// discarded. The node no longer knows how it voted there, so it must never join that group
+    /// again. The node recognises the most recent former group by its stored id. It recognises
+    /// earlier groups by their lower incarnation, a number that grows with each recovery.
     fn is_of_former_group(&self, reply: &ExchangeReply) -> bool {
         let ExchangeReply::Group { group, incarnation, .. } = reply else { return false };
         let is_forgotten = self.local.reached_group() == Some(group.to_string().as_str());

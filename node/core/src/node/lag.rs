@@ -1,5 +1,5 @@
-//! Detects that the schema of this node lags behind that of the cluster, because a snapshot does
-//! not arrive or pulling a peer's schema keeps failing. Reports the lag to the driver loop for
+//! Detects when this node's schema lags behind the cluster's. That happens if a snapshot does not
+//! arrive, or if pulls of a peer's schema keep failing. Reports the lag to the driver loop for
 //! `/readyz`, and logs it once a minute.
 
 use super::Node;
@@ -20,8 +20,8 @@ const LOG_EVERY: Duration = Duration::from_mins(1);
 /// The missing copies of the schema.
 #[derive(Debug, Default)]
 pub struct Lag {
-    /// The applied index and the time at which the leader of group 0 announced a snapshot to this
-    /// node. The node lags until its applied index changes.
+    /// Set when the leader of group 0 announces a snapshot to this node: the node's applied index
+    /// at that moment, and the time. The node counts as lagging until its applied index changes.
     snapshot: Option<(u64, Duration)>,
     /// The hosts whose different schema could not be copied: since when, and the last error.
     failed: BTreeMap<HostId, (Duration, String)>,
@@ -95,9 +95,10 @@ impl Node {
         })
     }
 
-    /// Returns the lag that failing schema pulls cause before the upgrade. Two nodes with different
-    /// schemas pull from each other, and neither knows which one is behind. So `is_behind` is set
-    /// only if this node has not exchanged schemas with any peer since the process started.
+    /// Returns the lag caused by failed schema pulls, which can occur before the upgrade. Two nodes
+    /// with different schemas pull from each other, and neither knows which one is behind. So
+    /// `is_behind` is set only if this node has not exchanged schemas with any peer since the
+    /// process started.
     fn pulls_lag(&mut self) -> Option<Lagging> {
         if self.lag.failed.is_empty() {
             return None;

@@ -169,8 +169,8 @@ impl Local {
     }
 
     /// Returns the stored upgrade state. An unknown value counts as `recovery`. If no state is
-    /// stored, the result is `use_pre_raft_procedures`, or `synchronize` if the node had already
-    /// reached at least that state in its current group 0.
+    /// stored, the result is normally `use_pre_raft_procedures`. But it is `synchronize` if the
+    /// node had already reached `synchronize` or a later state in its current group 0.
     pub fn upgrade_state(&self) -> UpgradeState {
         let stored = self.get(key::UPGRADE_STATE);
         match stored.map(UpgradeState::parse) {

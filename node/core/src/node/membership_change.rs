@@ -15,8 +15,8 @@ use std::{
 };
 
 /// The maximum time for which the founder of group 0 collects join requests before it proposes them
-/// as one change. Usually, all other hosts send their requests within this time. A second change
-/// would take longer than this wait.
+/// as one change. Usually, all other hosts send their requests within this time. Waiting for them
+/// is faster than making a second membership change.
 const GATHERING: Duration = Duration::from_millis(20);
 
 /// The maximum number of waiting requests: one for each of the 100 members.
@@ -80,8 +80,8 @@ impl Modification {
         self.add.iter().all(added) && !self.remove.iter().any(|host| members.contains(host))
     }
 
-    /// Returns the first host that this request would add to group 0 although the host was
-    /// permanently removed. The sender of the request may not know of the removal yet.
+    /// Checks whether this request would add permanently removed hosts to group 0, and returns the
+    /// first such host. The sender of the request may not know of the removal yet.
     fn adds_removed(&self, removed: &BTreeSet<HostId>) -> Option<HostId> {
         self.add.iter().map(|(member, _)| member.host).find(|host| removed.contains(host))
     }
@@ -151,9 +151,9 @@ impl Node {
         }
     }
 
-    /// Handles a request to change the members of group 0, on the leader. A leader that is the only
-    /// member has usually just founded the group. It then waits up to `GATHERING` for the requests
-    /// of the other live hosts, to combine them into one change.
+    /// Runs on the leader and handles a request to change the members of group 0. If the leader is
+    /// the only member, it has usually just founded the group. In that case it waits up to
+    /// `GATHERING` for join requests from the other live hosts, and combines them into one change.
     fn lead_modification(&mut self, id: RequestId, modification: Modification) {
         self.group0.changes.0.insert(id, modification);
         self.timers.set(Timer::ModifyExpired(id), self.now.elapsed + RPC_LIMIT);

@@ -119,7 +119,7 @@ pub fn ip(bytes: &[u8]) -> Result<IpAddr, Malformed> {
 }
 
 /// Builds the body of a CQL frame. A value that is too long for its length field is truncated. Only
-/// the texts of errors can be that long.
+/// error messages can be that long.
 #[derive(Clone, Debug, Default)]
 pub struct Writer {
     bytes: Vec<u8>,

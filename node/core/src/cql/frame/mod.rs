@@ -1,5 +1,5 @@
-//! The frames of the CQL native protocol, versions 3 and 4. A frame is a header of nine bytes and a
-//! body, whose format depends on the opcode.
+//! The frames of the CQL native protocol, versions 3 and 4. A frame consists of a nine-byte header
+//! and a body. The format of the body depends on the opcode.
 //!
 //! Reading a frame never panics, and never allocates more than a small multiple of the received
 //! bytes. This module does not handle connections.

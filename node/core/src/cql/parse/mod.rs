@@ -1,9 +1,10 @@
 //! Parses the text of a statement into a [`Statement`]. Does not check whether the named keyspaces,
-//! tables and columns exist. Errors contain line and column, as those of Cassandra and ScyllaDB do.
+//! tables and columns exist. Errors give the line and column in the text, as in Cassandra and
+//! ScyllaDB.
 //!
-//! `names` knows the reserved words. `words` reads single tokens, `terms` reads constants, `types`
-//! reads types, and `filter` reads the `WHERE` clause of a materialized view. Each other file reads
-//! one family of statements.
+//! The submodule `names` lists the reserved words. `words` parses single tokens, `terms` parses
+//! constants, and `types` parses types. `filter` parses the `WHERE` clause of a materialized view.
+//! Each of the remaining submodules parses one family of statements.
 
 mod describe;
 mod filter;

@@ -131,8 +131,8 @@ pub(super) fn is_type_keyword(word: &str) -> bool {
     TYPE_KEYWORDS.binary_search(&word).is_ok()
 }
 
-/// A name as it must be written in CQL. It gets quotes if it would mean something else without
-/// them, or if Cassandra or ScyllaDB would refuse it.
+/// Returns `name` as it must be written in CQL. Adds quotes if the unquoted name would have a
+/// different meaning, or if Cassandra or ScyllaDB would refuse it.
 pub fn quote_name(name: &str) -> String {
     let plain = name.starts_with(|c: char| c.is_ascii_lowercase())
         && name.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_');

@@ -45,8 +45,8 @@ pub(super) fn select(input: &mut Input<'_>) -> Parsed<Statement> {
     }))
 }
 
-/// Consumes `word` if it is a modifier of the `SELECT`, such as `DISTINCT`, and not the name of a
-/// selected column or function. Returns whether `word` was consumed.
+/// Consumes `word` if it is a modifier of the `SELECT`, such as `DISTINCT`. Leaves it in the input
+/// if it names a selected column or function. Returns whether `word` was consumed.
 fn modifier(input: &mut Input<'_>, word: &str) -> bool {
     let is_item = [",", "("].iter().any(|symbol| words::symbol_ahead(input, 1, symbol))
         || input
@@ -132,8 +132,8 @@ pub(super) fn relation(input: &mut Input<'_>) -> Parsed<Relation> {
     Ok(Relation { columns, of_token, operator, terms })
 }
 
-/// Consumes the opening parentheses that enclose a whole relation, and returns their number. Does
-/// not consume the one that opens a column tuple, as in `(a, b) = …`.
+/// Consumes the opening parentheses that enclose a whole relation, and returns how many there were.
+/// Does not consume a parenthesis that opens a column tuple, as in `(a, b) = …`.
 pub(super) fn open_parentheses(input: &mut Input<'_>) -> usize {
     let mut depth = 0;
     while ![",", ")"].iter().any(|symbol| words::symbol_ahead(input, 2, symbol))

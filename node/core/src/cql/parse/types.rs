@@ -39,9 +39,8 @@ fn any_type(input: &mut Input<'_>, name: TypeName) -> Parsed<CqlType> {
     }
 }
 
-/// Parses the name of a user type. If the statement names the keyspace of the type, the result
-/// contains this keyspace. Otherwise the result has none, because the parser does not know the
-/// keyspace that the client uses.
+/// Parses the name of a user type. The result contains a keyspace only if the name is qualified
+/// with one, because the parser does not know the client's current keyspace.
 fn user_type(input: &mut Input<'_>, name: TypeName) -> Parsed<CqlType> {
     let Name { keyspace, name } = name(input)?;
     Ok(match keyspace {
@@ -100,8 +99,8 @@ fn vector(input: &mut Input<'_>, name: TypeName) -> Parsed<CqlType> {
     }
 }
 
-/// Parses the name of a user type within a type from the stored schema. Accepts reserved words
-/// without quotes, because earlier releases stored such names unquoted.
+/// Parses the name of a user type as it appears in a type definition of the stored schema. Accepts
+/// reserved words without quotes, because earlier releases stored such names unquoted.
 fn stored_name(input: &mut Input<'_>) -> Parsed<Name> {
     match words::peek(input) {
         Some(token) if token.kind == Kind::Word && !words::symbol_ahead(input, 1, ".") => {

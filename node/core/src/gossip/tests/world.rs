@@ -1,5 +1,5 @@
-//! A simulated cluster for the tests of gossip: several instances, one virtual clock, and a
-//! network. The network delays, loses and duplicates datagrams, or is partitioned.
+//! A simulated cluster for the tests of gossip: several gossip instances, one virtual clock, and a
+//! network. The network can delay, lose and duplicate datagrams, and it can be partitioned.
 
 use crate::{
     gossip::{Endpoint, Gossip, GossipEvent, GossipInput, RingStatus, Timing},
