@@ -73,8 +73,8 @@ fn run_local(command: LocalCommand) -> Result<(), Error> {
         (None, Some(arguments)) => arguments,
         (None, None) => {
             return Err(Error::mistake(
-                "local: give the file with the Group0Upgrade with -f, and the folder of the \
-                 cluster with --dir",
+                "local: pass the Group0Upgrade file with -f, and the folder of the cluster with \
+                 --dir",
             ));
         }
     };
@@ -94,7 +94,8 @@ fn run_in_kubernetes(arguments: &RunArguments) -> Result<(), Error> {
 
 /// Returns the filter for the program's log. `filter` is the filter that the user has set. If the
 /// library `kube` cannot parse an answer of the API server, it logs the whole answer, even if that
-/// contains a Secret. So `kube` may log only errors, unless `filter` names its log targets.
+/// contains a Secret. So the returned filter limits `kube` to errors, unless `filter` names the log
+/// targets of `kube`.
 fn without_secrets(filter: &str) -> String {
     let filter = if filter.trim().is_empty() { "info" } else { filter };
     let unnamed =

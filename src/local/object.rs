@@ -1,6 +1,6 @@
-//! Reads and stores the `Group0Upgrade` of a local cluster. Its spec is in the user's file, which
-//! the user may edit at any time. Its status and its identity are stored in the folder of the
-//! cluster.
+//! Reads and stores the `Group0Upgrade` of a local cluster. The object's spec is in the user's
+//! file, which the user may edit at any time. The object's status and identity are stored in the
+//! cluster's folder.
 
 use super::folder::{self, Folder};
 use crate::{act::Stored, crd::Group0Upgrade, error::Error, validate};
@@ -72,8 +72,8 @@ impl LocalObject {
         &self.object
     }
 
-    /// Writes the status if the stored object still has this version, and returns the new version.
-    /// Waits for the disk only if `durably` is set.
+    /// Writes the status if the stored object is still at `version`, and returns the new version.
+    /// Waits until the status is on disk only if `durably` is set.
     pub fn write(
         &mut self,
         version: &str,
@@ -145,8 +145,8 @@ pub fn read(path: &Path) -> Result<Group0Upgrade, Error> {
     match object.spec.cluster_ref.stateful_sets.as_slice() {
         [_] => Ok(object),
         _ => Err(mistake(
-            "spec.clusterRef.statefulSets: must name exactly one StatefulSet for nodes on this \
-             machine"
+            "spec.clusterRef.statefulSets: must name exactly one StatefulSet when the nodes run on \
+             this machine"
                 .into(),
         )),
     }
@@ -177,7 +177,7 @@ fn recorded(folder: &Folder, object: &Group0Upgrade) -> Result<Option<Group0Upgr
     let recorded: Group0Upgrade = serde_saphyr::from_str(&text).map_err(|error| {
         let why = error.without_snippet();
         Error::failure(format!(
-            "{}: cannot be understood: {why}; move the file away to begin anew",
+            "{}: cannot be understood: {why}; move the file away to start over",
             path.display()
         ))
     })?;

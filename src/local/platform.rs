@@ -47,8 +47,8 @@ impl LocalPlatform {
         self.nodes.values().try_for_each(Node::keep)
     }
 
-    /// Ends the nodes that this or an earlier invocation of `local` has started, all at the same
-    /// time. Nodes that were left running because of `--keep-running` stay.
+    /// Stops, in parallel, the nodes started by this or an earlier invocation of `local`. Does not
+    /// stop nodes that were left running because of `--keep-running`.
     pub async fn stop(&mut self) -> Result<(), Error> {
         let (left, mut ours): (Vec<_>, Vec<_>) =
             self.nodes.values_mut().partition(|node| node.keeps_running());
@@ -125,8 +125,8 @@ impl LocalPlatform {
         self.object.last().metadata.uid.clone().unwrap_or_default()
     }
 
-    /// Writes every row of the node's schema with its timestamps into a file. Each run of the
-    /// upgrade has files of its own.
+    /// Writes every row of the node's schema to a file, including the row's timestamps. Each run of
+    /// the upgrade uses separate files.
     async fn back_up(&self, node: &PodName, run_id: &str) -> Result<(), Failure> {
         let rows = self.admin(node).await?.schema().await.map_err(Failure::Unknown)?;
         let folder = self.folder.path().join("backup").join(run_id);

@@ -116,8 +116,8 @@ pub struct Launch {
 }
 
 impl Process {
-    /// Starts the process in a process group of its own. Ctrl-C in the terminal then reaches only
-    /// this program, which ends the processes of its nodes in an orderly way.
+    /// Starts the process in its own process group. Ctrl-C in the terminal then reaches only this
+    /// program, which shuts the nodes down gracefully.
     pub fn start(launch: &Launch, on_end: impl Fn() + Send + 'static) -> Result<Self, Error> {
         let failed = |what: &Path, error: std::io::Error| {
             Error::failure(format!("{}: {error}", what.display()))
@@ -184,7 +184,7 @@ impl Process {
         }
         tracing::warn!(
             name,
-            "the process has not ended {} s after SIGTERM and is killed",
+            "the process is still running {} s after SIGTERM; killing it",
             SIGTERM_TIMEOUT.as_secs()
         );
         self.identity.signal(Signal::KILL);

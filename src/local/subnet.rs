@@ -11,8 +11,8 @@ use std::{
     str::FromStr,
 };
 
-/// The ports on which each node listens for CQL, for other nodes, for the REST API and for metrics.
-/// The port of the Admin service is missing in this list, because the `Group0Upgrade` sets it.
+/// The ports on which each node listens: CQL, traffic between nodes, the REST API and metrics. The
+/// port of the Admin service is not in this list, because the `Group0Upgrade` sets it.
 const PORTS: [u16; 4] = [9042, 7000, 10000, 9180];
 /// Subnets tried before giving up.
 const TRIES: u64 = 64;
@@ -58,9 +58,9 @@ impl FromStr for Subnet {
 }
 
 /// Returns the subnet for the cluster in this folder: the recorded subnet if there is one,
-/// otherwise `requested`, otherwise a free subnet. Returns an error if `requested` is not the
-/// recorded subnet. `stopped` lists the nodes that have yet to start. It is also an error if
-/// another program uses one of their ports.
+/// otherwise `requested`, otherwise a free subnet. `stopped` lists the nodes that have yet to
+/// start. Returns an error if another program uses a port of these nodes, or if `requested` differs
+/// from the recorded subnet.
 pub fn choose(
     folder: &Folder,
     requested: Option<Subnet>,
@@ -73,7 +73,7 @@ pub fn choose(
         .transpose()?;
     match (recorded, requested) {
         (Some(recorded), Some(requested)) if recorded != requested => Err(Error::mistake(format!(
-            "--subnet {requested}: the cluster in {} has {recorded}; leave --subnet out or name \
+            "--subnet {requested}: the cluster in {} uses {recorded}; leave --subnet out or name \
              another folder",
             folder.path().display()
         ))),

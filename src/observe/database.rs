@@ -15,7 +15,7 @@ use std::{
 };
 
 /// The minimum time between the two readings of heartbeats that a [`HeartbeatPair`] compares. A
-/// living host increases the version of its heartbeat about once a second.
+/// live host increases the version of its heartbeat about once a second.
 pub const MIN_READING_DISTANCE: SignedDuration = SignedDuration::from_secs(5);
 
 /// The facts that only a ScyllaDB node reports.
@@ -48,9 +48,9 @@ pub struct Heartbeat {
     pub version: u64,
 }
 
-/// The heartbeats that one node has received from the other nodes, read at two moments. A
-/// comparison of both readings shows within seconds that a host is dead. ScyllaDB itself takes 20 s
-/// to report this.
+/// The heartbeats that one node has received from the other nodes, read at two moments. Comparing
+/// the two readings reveals a dead host within seconds. ScyllaDB itself takes 20 s to report a host
+/// as down.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HeartbeatPair {
     /// The heartbeats at the first moment.
@@ -63,8 +63,8 @@ pub struct HeartbeatPair {
 
 impl HeartbeatPair {
     /// Whether this host was alive for at least half of the time between the two readings, and did
-    /// not restart. The growth of its heartbeat version measures that time, because a live host
-    /// increases the version about once a second.
+    /// not restart. A live host increases its heartbeat version about once a second, so the
+    /// increase shows how long the host was alive.
     pub fn is_alive(&self, host: HostId) -> bool {
         let both = self.before.get(&host).zip(self.after.get(&host));
         let least = u64::try_from(self.between.as_secs() / 2).unwrap_or_default().max(1);
@@ -81,9 +81,9 @@ impl HeartbeatPair {
 pub struct HeartbeatLog(VecDeque<(Duration, Heartbeats)>);
 
 impl HeartbeatLog {
-    /// Records a reading of heartbeats taken at time `at`. Returns it paired with the newest
-    /// reading that is at least [`MIN_READING_DISTANCE`] older, or `None` if no reading is that old
-    /// yet. `at` is the time since a fixed moment, which the caller chooses.
+    /// Records a reading of heartbeats taken at time `at`. Returns this reading paired with the
+    /// newest one that is at least [`MIN_READING_DISTANCE`] older. Returns `None` if no reading is
+    /// that old yet. `at` is the time since a fixed moment, which the caller chooses.
     pub fn add(&mut self, at: Duration, after: Heartbeats) -> Option<HeartbeatPair> {
         let age = |read: Duration| SignedDuration::try_from(at.saturating_sub(read));
         let age = |read| age(read).unwrap_or(SignedDuration::MAX);

@@ -1,9 +1,9 @@
 //! Follows one node and keeps its last status.
 //!
 //! A node with the Admin service sends each change of its status over a stream. In addition, the
-//! operator requests the status every second. The answer shows that the node is alive, and how much
-//! its clock differs from the operator's clock. ScyllaDB nodes have no Admin service and are
-//! polled.
+//! operator requests the status every second. The answer proves that the node is alive. It also
+//! shows how much the node's clock differs from the operator's clock. ScyllaDB nodes have no Admin
+//! service and are polled.
 
 use super::{ObservedNode, POLL_EVERY, Part, admin::observed_node};
 use crate::admin::{Admin, ErrorText};
@@ -164,8 +164,8 @@ impl Follower {
 
 impl StatusSender {
     /// Stores the status that the node has sent, and notifies `changed` if it differs from the
-    /// stored status. Ignores a status that is older than the stored one. The age of the stored
-    /// status then keeps growing, so that the planner no longer relies on it after some time.
+    /// stored status. Ignores a status that is older than the stored one. In that case the stored
+    /// status keeps aging, and the planner eventually stops relying on it.
     fn received(&self, node: ObservedNode) {
         let is_change = self.sender.send_if_modified(|last| {
             let before = if let Last::Received { node, .. } = last { Some(node) } else { None };

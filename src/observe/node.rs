@@ -53,14 +53,15 @@ pub enum PodState {
     Changing,
     /// The pod was deleted and has not ended yet.
     Ending,
-    /// The pod was deleted and should have ended by now, but the Kubernetes node with this name
-    /// does not confirm it. Kubernetes keeps the pod until that node answers, or until a person
-    /// declares that the machine is off.
+    /// The pod was deleted and should have terminated by now, but its Kubernetes node has not
+    /// confirmed the termination. The string is the name of that Kubernetes node. Kubernetes keeps
+    /// the pod until the Kubernetes node answers, or until a person declares that the machine is
+    /// off.
     Hanging(String),
     /// The container does not run, for this reason. It is started again without the operator.
     Down(String),
-    /// The pod cannot run as it is. The text has the reason, for example that its image cannot be
-    /// pulled, or that no Kubernetes node can take the pod.
+    /// The pod cannot run as it is. The string gives the reason: for example, the image cannot be
+    /// pulled, or the pod cannot be scheduled.
     Broken(String),
 }
 
@@ -86,8 +87,8 @@ pub struct ObservedNode {
     /// Whether `Proceed` was received.
     pub proceed: bool,
     /// Whether the node holds the upgrade back until it receives `Proceed` from the operator. Until
-    /// then, the node does not advertise the cluster feature `SUPPORTS_RAFT_CLUSTER_MANAGEMENT`,
-    /// which every node must advertise before the upgrade can begin.
+    /// then, the node does not advertise the cluster feature `SUPPORTS_RAFT_CLUSTER_MANAGEMENT`.
+    /// The upgrade cannot begin until every node advertises this feature.
     pub held: bool,
     /// Whether the node has enabled the cluster feature `SUPPORTS_RAFT_CLUSTER_MANAGEMENT`. A node
     /// enables this feature once all nodes advertise it. The upgrade then begins.
@@ -161,8 +162,8 @@ pub struct Peer {
     pub status: String,
     /// The generation of the peer's process, as far as this node knows it.
     pub generation: u64,
-    /// The generation that the peer's process had when this node last pulled the peer's schema. 0
-    /// if this node has not pulled that schema since this node started.
+    /// The generation of the peer's process at the time when this node last pulled the peer's
+    /// schema. The value is 0 if this node's current process has never pulled that schema.
     pub pulled_from_generation: u64,
 }
 

@@ -13,13 +13,14 @@ pub struct Set {
     pub flag: bool,
     /// Whether its template has the setting that holds the upgrade back.
     pub hold: bool,
-    /// Whether the template has a Raft flag or a hold (the setting that holds the upgrade back)
-    /// that the operator did not set. The operator removes only settings that it has made itself.
+    /// Whether somebody other than the operator has set the Raft flag or the hold in the pod
+    /// template. The hold is the setting that keeps a node from starting the upgrade. The operator
+    /// removes only its own settings.
     pub kept: bool,
     /// The hash of its template, without the operator's variables.
     pub template_hash: String,
-    /// Instructions for stopping the owner of the StatefulSet, such as scylla-operator, from
-    /// replacing nodes by itself. `None` if the owner does not replace nodes.
+    /// Instructions on how to turn off automatic node replacement in the StatefulSet's owner, such
+    /// as scylla-operator. `None` if the owner does not replace nodes.
     pub replaces_nodes: Option<String>,
     /// Whether its update strategy is `OnDelete`: pods are recreated only when they are deleted.
     pub on_delete: bool,

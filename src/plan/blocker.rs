@@ -1,8 +1,8 @@
 //! Defines the reasons for which the operator waits. Each reason is one row of the table below. The
 //! status, conditions, events, metrics and the manual are all derived from that table.
 //!
-//! To add a reason, add its row below and run `UPDATE=1 cargo test --workspace --test plan`, which
-//! writes it into `docs/reference/reasons.md`.
+//! To add a reason, add its row below and run `UPDATE=1 cargo test --workspace --test plan`. That
+//! command writes the reason into `docs/reference/reasons.md`.
 
 use crate::{
     crd::{FLAG, HOLD},
@@ -18,8 +18,8 @@ use std::fmt;
 pub enum Ends {
     /// A person decides when the wait ends. The wait is intended and never becomes a stall.
     ByDecision,
-    /// The wait is intended, needs no action and never becomes a stall. It ends by itself, or lasts
-    /// as long as spec asks for it, as with `dryRun`.
+    /// The wait is intended, needs no action and never becomes a stall. It either ends by itself,
+    /// or lasts while a setting such as `spec.dryRun` is set.
     AsSpecified,
     /// A person has to repair something.
     ByRepair,
@@ -68,10 +68,10 @@ impl<'a> Row<'a> {
     }
 }
 
-/// Defines [`Blocker`] from a table. Each row has a comment, a name, fields, a variant of [`Ends`],
-/// and the text of the message. Never change the name of a released reason, because alerts and
-/// scripts of users may contain it. The comment is for the manual and must have a sentence that
-/// begins with "Ends".
+/// Defines [`Blocker`] from a table. Each row defines one reason for waiting: its doc comment,
+/// name, fields, variant of [`Ends`] and message. Never rename a released reason, because users'
+/// alerts and scripts may contain the name. The doc comment is copied into the manual and must
+/// contain a sentence that begins with "Ends".
 macro_rules! blockers {
     ($($(#[doc = $doc:literal])+ $name:ident $({ $($field:ident: $type:ty),+ $(,)? })?: $ends:ident => $row:expr,)+) => {
         /// One reason for which the operator waits.
@@ -112,8 +112,8 @@ blockers! {
     OutsideWindow { until: Timestamp }: AsSpecified => row(format!(
         "the next step waits until {until}, when spec.window opens"
     )),
-    /// The time zone of `spec.window` is unknown, so that the window never opens. Ends when the
-    /// name of the time zone is corrected.
+    /// The time zone of `spec.window` is unknown, so the window never opens. Ends when the name of
+    /// the time zone is corrected.
     WindowUnknown { zone: String }: ByDecision => row(format!(
         "the time zone '{zone}' in spec.window.timeZone is not in the IANA database, so the window \
          never opens: use a name such as Europe/Berlin"
@@ -130,8 +130,9 @@ blockers! {
         "the next step waits until {until}, because all nodes must first stay healthy for \
          spec.pacing.bakeSeconds"
     )),
-    /// A person has to approve the run before its point of no return, or the plan of a recovery.
-    /// Ends when `spec.approvedRunID` or `recovery.approvedPlanHash` has the value in the message.
+    /// A person has to approve either the run, before its point of no return, or a recovery plan.
+    /// Ends when `spec.approvedRunID` or `recovery.approvedPlanHash` is set to the value in the
+    /// message.
     AwaitingApproval { of: Approval }: ByDecision => match of {
         Approval::Run { .. } | Approval::Topology { .. } => row(of.to_string()),
         Approval::Plan { .. } => row(of.to_string()).page("Approve"),
@@ -171,9 +172,9 @@ blockers! {
     WorkUnderWay { node: PodName, what: String }: ByItself => row(format!(
         "{node} reports that {what}: wait until this is finished"
     )).of(node),
-    /// Too few nodes have received recent heartbeats from the members in the message. The move of
-    /// the topology needs this proof that every member is alive. Ends by itself if these members
-    /// are alive.
+    /// Too few nodes have received recent heartbeats from the members listed in the message. Before
+    /// the topology moves to Raft, heartbeats must prove that every member is alive. Ends by itself
+    /// if the listed members are alive.
     NoProofOfLife { hosts: Vec<HostId> }: ByItself => row(format!(
         "waiting for heartbeats to prove that these hosts are alive: {}; start those that are down",
         hosts.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
@@ -188,7 +189,7 @@ blockers! {
     /// A node does not answer while the topology moves to Raft, and the upgrade needs every node.
     /// Ends when the node is up again.
     NodeNeeded { name: String }: ByItself => row(format!(
-        "{name} does not answer, and the upgrade needs every node: start it again; do not \
+        "{name} does not answer, and the upgrade needs every node: start this node again; do not \
          replace it, and do not delete its volume claim"
     )),
     /// The topology has moved to Raft, but nodes must not be added, removed or replaced yet. Ends a
@@ -219,8 +220,8 @@ blockers! {
     )).how_to("troubleshooting/scylladb-quorum-lost"),
 
     /// A node reports that another operator process with a newer epoch has taken over, so this
-    /// process has stopped acting. Ends by itself, when the next operator process to act claims an
-    /// even newer epoch.
+    /// process has stopped acting. Ends by itself, when an operator process takes over again with
+    /// an even newer epoch.
     NewerOperator { node: PodName, epoch: u64 }: AsSpecified => row(format!(
         "another operator process has taken over, as {node} reports (epoch {epoch}): this process \
          has stopped acting"
@@ -236,8 +237,8 @@ blockers! {
         "an action failed and will be repeated: {action}; reason: {why}"
     )),
     /// The operator checks each plan by separate rules before it acts. These rules forbid the
-    /// present plan, so the operator does nothing. Ends when a later plan passes the rules; this is
-    /// a defect of the operator, so report it.
+    /// present plan, so the operator does nothing. A forbidden plan is a defect of the operator, so
+    /// report it. Ends when a later plan passes the rules.
     AuditFailed { violation: String }: ByRepair => row(format!(
         "the operator does nothing, because its own safety rules forbid what it has planned: \
          {violation}. This is a defect of the operator: report it"
@@ -247,12 +248,12 @@ blockers! {
         "the upgrade waits until the schema of {node} is backed up"
     )).of(node),
     /// The first pod that was restarted with `consistent_cluster_management` did not become ready,
-    /// and the operator rolls this setting back. Ends when the cause is fixed and `spec` or the pod
-    /// template is changed after that.
+    /// and the operator rolls this setting back. Ends when a person fixes the cause and then
+    /// changes `spec` or the pod template.
     CanaryFailed { node: PodName, why: String }: ByDecision => row(format!(
-        "{node} did not become ready with consistent_cluster_management, so the operator removes \
-         this setting again. Cause: {why}. After you have fixed the cause, any change of spec or \
-         of the pod template makes the operator try again"
+        "{node} did not become ready with consistent_cluster_management, so the operator rolls \
+         this setting back. Cause: {why}. After you have fixed the cause, any change of spec or of \
+         the pod template makes the operator try again"
     )).of(node),
 
     /// A StatefulSet cannot be read, or only in an outdated version. Ends when its present version
@@ -260,8 +261,8 @@ blockers! {
     SetUnknown { set: String, why: String }: ByItself => row(format!(
         "the StatefulSet {set} cannot be read: {why}"
     )),
-    /// Another `Group0Upgrade` owns a StatefulSet. Ends when the run of that `Group0Upgrade` is
-    /// cancelled, or when one of the two is deleted.
+    /// Another `Group0Upgrade` owns a StatefulSet. Ends when the owner's run is cancelled, or when
+    /// one of the two `Group0Upgrade` objects is deleted.
     ClusterTaken { set: String, by: String }: ByDecision => row(format!(
         "the StatefulSet {set} belongs to another Group0Upgrade, with UID {by}: \
          delete one of the two Group0Upgrades, and keep the StatefulSet"
@@ -282,8 +283,8 @@ blockers! {
     /// `GROUP0_CONSISTENT_CLUSTER_MANAGEMENT_HOLD` in a pod template that must have neither
     /// variable. Ends when both are removed from the template.
     FlagOfOthers { set: String }: ByRepair => row(format!(
-        "somebody else has set {FLAG} or {HOLD} in the pod template of the StatefulSet {set}, and \
-         the operator removes only its own settings: remove both where they were set, or run \
+        "somebody else has set {FLAG} or {HOLD} in the pod template of the StatefulSet {set}. The \
+         operator removes only its own settings: remove both variables where they were set, or run \
          kubectl set env statefulset/{set} {FLAG}- {HOLD}-"
     )),
     /// The StatefulSets are scaled to zero. Ends when they are scaled up.
@@ -317,8 +318,8 @@ blockers! {
     ),
     /// More than one PodDisruptionBudget selects the pods. Ends when only one is left.
     BudgetsOverlap { budgets: Vec<String> }: ByRepair => row(format!(
-        "more than one PodDisruptionBudget selects the pods, so that no pod can be evicted: keep \
-         only one of {}",
+        "more than one PodDisruptionBudget selects the pods, so no pod can be evicted: keep only \
+         one of {}",
         budgets.join(", ")
     )),
 
@@ -356,7 +357,7 @@ blockers! {
          know: upgrade the operator"
     )).of(node),
     /// A node runs without `consistent_cluster_management`, although its pod has this setting. Ends
-    /// when a restart has given the setting to the node: [what to
+    /// when the node has restarted with the setting. See [what to
     /// check](../troubleshooting/wrong-config.md).
     FlagNotTaken { node: PodName }: ByItself => row(format!(
         "{node} runs without consistent_cluster_management, although its pod has this setting: \
@@ -364,9 +365,9 @@ blockers! {
          node"
     )).of(node),
     /// A pod has `consistent_cluster_management` without the setting that holds the upgrade back,
-    /// so that its node could begin the upgrade by itself. This operator always sets both settings,
-    /// so the setting of this pod comes from another source. Ends when a person cancels the run,
-    /// which removes `consistent_cluster_management`.
+    /// so its node could begin the upgrade by itself. This operator always sets the two together,
+    /// so somebody else configured this pod. Ends when a person cancels the run, which removes
+    /// `consistent_cluster_management`.
     LeftoverRun { node: PodName }: ByRepair => row(format!(
         "{node} has consistent_cluster_management without consistent_cluster_management_hold, so \
          it could begin the upgrade by itself: set spec.cancel, wait for phase Cancelled, then \
@@ -381,14 +382,15 @@ blockers! {
     PeerKnowsEarlierStart { by: PodName, of: PodName }: ByItself => row(format!(
         "{by} has not noticed the last restart of {of} yet"
     )).of(of),
-    /// A node has not compared its schema with that of another node since one of them last started.
+    /// A node has not compared schemas with another node after the latest start of either node.
     /// Ends by itself, when the two schemas have been compared.
     SchemaNotExchanged { by: PodName, from: PodName }: ByItself => row(format!(
         "{by} has not compared its schema with that of {from} since one of them last started"
     )).of(by),
     /// The clock of a node is off by more than a second. Ends when the clock is synchronized.
     ClockOff { node: PodName, millis: i64 }: ByRepair => row(format!(
-        "the clock of {node} is off by {millis} ms, and at most 1000 ms are allowed: synchronize it"
+        "the clock of {node} is off by {millis} ms, and at most 1000 ms are allowed: synchronize \
+         the clock"
     )).of(node),
     /// A node has less than 64 MiB of free disk space. Ends when the node has at least 64 MiB.
     DiskFull { node: PodName, free: u64 }: ByRepair => row(format!(
@@ -401,13 +403,13 @@ blockers! {
             "{node} runs release {}, {other} runs {}: bring all nodes to one release first",
             releases[0], releases[1]
         )).of(node),
-    /// The nodes know a host that runs in no pod of the StatefulSets. Ends when the host is
-    /// [removed](../how-to/remove-a-node.md), or when this `Group0Upgrade` is recreated and then
-    /// also names the StatefulSet of that host.
+    /// The nodes report a host that does not run in any pod of the StatefulSets. Ends when the host
+    /// is [removed](../how-to/remove-a-node.md), or when this `Group0Upgrade` is recreated with the
+    /// host's StatefulSet added.
     ForeignMembers { by: PodName, host: HostId }: ByRepair => row(format!(
-        "{by} knows host {host}, which runs in no pod of the StatefulSets: if it runs elsewhere, \
-         delete this Group0Upgrade and create one that names all StatefulSets; if it is \
-         permanently lost, remove it from the cluster"
+        "{by} knows host {host}, which runs in no pod of the StatefulSets. If the host runs \
+         elsewhere, delete this Group0Upgrade and create one that names all StatefulSets. If the \
+         host is permanently lost, remove it from the cluster"
     )).of(by).how_to("how-to/remove-a-node"),
     /// A node is in recovery mode. Ends when [its recovery is
     /// finished](../how-to/recover-one-node.md).
@@ -436,14 +438,14 @@ blockers! {
         }
     ).of(node),
     /// The upgrade procedure of a node has failed. Ends by itself, when a retry by the operator
-    /// succeeds; if none does, a person [repairs the
+    /// succeeds. If all retries fail, a person must [repair the
     /// node](../troubleshooting/upgrade-fiber-failed.md).
     UpgradeFiberFailed { node: PodName, cause: String }: ByItself => row(format!(
         "the upgrade of {node} has failed: {cause}; the operator retries the upgrade; if it keeps \
          failing, fix the cause and restart the node"
     )).of(node),
     /// A node that has completed the upgrade does not list another node as a voter of group 0 yet.
-    /// Ends by itself, when its Raft configuration has that voter.
+    /// Ends by itself, when the Raft configuration of the first node lists the second as a voter.
     NotVoter { node: PodName, of: PodName }: ByItself => row(format!(
         "{node} is not a voter of group 0 yet, as {of} reports"
     )).of(node),
@@ -464,7 +466,7 @@ blockers! {
     /// are [removed from the ring](../troubleshooting/node-lost.md).
     RemoveLost { lost: Vec<String>, by: Remover }: ByRepair => row(format!(
         "{} permanently lost, and group 0 does not exist yet: {by}; new nodes can join once all \
-         others have completed the upgrade",
+         remaining nodes have completed the upgrade",
         are(lost)
     )),
     /// Nodes are permanently lost, and group 0 works without them. Ends when the lost nodes are
@@ -474,8 +476,8 @@ blockers! {
          new node can join",
         are(lost)
     )),
-    /// Nodes that group 0 needs are permanently lost. Ends with a recovery; the other reasons in
-    /// `status` say what the recovery waits for.
+    /// Some nodes are permanently lost, and group 0 needs them. Ends with a recovery; the other
+    /// reasons in `status` say what the recovery waits for.
     RecoveryRequired { lost: Vec<String> }: ByRepair => row(format!(
         "{} permanently lost, and group 0 needs a recovery that removes exactly the lost nodes: \
          status.recovery says what the recovery waits for",
@@ -484,15 +486,15 @@ blockers! {
     /// `recovery.mode` is `Disabled`, so that the operator makes no recovery plan. Ends when
     /// another mode is set.
     RecoveryDisabled: ByRepair => row(
-        "spec.recovery.mode is Disabled, so the operator prepares no recovery plan: set it to \
-         Approve"
+        "spec.recovery.mode is Disabled, so the operator prepares no recovery plan: set the mode \
+         to Approve"
     ).refuses_recovery("Freeze"),
     /// No member answers, so that there is nothing to recover from. Ends when a member is back with
     /// its volume.
     NobodyLeft: ByRepair => row(
-        "no node of the cluster answers, so there is nothing to recover from: bring one back with \
-         its volume, or begin a new cluster, from a backup of the schema if there is one \
-         (spec.backup)"
+        "no node of the cluster answers, so there is nothing to recover from: bring a node back \
+         with its volume, or create a new cluster. If there is a schema backup (spec.backup), use \
+         it to recreate the schema by hand"
     ).refuses_recovery("Freeze"),
     /// A host does not answer, and does not count as permanently lost. Ends when the host is back,
     /// or when its loss is [proven or declared](../how-to/declare-a-loss.md).
@@ -502,8 +504,8 @@ blockers! {
     /// Other nodes see a host up, but the host does not answer the operator. Ends when the host
     /// answers the operator.
     MemberUnreachable { host: HostId, name: String, why: String }: ByRepair => row(format!(
-        "{name} (host {host}) does not answer the operator, but is alive ({why}), and a recovery \
-         needs every living node: restore the connection between the operator and this node"
+        "{name} (host {host}) does not answer the operator, but is alive ({why}). A recovery needs \
+         every live node: restore the connection between the operator and this node"
     )).refuses_recovery("Freeze"),
     /// Two survivors have stored different Raft groups, because one of them was recovered by hand.
     /// Ends when [all nodes are recovered](../troubleshooting/freeze.md).
@@ -522,14 +524,14 @@ blockers! {
          cluster by hand"
     )).refuses_recovery("Freeze"),
     /// A node has stored a recovery plan that is not in the status of this `Group0Upgrade`. Ends
-    /// when this `Group0Upgrade` [withdraws](../troubleshooting/fence.md) its own plan, if it still
-    /// can, and makes a new one.
+    /// when this `Group0Upgrade` [withdraws](../troubleshooting/fence.md) its own recovery plan and
+    /// makes a new one. A withdrawal is possible only before the plan's point of no return.
     OtherPlan { node: PodName, number: u64, may_be_withdrawn: bool }: ByRepair => row(format!(
         "{node} has stored recovery plan {number}, which is not the one in the status of this \
          Group0Upgrade: find out who made it; {}",
         if *may_be_withdrawn {
-            "then withdraw the plan of this Group0Upgrade: set spec.recovery.mode to Disabled, and \
-             when status.history says Withdrawn, set it to Approve to get a new plan"
+            "then withdraw the plan of this Group0Upgrade: set spec.recovery.mode to Disabled. \
+             When status.history says Withdrawn, set the mode to Approve to get a new plan"
         } else {
             "the plan of this Group0Upgrade can no longer be withdrawn"
         }
@@ -537,8 +539,8 @@ blockers! {
     /// A survivor was lost during a recovery, so a new recovery plan replaces the current one. Ends
     /// when the new plan is approved.
     SurvivorLost { text: String }: ByItself => row(text).page("Approve"),
-    /// The recovery had chosen the Raft log of one survivor to keep, and that survivor was lost.
-    /// Choosing another log needs a new plan. Ends when the new plan is approved.
+    /// The recovery had chosen to keep the Raft log of one survivor, and that survivor was then
+    /// lost. Choosing another log needs a new recovery plan. Ends when the new plan is approved.
     DonorLost { text: String }: ByItself => row(text).page("Approve"),
     /// A host is alive although a recovery plan excludes it. The next plan counts it as a survivor.
     /// Ends when the next plan is approved.
@@ -556,10 +558,10 @@ blockers! {
     /// with the next reconcile.
     Adopted { number: u64 }: ByItself => row(format!(
         "recovery plan {number} is stored on the nodes, but not in this Group0Upgrade: the \
-         operator takes it over"
+         operator adopts the plan"
     )).page("Approve"),
-    /// A recovery plan is being withdrawn. Ends by itself, when no node ignores the excluded hosts
-    /// or is in recovery mode because of this plan.
+    /// A recovery plan is being withdrawn. Ends by itself, when all nodes have stopped ignoring the
+    /// plan's excluded hosts and have left the recovery mode ordered by the plan.
     Withdrawing { number: u64, why: String }: ByItself => row(format!(
         "recovery plan {number} is being withdrawn: {why}"
     )).page("Withdraw"),
@@ -624,10 +626,9 @@ impl fmt::Display for Approval {
             Self::Topology { run_id } => write!(
                 f,
                 "every node is ready to move the topology to Raft. During the move no application \
-                 may change the schema, nobody may add or remove nodes, and no repair may run \
-                 (ScyllaDB Manager: sctool suspend; scylla-operator: \
-                 automaticOrphanedNodeCleanup: false). Ensure this first, then set \
-                 spec.approvedRunID to {run_id}"
+                 may change the schema, nobody may add or remove nodes, and no repair may run. \
+                 Ensure this first (in ScyllaDB Manager, run sctool suspend; in scylla-operator, \
+                 set automaticOrphanedNodeCleanup: false). Then set spec.approvedRunID to {run_id}"
             ),
             Self::Run { run_id } => {
                 write!(
@@ -640,7 +641,7 @@ impl fmt::Display for Approval {
                 write!(
                     f,
                     "the recovery of group 0 is ready. Read status.recovery.plan, and cut the lost \
-                     nodes off as its first step says. Then approve the plan: set \
+                     nodes off as described in the plan's first step. Then approve the plan: set \
                      spec.recovery.approvedPlanHash to {hash}"
                 )?;
                 approved.as_ref().map_or(Ok(()), |other| {

@@ -12,8 +12,8 @@ use crate::{
     observe::{Part, Set, UpgradeState},
 };
 
-/// Returns the plan for the next step of a cancellation. If no pod has the Raft flag any more,
-/// returns the plan that ends the run.
+/// Returns the plan for the next step of a cancellation. If the Raft flag is already gone from all
+/// pods, returns the plan that ends the run.
 pub(super) fn next(input: &PlanInput<'_>) -> Plan {
     if let Some(waiting) = restart::unreadable_pods(input) {
         return input.wait(Phase::Cancelling, waiting);

@@ -1,6 +1,6 @@
 //! Plans the recovery of a ScyllaDB cluster that has permanently lost the majority of its voters.
-//! [`crate::quorum_loss`] makes the plan from the answers of the survivors. This module decides
-//! whether the operator may carry the plan out, and chooses the next task.
+//! [`crate::quorum_loss`] makes the recovery plan from the answers of the survivors. This module
+//! decides whether the operator may carry the plan out, and chooses the next task.
 //!
 //! The operator automates only one of ScyllaDB's recovery procedures: the one that puts the nodes
 //! into the upgrade state `recovery`. It does so only if `spec` asks for it and a person has
@@ -49,8 +49,8 @@ const NOT_ORDERED: &str =
 pub(super) enum Course {
     /// The recovery decides what happens.
     Recover(Plan),
-    /// The operator carries out no recovery, and the upgrade continues with this journal. If a
-    /// recovery is needed, `blockers` says what forbids it, or why people must carry it out.
+    /// The operator does not carry out a recovery, and the upgrade continues with `journal`. If a
+    /// recovery is needed, `blockers` says what prevents it, or why it must be done by hand.
     Continue {
         journal: Box<Journal>,
         blockers: Vec<Blocker>,
@@ -135,8 +135,8 @@ fn situation(input: &PlanInput<'_>, lost: BTreeSet<Uuid>) -> Situation {
     }
 }
 
-/// Returns the reasons for which the operator must not restart the pods of the survivors, such as a
-/// pod template that has changed since a pod was created.
+/// Returns the reasons for which the operator must not restart the survivors' pods. One such reason
+/// is that a pod's template has changed after the pod was created.
 fn obstacles(input: &PlanInput<'_>, lost: &BTreeSet<Uuid>) -> Vec<Refusal> {
     let answers = |name: &PodName| {
         let view = input.observed.nodes.get(name);
@@ -228,9 +228,10 @@ fn follow(input: &PlanInput<'_>, situation: &Situation, plan: &quorum_loss::Plan
             Some(report),
         );
     }
-    // While the schema moves to Raft, people must recover by hand. A recovery is then allowed even
-    // with a majority of the voters left, but only because of the stored state of the move. The
-    // recovery's first write overwrites that state, so the next reconcile would refuse to continue.
+    // While the schema is moving to Raft, the recovery must be done by hand. If a majority of the
+    // voters is left, a recovery is allowed only because the nodes' stored state shows an
+    // unfinished move. The recovery's first write overwrites that state, so the operator would
+    // refuse to continue at the next reconcile.
     let answers = situation.nodes.iter().filter_map(|node| node.answer.as_ref().ok());
     if answers.into_iter().any(|facts| matches!(facts.schema, Progress::Moving(_))) {
         return by_hand(SCHEMA_MOVES);
@@ -329,9 +330,9 @@ fn carry_out(
     planned
 }
 
-/// Returns the hash by which a person approves a plan, as hexadecimal SHA-256. It covers only the
-/// id of the old group 0 and the ids of the lost hosts, so it stays the same while the plan is
-/// carried out.
+/// Returns the hash (SHA-256, in hexadecimal) by which a person approves a recovery plan. The hash
+/// covers only the id of the old group 0 and the ids of the lost hosts, so it stays the same while
+/// the plan is carried out.
 fn hash(group: GroupId, lost: &BTreeSet<HostId>) -> String {
     let lost: Vec<_> = lost.iter().map(ToString::to_string).collect();
     let text = format!("group {} without {}", group.0, lost.join(" "));

@@ -45,10 +45,11 @@ pub(super) fn find(input: &PlanInput<'_>, plan: &Plan) -> Option<(StallClass, St
     .or_else(|| step_refused(input))
 }
 
-/// Whether only a recovery can remove a lost host. This function is called while no node that
-/// answers is in group 0. Once the nodes have enabled `SUPPORTS_RAFT_CLUSTER_MANAGEMENT`, they
-/// remove hosts only through group 0. They may be unable to join it, because the lost host may be
-/// its only member. A host that never finished joining the ring needs no recovery.
+/// Whether a recovery is the only way to remove a lost host. This function is called when none of
+/// the answering nodes is in group 0. Once the nodes have enabled
+/// `SUPPORTS_RAFT_CLUSTER_MANAGEMENT`, they remove hosts only through group 0. But they may be
+/// unable to join group 0, because the lost host may be its only member. A host that never finished
+/// joining the ring needs no recovery.
 ///
 /// Returns `false` while a node is in recovery mode, because a person may be at work on that node.
 pub(super) fn needs_a_lost_host_without_a_group(input: &PlanInput<'_>) -> bool {
@@ -86,7 +87,7 @@ fn losses(input: &PlanInput<'_>, plan: &Plan) -> Option<(StallClass, String)> {
         // A node in recovery mode takes part in no group and reports none.
         let in_recovery = input.members().any(|(_, node)| node.state == Ok(UpgradeState::Recovery));
         let meaning = if in_recovery {
-            "no node outside recovery mode is in a Raft group"
+            "no node is in a Raft group, not counting nodes in recovery mode"
         } else {
             "group 0 does not exist yet"
         };
@@ -244,12 +245,11 @@ fn partitioned(input: &PlanInput<'_>) -> Option<(StallClass, String)> {
     evidence.or_else(receives_nothing).map(|evidence| (StallClass::Partitioned, evidence))
 }
 
-/// Describes how long `node` has gone without a direct message from `other`, or returns `None` if
-/// that time is within the limit. A short gap is normal, because failure detection probes the
-/// members in turn.
+/// Describes how long `node` has gone without a direct message from `other`. Returns `None` if the
+/// gap is short. A short gap is normal, because failure detection probes the members in turn.
 ///
-/// This check finds a broken connection between two nodes. Gossip does not show it: if `other`
-/// reaches some of its peers, they pass its heartbeats on, and all nodes see `other` up.
+/// This check finds a broken connection between two nodes. Gossip hides such a fault: as long as
+/// `other` reaches some peers, they relay its heartbeats, and all nodes see `other` up.
 fn silent_for(input: &PlanInput<'_>, node: &ObservedNode, other: &ObservedNode) -> Option<String> {
     let in_turn = PROBE_PERIOD * u32::try_from(input.observed.nodes.len()).unwrap_or(u32::MAX);
     let limit = signed(Duration::from(input.spec.deadlines.no_progress).max(in_turn));
@@ -277,8 +277,8 @@ fn stray_recovery(input: &PlanInput<'_>) -> Option<(StallClass, String)> {
     ))
 }
 
-/// Returns a node that is in recovery mode while group 0 works without it. This function is called
-/// only while no recovery plan is active.
+/// Returns a node that is in recovery mode although group 0 works without that node. This function
+/// is called only while no recovery plan is active.
 pub(super) fn stray<'a>(input: &PlanInput<'a>) -> Option<(&'a PodName, &'a ObservedNode)> {
     let mut nodes = input.members();
     let stray = nodes

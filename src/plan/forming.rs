@@ -27,9 +27,9 @@ pub(super) fn has_begun(input: &PlanInput<'_>) -> bool {
         || nodes().any(|node| node.proceed || node.feature_enabled || node.group.is_some())
 }
 
-/// Returns the plan after the point of no return. It sends `Proceed`, retries failed upgrades, and
-/// reports what the nodes wait for. Its phase is `Complete` once every node has completed the
-/// upgrade.
+/// Returns the plan for a run that has passed the point of no return. The plan sends `Proceed`,
+/// retries failed upgrades, and reports what the nodes are waiting for. Its phase is `Complete`
+/// once every node has completed the upgrade.
 pub(super) fn follow(input: &PlanInput<'_>) -> Plan {
     let journal = Journal {
         point_of_no_return_at: input.journal.point_of_no_return_at.or(Some(input.now)),
@@ -69,9 +69,9 @@ pub(super) fn follow(input: &PlanInput<'_>) -> Plan {
     recreate_corrected(input, phase).or_else(|| flag_missing(input)).unwrap_or(plan)
 }
 
-/// Returns the members that answer, and a blocker for each node that does not answer or does not
-/// serve clients. A node that answers but does not serve clients is in both lists, because its
-/// upgrade may still be in progress.
+/// Returns two lists: the members that answer, and a blocker for each node that does not answer or
+/// does not serve clients. A node that answers but does not serve clients is in both lists, because
+/// its upgrade may still be in progress.
 fn answering_members<'a>(input: &PlanInput<'a>) -> (Vec<Member<'a>>, Vec<Blocker>) {
     let mut members = Vec::new();
     let mut waiting = Vec::new();
@@ -117,8 +117,8 @@ pub(super) fn not_final(member: &Member<'_>) -> Option<Blocker> {
     }
 }
 
-/// Returns a blocker for each node that is not yet in the common group 0. Every node that has
-/// completed the upgrade must have all nodes as voters in its Raft configuration.
+/// Returns a blocker for each node that is not yet in the same group 0 as the other nodes. Every
+/// node that has completed the upgrade must list all nodes as voters in its Raft configuration.
 pub(super) fn not_one_group(members: &[Member<'_>]) -> Vec<Blocker> {
     let first = members.iter().find_map(|m| m.node.group.as_ref().map(|group| (m.name, group.id)));
     members.iter().flat_map(|of| not_in_group(of, members, first)).collect()

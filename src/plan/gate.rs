@@ -1,7 +1,7 @@
 //! Checks the health of the cluster before each restart (the gate). The node that restarts next may
 //! be down. All other nodes must be healthy, must see each other up, and must have noticed each
-//! other's latest restart. Each node must also have compared its schema with that of every peer
-//! that it sees up, after the latest start of either.
+//! other's latest restart. Each node must also have compared schemas with every peer that it sees
+//! up. The comparison must be more recent than the latest start of both nodes.
 //!
 //! It is not enough that a restarted node reports itself ready. Its peers must have noticed the
 //! restart, and no schema change may exist only on the node that is restarted next.
@@ -11,7 +11,7 @@ use crate::observe::{PodName, UpgradeState};
 
 /// Returns every reason why the health check fails. `next` is the pod to restart next. It is `None`
 /// if all pods were restarted and the point of no return comes next. `allowed` lists the upgrade
-/// states in which the nodes may be.
+/// states that are acceptable for a node.
 pub(super) fn blockers(
     input: &PlanInput<'_>,
     next: Option<&PodName>,

@@ -15,8 +15,9 @@ const MAX_CLOCK_OFFSET: SignedDuration = SignedDuration::from_secs(1);
 /// below this.
 const MIN_DISK_FREE: u64 = 64 << 20;
 
-/// The maximum length, in characters, of the record of an override: the guard's name and the reason
-/// given for it. The limit is needed because the history keeps the records of ten runs.
+/// The maximum length, in characters, of the text that records an override. The text consists of
+/// the guard's name and the reason for the override. The limit is needed because the history keeps
+/// the records of ten runs.
 const MAX_OVERRIDE_CHARS: usize = 300;
 
 /// The name of the safety check that forbids a recovery if every survivor's log lacks some entry
@@ -34,12 +35,17 @@ pub enum GuardTiming {
     Start,
 }
 
-/// Defines the guards, one per row. A row lists: the condition as the manual shows it, the name in
-/// `spec.overrides`, when the guard is evaluated, whether a person may override it, and the
-/// function that returns its blockers. Names in parentheses in the condition are the reason codes
-/// that the guard reports when it fails. If there are none, the reason code is the guard's name. A
-/// guard that reads the StatefulSets can also report `SetUnknown`. To add a guard, add its row and
-/// write its function.
+/// Defines the guards, one per row. A row consists of:
+///
+/// - the condition, as a doc comment that is copied into the manual
+/// - the guard's name in `spec.overrides`
+/// - when the guard is evaluated
+/// - whether a person may override the guard
+/// - the function that returns the guard's blockers
+///
+/// The condition lists, in parentheses, the reason codes that the guard reports when it fails. If
+/// it lists none, the reason code is the guard's name. A guard that reads the StatefulSets can also
+/// report `SetUnknown`. To add a guard, add its row and write its function.
 macro_rules! guards {
     ($($(#[doc = $doc:literal])+ $name:ident: $timing:ident, $may_be_overridden:literal => $refuse:expr,)+) => {
         /// One condition that must hold.
@@ -60,9 +66,9 @@ macro_rules! guards {
                 match self { $(Self::$name => GuardTiming::$timing,)+ }
             }
 
-            /// Whether a person may override this guard. Two kinds of guards cannot be overridden:
-            /// those that prevent two operators from acting at once, and those that require every
-            /// node to answer and to be in the initial upgrade state.
+            /// Whether a person may override this guard. A guard cannot be overridden if it
+            /// prevents two operators from acting at once. The same holds if it requires every node
+            /// to answer, or to be in the initial upgrade state.
             pub const fn may_be_overridden(self) -> bool {
                 match self { $(Self::$name => $may_be_overridden,)+ }
             }
@@ -82,17 +88,18 @@ guards! {
     /// pods start in parallel
     OrderedReady: StartAndNoReturn, true => not_parallel,
     /// the pod template has not changed since this run first passed all guards (`TemplateChanged`,
-    /// `TemplateUnsettled`); if this is overridden, the rolling restart applies the change as well
+    /// `TemplateUnsettled`); if this guard is overridden, the rolling restart also applies the
+    /// changed template
     TemplateChanged: EachRestart, true => template,
     /// each StatefulSet has as many pods as it should have
     Scaling: EachRestart, true => scaling,
     /// exactly one PodDisruptionBudget selects the pods (`BudgetMissing`, `BudgetsOverlap`,
     /// `BudgetsUnknown`)
     OneBudget: EachRestart, true => budget,
-    /// there are pods, and every node answers and serves (`NoPods`, `PodBroken`, `PodDown`,
-    /// `PodHangs`, `PodNotReady`, `NodeUnknown`, `UnknownNodeState`, `FlagNotTaken`,
-    /// `ExcludedAlive`); one unhealthy node is allowed if it needs a restart, and is restarted
-    /// first
+    /// there is at least one pod, and every node answers and serves clients (`NoPods`, `PodBroken`,
+    /// `PodDown`, `PodHangs`, `PodNotReady`, `NodeUnknown`, `UnknownNodeState`, `FlagNotTaken`,
+    /// `ExcludedAlive`); a single unhealthy node is allowed if it needs a restart anyway; that node
+    /// is restarted first
     NodesReachable: StartAndNoReturn, false => unreachable_nodes,
     /// no node is in recovery mode or in the middle of an upgrade (`InRecovery`, `UnexpectedState`)
     UpgradeState: StartAndNoReturn, false => |input: &PlanInput<'_>| blockers_of_members(input, state),
@@ -268,9 +275,9 @@ fn budget(input: &PlanInput<'_>) -> Vec<Blocker> {
     }
 }
 
-/// Returns a blocker for each unhealthy node, or one blocker if there are no pods. Returns none if
-/// only one node is unhealthy and needs a restart anyway. The operator restarts that node first,
-/// and checks its health before the next restart.
+/// Returns a blocker for each unhealthy node, or one blocker if there are no pods. Returns no
+/// blocker if exactly one node is unhealthy and that node needs a restart anyway. The operator
+/// restarts that node first, and checks its health before the next restart.
 fn unreachable_nodes(input: &PlanInput<'_>) -> Vec<Blocker> {
     if let Some(why) = input.scaled_to_zero() {
         return vec![why];
@@ -340,8 +347,9 @@ fn disk(member: &Member<'_>) -> Option<Blocker> {
     Some(Blocker::DiskFull { node: member.name.clone(), free })
 }
 
-/// Checks for foreign hosts in the cluster. The check passes while any node is unhealthy: that
-/// node's host is missing from `members`, so it would be mistaken for a foreign host.
+/// Checks for foreign hosts: hosts that are in the cluster but in no pod of the StatefulSets. The
+/// check is skipped while any node is unhealthy: that node's host is missing from `members`, so it
+/// would be mistaken for a foreign host.
 fn foreign_members(input: &PlanInput<'_>) -> Vec<Blocker> {
     let members = members(input);
     if members.len() != input.observed.nodes.len() {

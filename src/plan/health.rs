@@ -26,8 +26,8 @@ pub(super) fn recognized(name: &PodName, node: &ObservedNode) -> Result<(), Bloc
 }
 
 impl<'a> PlanInput<'a> {
-    /// Returns the nodes that answer, without permanently removed nodes. A removed node still
-    /// reports the group from which it was removed.
+    /// Returns the nodes that answer. Skips permanently removed nodes, because they still report
+    /// the group from which they were removed.
     pub(super) fn members(&self) -> impl Iterator<Item = (&'a PodName, &'a ObservedNode)> {
         let (spec, removed) = (self.spec, &self.cluster.removed);
         let answering = self
@@ -120,7 +120,7 @@ impl<'a> PlanInput<'a> {
     }
 
     /// Whether this node needs a restart, because it is down or has not become ready within
-    /// `deadlines.podReady`. The result is `false` if a restart does not help: the node was
+    /// `deadlines.podReady`. The result is `false` if a restart would not help: the node was
     /// permanently removed, or it reports an unknown upgrade state. It is also `false` if nothing
     /// is known about the pod, or if the pod was deleted and has not ended yet. Kubernetes
     /// recreates a deleted pod without the operator.
@@ -140,8 +140,8 @@ impl<'a> PlanInput<'a> {
     }
 
     /// Whether this pod was started at least `deadlines.podReady` ago, so that it should be ready
-    /// by now. If the clock was set back, the pod may seem to start in the future. The time is then
-    /// measured from the last progress of the upgrade.
+    /// by now. If the clock was set back, the pod may seem to start in the future. The pod's age is
+    /// then measured from the time when the upgrade last made progress.
     pub(super) fn had_time(&self, pod: &Pod) -> bool {
         let last_moved = self.journal.progress.as_ref().map_or(self.now, |progress| progress.since);
         let since = if pod.since > self.now { last_moved } else { pod.since };

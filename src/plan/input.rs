@@ -11,8 +11,8 @@ use k8s_openapi::jiff::{SignedDuration, Timestamp};
 /// How soon to reconcile again when nothing asks for it earlier.
 pub const RECONCILE_EVERY: SignedDuration = SignedDuration::from_secs(5);
 
-/// The maximum number of blockers in a report. A hundred nodes have almost ten thousand pairs, and
-/// each pair may have a blocker.
+/// The maximum number of blockers in a report. A hundred nodes form almost ten thousand ordered
+/// pairs, and each pair may have a blocker.
 const MAX_BLOCKERS: usize = 64;
 
 /// Everything that a decision may depend on.
@@ -125,8 +125,8 @@ impl Plan {
     }
 
     /// Returns the path of the manual page for the current situation. This is the page of a
-    /// blocker, if any blocker has one. Otherwise it is the page on the current recovery step or,
-    /// if no recovery is in progress, the page on the stall.
+    /// blocker, if any blocker has one. Otherwise it is the page about the current recovery step.
+    /// If no recovery is in progress, it is the page about the stall.
     pub fn runbook(&self) -> Option<String> {
         let of_blocker = self.report.blockers.iter().find_map(Blocker::page).map(str::to_owned);
         let recovery =

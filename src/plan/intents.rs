@@ -39,8 +39,8 @@ pub(super) fn settle(input: &PlanInput<'_>, plan: Plan) -> Plan {
 }
 
 /// Returns the earlier actions whose outcome must be known before this plan may continue. Most of
-/// them are intents that the journal has stored. If the plan restarts a node, it must also wait for
-/// the last restart of another node.
+/// these actions are stored in the journal as intents. If the plan restarts a node, the result also
+/// includes the previous restart, unless the plan merely repeats it.
 fn open(input: &PlanInput<'_>, plan: &Plan) -> Vec<Intent> {
     let matters = |intent: &Intent| matters(input, plan, intent);
     let intents = input
@@ -73,8 +73,8 @@ fn ignored(input: &PlanInput<'_>, plan: &Plan) -> Vec<Intent> {
 
 /// Whether the outcome of this earlier action must be known before the next action begins. Actions
 /// on lost or removed hosts are ignored, because their outcome may never be known. During a
-/// recovery, an action on a pod counts only if the pod's host is a survivor. `plan` is the plan of
-/// this reconcile, and its journal has the present recovery.
+/// recovery, an action on a pod counts only if the pod's host is a survivor. `plan` is the result
+/// of this reconcile; the current recovery is read from its journal.
 pub(super) fn matters(input: &PlanInput<'_>, plan: &Plan, intent: &Intent) -> bool {
     let host = intent.action.pod().and_then(|node| input.journal.node(node).host);
     let is_lost = |host| input.cluster.is_dead(host) || input.cluster.removed.contains(&host);
@@ -89,9 +89,10 @@ pub(super) fn matters(input: &PlanInput<'_>, plan: &Plan, intent: &Intent) -> bo
 }
 
 /// Returns the plan with its actions, so that they begin now. Call this only if the plan need not
-/// wait for an earlier action. There is one exception: a plan that repeats the last restart waits
-/// until `RECONCILE_EVERY` has passed since that restart was ordered, because the restart may have
-/// happened without being visible yet.
+/// wait for an earlier action.
+///
+/// A plan that repeats the last restart is still delayed until `RECONCILE_EVERY` after that restart
+/// was ordered. The restart may already have happened without being visible yet.
 fn at_last(input: &PlanInput<'_>, mut plan: Plan) -> Plan {
     if let Some(restart) =
         input.journal.last_restart.as_ref().filter(|restart| plan.actions.contains(&restart.action))
@@ -123,14 +124,14 @@ fn waiting_for(input: &PlanInput<'_>, mut plan: Plan, action: &Action) -> Plan {
     Plan { actions: Vec::new(), journal: input.journal.clone(), new_run: false, ..plan }
 }
 
-/// Whether this action has taken effect or can no longer do so. Recreating a pod or changing a
-/// template is over once the object has a newer version. A restart is over once the node reports a
-/// newer generation or epoch. An action on a pod is also over once the pod is no longer part of the
-/// cluster. Every other action counts as over at once.
+/// Whether this action has taken effect or can no longer do so. The recreation of a pod or the
+/// change of a template is over once the Kubernetes object has a newer version. A restart is over
+/// once the node reports a newer generation or epoch. An action on a pod is also over once the pod
+/// is no longer part of the cluster. Every other action counts as over at once.
 ///
 /// Returns `false` for a placeholder, which stands for an action that another operator may have
-/// begun ([`Action::is_lost`]). The journal drops the placeholder once this operator has given the
-/// pod or the StatefulSet a newer version.
+/// begun ([`Action::is_lost`]). The journal drops the placeholder once this operator has updated
+/// the pod or the StatefulSet and thereby changed its version.
 pub(super) fn is_over(seen: &Observation, intent: &Intent) -> bool {
     let is_gone = |name: &PodName| !seen.nodes.contains_key(name);
     let known =
@@ -196,8 +197,8 @@ fn owning(input: &PlanInput<'_>) -> Vec<Action> {
 
 fn claiming(input: &PlanInput<'_>) -> Vec<Action> {
     let unclaimed = |(name, view): (&PodName, &crate::observe::NodeView)| {
-        // A node that does not answer cannot receive the epoch, and the plan does not wait for it
-        // here. ScyllaDB nodes have no epochs.
+        // A node that does not answer cannot receive the epoch, and the plan does not wait for that
+        // node here. ScyllaDB nodes have no epochs.
         let epoch = input.fresh(&view.node).ok().filter(|node| node.database.is_none())?.epoch;
         (epoch < input.journal.epoch).then(|| Action::ClaimEpoch { node: name.clone() })
     };

@@ -1,9 +1,9 @@
 //! Decides which actions the operator takes next, without carrying them out.
 //!
 //! The planner is pure and synchronous: it uses no client, clock or file. Each reconcile computes a
-//! new plan from the observation and the journal. The journal has what an observation cannot show,
-//! such as when things began, choices that must not change, and actions that are under way. A plan
-//! is made in this order:
+//! new plan from the observation and the journal. The journal records what an observation cannot
+//! show, such as when things began, choices that must not change, and actions that are under way. A
+//! plan is made in this order:
 //!
 //! 1. [`record`] updates the journal. [`cluster`] computes facts about hosts and voters.
 //!    [`health`] judges each node, and uses only recent answers ([`timing`]).
@@ -88,8 +88,8 @@ pub fn plan(
 }
 
 /// Returns the part of the plan that may be carried out now. All actions are removed if the run is
-/// paused or a dry run, or if a newer operator has taken over. Otherwise the actions are delayed
-/// while an earlier action may still take effect.
+/// paused, if it is a dry run, or if a newer operator has taken over. Otherwise the actions are
+/// delayed while an earlier action may still take effect.
 fn restrained(input: &PlanInput<'_>, plan: Plan) -> Plan {
     let phase = plan.report.phase;
     let is_complete = phase == Phase::Complete;
@@ -159,8 +159,8 @@ fn without_recovery(input: &PlanInput<'_>) -> Plan {
 }
 
 /// Returns the plan without its actions and without its changes to the journal. There is one
-/// exception: if the health check has failed, the journal records that. The plan reports `phase`,
-/// and `why` as its first blocker.
+/// exception: if the health check has failed, the journal records that. The returned plan reports
+/// the phase `phase`. Its first blocker is `why`, if given.
 fn hold_still(input: &PlanInput<'_>, mut plan: Plan, phase: Phase, why: Option<Blocker>) -> Plan {
     plan.actions.clear();
     let held = input.journal.gate_held_since.filter(|_| plan.journal.gate_held_since.is_some());

@@ -1,5 +1,9 @@
-//! Updates the journal in each reconcile. Records which host runs in which pod, the newest versions
-//! that were observed, which hosts are unresponsive, and when the upgrade last made progress.
+//! Updates the journal in each reconcile. Records:
+//!
+//! - which host runs in which pod
+//! - the newest observed version of each pod, StatefulSet and node status
+//! - which hosts are unresponsive
+//! - when the upgrade last made progress
 
 use super::{
     Action, Blocker, Commit, Journal, Plan, Progress,
@@ -39,17 +43,17 @@ pub(super) fn update(liveness: &Liveness<'_>) -> Journal {
 }
 
 /// Records the time of the upgrade's last progress. A change in the state of a node, a pod or a pod
-/// template counts as progress. So does a change of the planned actions, and the beginning or the
-/// end of an intended wait, such as a pause.
+/// template counts as progress. So does a change of the planned actions. The beginning and the end
+/// of an intended wait, such as a pause, also count.
 pub(super) fn progress(input: &PlanInput<'_>, plan: &mut Plan) {
     let hash = hash(input.observed, plan);
     let before = input.journal.progress.clone().filter(|progress| progress.marker == hash);
     plan.journal.progress = Some(before.unwrap_or(Progress { marker: hash, since: input.now }));
 }
 
-/// Returns the highest log index that is known to be committed in the current group 0. `before` is
-/// the group and the index that the journal has recorded so far. That group still counts as current
-/// if a member reports it, or if no member reports any group.
+/// Returns the highest log index that is known to be committed in the current group 0. `before`
+/// contains the group id and the commit index that the journal has recorded so far. That group
+/// still counts as current if a member reports it, or if no member reports any group.
 fn commit(
     observed: &Observation,
     removed: &BTreeSet<HostId>,
@@ -118,9 +122,9 @@ fn hash(observed: &Observation, plan: &Plan) -> String {
     format!("{:016x}", hasher.finish())
 }
 
-/// Adds each node's commit index and schema version to the hash that shows progress, but only while
-/// clients cannot change these values. Otherwise schema changes by clients would look like progress
-/// and hide a stall.
+/// Adds each node's commit index and schema version to the hash that is used to detect progress.
+/// Does so only while clients cannot change these values. Otherwise schema changes by clients would
+/// look like progress and hide a stall.
 fn hash_what_clients_cannot_change(hasher: &mut DefaultHasher, observed: &Observation) {
     let nodes = || observed.nodes.values().filter_map(|view| view.node.known());
     if nodes().any(|node| node.state == Ok(UpgradeState::PostRaft)) {

@@ -2,8 +2,8 @@
 //! while group 0 has a majority without them. The operator removes the hosts from the ring, and new
 //! members start in their places.
 //!
-//! The operator does this only with `recovery.mode: Automatic`, and only for hosts whose loss
-//! Kubernetes proves, or that were lost while they joined.
+//! The operator does this only with `recovery.mode: Automatic`. It removes a host only if
+//! Kubernetes proves the loss, or if the host was lost while it was joining.
 
 use super::{
     Action, Remover,
@@ -21,9 +21,9 @@ use crate::{
 /// by one.
 pub(super) fn remove(input: &PlanInput<'_>, plan: &mut Plan) {
     let mut proven = input.cluster.removable().filter(|dead| dead.is_proven);
-    // Remove nothing while a node is in recovery mode, because a person may be working on it. Also
-    // remove nothing while group 0 exists and a node has not completed the upgrade, because that
-    // node may still complete it without the lost hosts.
+    // Remove nothing while a node is in recovery mode, because a person may be working on that
+    // node. Also remove nothing while group 0 exists and a node has not completed the upgrade,
+    // because that node may still complete it without the lost hosts.
     let is_at_work =
         |node: &ObservedNode| node.evidence.in_recovery || node.evidence.recovery_stored;
     let is_under_way = |node: &ObservedNode| {
@@ -67,9 +67,11 @@ pub(super) fn replace(input: &PlanInput<'_>, plan: &mut Plan) {
     plan.actions.extend(places.map(|(node, uid)| Action::Replace { node: node.clone(), uid }));
 }
 
-/// Returns the pods that removed hosts have left behind and that were not replaced yet. The loss of
-/// the host must be proven. No host may answer in the pod now, and no other host may have answered
-/// in it since the loss.
+/// Returns the pods of removed hosts that still have to be replaced. A pod is included only if:
+///
+/// - The loss of its host is proven.
+/// - No host answers from the pod now.
+/// - No other host has answered from the pod since the loss.
 fn free_places<'a>(input: &PlanInput<'a>) -> Vec<&'a PodName> {
     let open = input.journal.unresponsive.iter().filter(|(host, record)| {
         input.cluster.removed.contains(*host)
@@ -84,9 +86,13 @@ fn free_places<'a>(input: &PlanInput<'a>) -> Vec<&'a PodName> {
     .collect()
 }
 
-/// Whether this pod is left over from a lost host. This is certain if the host last answered in
-/// this very pod (same UID), if the pod's volume or Kubernetes node is lost, or if the pod does not
-/// run. Any other pod may belong to a new member that has not answered yet.
+/// Whether this pod is left over from a lost host. This is certain in three cases:
+///
+/// - The host last answered from this very pod (same UID).
+/// - The pod's volume or Kubernetes node is lost.
+/// - The pod does not run.
+///
+/// In all other cases the pod may belong to a new member that has not answered yet.
 pub(super) fn is_left_behind(input: &PlanInput<'_>, name: &PodName) -> bool {
     let is_same = |pod: &Pod| input.journal.node(name).host_pod.as_ref() == Some(&pod.uid);
     let is_lost = |pod: &Pod| {

@@ -1,10 +1,10 @@
 //! Plans the upgrade of ScyllaDB clusters (`clusterRef.dialect: ScyllaDB`). Their nodes keep
-//! running. The operator requests from one node that the cluster's topology moves to Raft, and
-//! changes nothing else on the nodes.
+//! running. The operator asks one node to move the cluster's topology to Raft, and changes nothing
+//! else on the nodes.
 //!
 //! [`crate::readiness`] checks the preconditions of this request. The same preconditions are
-//! reported by `group0-operator check`. These nodes hold user data, so the operator repairs nothing
-//! by itself. It reports each problem, and what a person has to do.
+//! reported by `group0-operator check`. ScyllaDB nodes hold user data, so the operator repairs
+//! nothing by itself. It reports each problem, and what a person has to do.
 
 use super::{
     Action, Approval, Blocker, Journal, cancel,
@@ -21,10 +21,10 @@ use crate::{
 use k8s_openapi::jiff::SignedDuration;
 use std::collections::BTreeSet;
 
-/// The maximum age of the heartbeats that prove that all members are alive. The operator begins to
-/// request the move of the topology at most 3 s after it has observed the cluster
-/// ([`Action::begin_within`]), and its last checks take at most 2 s. So the proof is at most 10 s
-/// old when the node receives the request.
+/// The maximum age of heartbeats that count as proof that all members are alive. The operator
+/// begins the action that moves the topology at most 3 s after observing the cluster
+/// ([`Action::begin_within`]). The final checks before the request take at most 2 s. So the proof
+/// is at most 10 s old when the node receives the request.
 const PROOF_MAX: SignedDuration = SignedDuration::from_secs(5);
 /// The number of nodes that must have received recent heartbeats from each member. In a cluster
 /// with fewer nodes, all nodes must have received them.
@@ -195,8 +195,8 @@ fn request(input: &PlanInput<'_>, node: &PodName) -> Plan {
 }
 
 /// Returns a blocker for each StatefulSet that has not yet recreated all its pods from the current
-/// template. Such pods may restart at any time, but no pod may restart while the topology moves to
-/// Raft.
+/// template. The outdated pods could be restarted at any time, but pods must not restart while the
+/// topology moves to Raft.
 fn rolls(input: &PlanInput<'_>) -> Vec<Blocker> {
     let racks = 0..input.spec.cluster_ref.stateful_sets.len();
     let judge = |rack| match input.set_of(rack) {

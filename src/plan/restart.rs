@@ -1,6 +1,6 @@
 //! Restarts one pod at a time. A restart waits until the pod's template is updated. It also waits
-//! until the health check ([`gate`]), `spec.pacing` and `spec.window` allow it. The rolling
-//! restart, its rollback and restarts after the point of no return use this code.
+//! until the health check ([`gate`]), `spec.pacing` and `spec.window` allow it. This code is used
+//! for the rolling restart, for its rollback, and for restarts after the point of no return.
 
 use super::{
     Action, Blocker, Intent, Journal, gate,
@@ -55,9 +55,9 @@ pub(super) fn still_starting(
     input.healthy(name, view).err().filter(|_| !input.needs_restart(name, view))
 }
 
-/// Recreates this pod once the health check between two restarts, `spec.pacing` and `spec.window`
-/// allow it. A pod that cannot run with its template is recreated at once, because it serves no
-/// clients.
+/// Recreates this pod as soon as the health check passes and both `spec.pacing` and `spec.window`
+/// allow a restart. A pod that cannot run with its template is recreated at once, because it serves
+/// no clients.
 pub(super) fn recreate_gated(
     input: &PlanInput<'_>,
     phase: Phase,
@@ -124,9 +124,9 @@ pub(super) fn templates(input: &PlanInput<'_>, flag: bool) -> Vec<Action> {
         .collect()
 }
 
-/// Returns a plan that updates the pod templates and waits until Kubernetes uses them. Returns
-/// `None` if all templates are already right. A pod that is recreated too early gets a template
-/// without the update, and has to be recreated again.
+/// Returns a plan that updates the pod templates and waits until Kubernetes has processed the
+/// update. Returns `None` if all templates are already up to date. A pod that is recreated too
+/// early gets a template without the update, and has to be recreated again.
 ///
 /// The plan also waits for each StatefulSet that cannot be read, because another `Group0Upgrade`
 /// may own it by now.

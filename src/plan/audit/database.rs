@@ -1,4 +1,4 @@
-//! Checks the recovery of ScyllaDB clusters. A wrong task there can destroy a cluster that works,
+//! Checks the recovery of ScyllaDB clusters. A wrong recovery task can destroy a working cluster,
 //! or leave a node without any group 0. [`crate::quorum_loss`] explains what the *former group 0*
 //! is, and what it means to *forget* it.
 
@@ -12,8 +12,8 @@ use crate::{
 };
 use std::time::Duration;
 
-/// A node whose last answer is at most this old counts as alive. The planner also accepts older
-/// answers. So each node that counts as alive here also counts as alive in the planner.
+/// The audit counts a node as alive if the node's last answer is at most this old. The planner's
+/// limit is higher, so a node that is alive for the audit is also alive for the planner.
 const ALIVE: Duration = POLL_DATABASE_EVERY;
 
 /// The rules that the plan breaks.
@@ -71,9 +71,10 @@ impl Audit<'_> {
     }
 
     /// Returns a violation if a majority of the voters answers. A recovery would then create a
-    /// second group 0 and split the cluster. There are two exceptions. If a member is lost while
-    /// the schema or the topology moves to Raft, only a recovery can end the move. And once a
-    /// survivor has deleted its state of the former group 0, the recovery must run to its end.
+    /// second group 0 and split the cluster. There are two exceptions. First, if a member is lost
+    /// while the schema or the topology moves to Raft, only a recovery can end the move. Second,
+    /// once a survivor has deleted its state of the former group 0, the recovery must run to its
+    /// end.
     fn without_majority(&self) -> Option<String> {
         let is_moving = |progress: &Progress| matches!(progress, Progress::Moving(_));
         let is_stuck =

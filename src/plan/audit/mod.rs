@@ -19,8 +19,8 @@ use crate::{
 use k8s_openapi::jiff::Timestamp;
 
 /// Returns the violations of the plan. The plan may be carried out only if there are none. Each
-/// text names what is forbidden, such as "to restart two nodes at once". It completes the message
-/// of [`Blocker::AuditFailed`](super::Blocker::AuditFailed).
+/// violation is a phrase that names a forbidden action, such as "to restart two nodes at once". The
+/// phrase is inserted into the message of [`Blocker::AuditFailed`](super::Blocker::AuditFailed).
 pub fn audit(
     spec: &Group0UpgradeSpec,
     observed: &Observation,
@@ -98,8 +98,8 @@ impl Audit<'_> {
     }
 
     /// Whether this node is in recovery mode while group 0 works without it. Group 0 works if a
-    /// majority of its voters serves and has completed the upgrade. A restart of such a node cannot
-    /// cost the group its majority.
+    /// majority of its voters serve clients and have completed the upgrade. A restart of such a
+    /// node cannot cost the group its majority.
     fn is_stray(&self, restarted: &PodName) -> bool {
         let node = |view: &NodeView| view.node.known().cloned();
         let is_inside = self
@@ -128,9 +128,10 @@ impl Audit<'_> {
         is_inside && goes_on
     }
 
-    /// Whether this node is in recovery mode for a withdrawn recovery plan, and leaves that mode
-    /// with its next restart. The node then rejoins its group. The group may have no majority
-    /// without the node, so the restart is allowed even if other nodes do not serve.
+    /// Whether this node is in recovery mode because of a withdrawn recovery plan, and will leave
+    /// that mode at its next restart. The node then rejoins its group. The group may have no
+    /// majority without the node, so the restart is allowed even if other nodes do not serve
+    /// clients.
     fn leaves_recovery(&self, restarted: &PodName) -> bool {
         let node = self.observed.nodes.get(restarted).and_then(|view| view.node.known());
         node.is_some_and(|node| {
@@ -142,8 +143,8 @@ impl Audit<'_> {
     }
 
     /// Whether the plan restarts this node as a step of a recovery. The rules in [`recovery`] apply
-    /// to such a restart. The rule that all other nodes must serve does not apply, because the lost
-    /// hosts cannot serve.
+    /// to such a restart. The usual rule, "all other nodes must serve clients", does not apply,
+    /// because lost hosts cannot meet it.
     fn is_recovery(&self, restarted: &PodName) -> bool {
         let in_place =
             self.plan.actions.iter().any(|action| matches!(action, Action::Restart { .. }));
@@ -313,9 +314,12 @@ impl Audit<'_> {
         self.nodes().any(|node| node.evidence.removed.contains(&host))
     }
 
-    /// Returns a violation if the plan removes a host that may still be alive. The plan may remove
-    /// a host that a recovery plan excludes. Any other host must be unresponsive, and it must be
-    /// proven lost or be an orphaned learner, which has no data.
+    /// Returns a violation if the plan removes a host that may still be alive. Removing a host is
+    /// allowed in three cases:
+    ///
+    /// - A recovery plan excludes the host.
+    /// - The host is unresponsive, and its loss is proven.
+    /// - The host is unresponsive and is an orphaned learner, which has no data.
     fn removed_hosts_are_lost(&self) -> Option<String> {
         let unresponsive = &self.plan.journal.unresponsive;
         let is_lost = |host| {
@@ -329,8 +333,8 @@ impl Audit<'_> {
         })
     }
 
-    /// Whether the host is an orphaned learner: a member of group 0 without a vote that is in no
-    /// node's ring. Such a host was lost while it joined, so its removal loses no data.
+    /// Whether the host is an orphaned learner: a non-voting member of group 0 that is not in any
+    /// node's ring. Such a host was lost while it was joining, so its removal loses no data.
     fn is_orphaned_learner(&self, host: HostId) -> bool {
         let groups = || self.nodes().filter_map(|node| node.group.as_ref());
         let is_in_ring =
@@ -340,8 +344,8 @@ impl Audit<'_> {
     }
 
     /// Returns a cluster member that does not answer from any observed pod, if there is one. A host
-    /// counts as a member if another member reports it. Hosts that were removed or that a recovery
-    /// plan excludes do not count.
+    /// counts as a member if another member reports it. Removed hosts do not count, nor do hosts
+    /// excluded by a recovery plan.
     fn member_away(&self) -> Option<HostId> {
         let members = self.nodes().filter(|node| !self.is_removed(node.host));
         let mut reported = members.flat_map(|node| {
@@ -398,10 +402,9 @@ impl Audit<'_> {
         })
     }
 
-    /// Whether the outcome of this action may never become known, because the host that it concerns
-    /// is lost. A permanently removed host counts as lost. An unresponsive host counts as lost if
-    /// its loss is proven or declared. During a recovery, every host that is not a survivor counts
-    /// as lost.
+    /// Whether this action concerns a lost host, in which case its outcome may never become known.
+    /// A permanently removed host counts as lost. An unresponsive host counts as lost if its loss
+    /// is proven or declared. During a recovery, every host that is not a survivor counts as lost.
     fn concerns_lost_host(&self, action: &Action) -> bool {
         let journal = &self.plan.journal;
         let Some(host) = action.pod().map(|pod| journal.nodes.get(pod).and_then(|node| node.host))
@@ -424,8 +427,9 @@ impl Audit<'_> {
     }
 
     /// Returns a violation if the plan deletes or changes one of these recorded values: the point
-    /// of no return, the run's id, its start time, or the epoch. While another `Group0Upgrade` owns
-    /// a StatefulSet, the plan also must not change a pod template, or restart or replace a node.
+    /// of no return, the run's id, the run's start time, or the epoch. While another
+    /// `Group0Upgrade` owns a StatefulSet, the plan also must not change a pod template, restart a
+    /// node or replace a node.
     fn recorded_facts_stay(&self) -> Option<String> {
         let (before, after) = (self.before, &self.plan.journal);
         let kept =

@@ -39,8 +39,8 @@ pub(super) fn audit(
 }
 
 /// Whether a restart of this node is a step of a recovery: the recovery is approved, and the node
-/// is one of its survivors. For such a restart, the rules of this file replace the rule that all
-/// other nodes must serve.
+/// is one of its survivors. For such a restart, the rules in this file replace the usual rule, "all
+/// other nodes must serve clients".
 pub(super) fn is_of_recovery(observed: &Observation, plan: &Plan, node: &PodName) -> bool {
     let node = observed.nodes.get(node).and_then(|view| view.node.known());
     let host = node.map(|node| node.host);
@@ -50,8 +50,9 @@ pub(super) fn is_of_recovery(observed: &Observation, plan: &Plan, node: &PodName
     })
 }
 
-/// Returns a violation if a recorded recovery plan, or a decision made for it (such as its donor),
-/// changes. Only a plan with a higher number may replace the recorded plan.
+/// Returns a violation if `plan` changes the recorded recovery plan or a related decision, such as
+/// which survivor's log is kept. Only a recovery plan with a higher number may replace the recorded
+/// one.
 fn plan_is_unchanged(before: &Journal, plan: &Plan) -> Option<String> {
     let former = before.recovery.as_ref()?;
     let Some(next) = plan.journal.recovery.as_ref() else {
@@ -136,7 +137,7 @@ impl Audit<'_> {
     }
 
     /// Returns a violation if the plan begins a recovery while group 0 works. Group 0 works if a
-    /// majority of its voters answers and has completed the upgrade. The operator may still take
+    /// majority of its voters answer and have completed the upgrade. The operator may still take
     /// over a recovery that the nodes have already begun.
     fn recovery_is_needed(&self) -> Option<String> {
         let former = self.before.recovery.as_ref();
@@ -174,8 +175,8 @@ impl Audit<'_> {
     }
 
     /// Returns a violation if a recovery continues although one of its excluded hosts is alive. The
-    /// operator must withdraw such a recovery, unless it has passed its point of no return.
-    /// Excluded hosts that a node has already removed permanently are ignored.
+    /// operator must withdraw such a recovery, unless the recovery has passed its point of no
+    /// return. An excluded host is ignored if a node has already removed it permanently.
     fn excluded_hosts_are_dead(&self) -> Option<String> {
         let goes_on = self.requests().any(|(_, _, verb)| verb != RecoveryStep::LiftFence);
         let may_still_end =
@@ -204,8 +205,8 @@ impl Audit<'_> {
         });
         wrong.map(|(node, number, verb)| {
             format!(
-                "to order the step {} of recovery plan {number} on {node}, although this is not \
-                 the present plan, or {node} is not one of its survivors",
+                "to request the step {} of recovery plan {number} from {node}, although that plan \
+                 is not the current one, or {node} is not one of its survivors",
                 verb.name()
             )
         })
@@ -242,8 +243,8 @@ impl Audit<'_> {
         let (node, donor) = rolls?;
         if self.recovery.donor != Some(Donor::Host(donor)) {
             return Some(format!(
-                "to copy the schema of host {donor}, which is not the survivor that was chosen for \
-                 this"
+                "to copy the schema of host {donor}, which is not the survivor that was chosen as \
+                 the source of the schema"
             ));
         }
         let is_donor = self.node(node).is_some_and(|it| it.host == donor);
@@ -312,10 +313,11 @@ impl Audit<'_> {
         journalled || self.nodes().any(|(_, node)| self.is_at_least(node, PlanState::Resetting))
     }
 
-    /// Whether the recovery plan is approved. It is approved if `spec.recovery.approvedPlanHash`
-    /// has its hash. In mode `Automatic` it is also approved if the loss of every excluded host is
-    /// proven, unless `needs_human` is set. An earlier approval that the journal or a node shows
-    /// stays valid.
+    /// Whether the recovery plan is approved. Any one of these is enough:
+    ///
+    /// - `spec.recovery.approvedPlanHash` matches the hash of the recovery plan.
+    /// - The mode is `Automatic`, every excluded host is proven lost, and `needs_human` is not set.
+    /// - The journal or a node shows that the recovery plan was approved earlier.
     fn is_approved(&self) -> bool {
         let was = self.before.recovery.as_ref();
         let by_hash =
@@ -345,13 +347,13 @@ impl Audit<'_> {
     }
 
     /// Returns a violation if the plan restarts one survivor while another survivor may be down.
-    /// Every survivor must answer, and must see all other survivors up since their latest start.
+    /// Every survivor must answer, and must see the current process of every other survivor as up.
     /// The survivors need not have exchanged schemas, because a node in recovery mode does not
     /// exchange schemas with a node in normal mode.
     ///
     /// There are two exceptions. A lost survivor is ignored once the recovery plan was withdrawn or
-    /// has passed its point of no return. A survivor that does not answer is ignored if the restart
-    /// ends the recovery mode of a withdrawn plan.
+    /// has passed its point of no return. A survivor that does not answer is ignored if the
+    /// recovery plan was withdrawn and the restart takes a node out of recovery mode.
     fn survivors_see_each_other(&self) -> Option<String> {
         let restarted = self.plan.actions.iter().find_map(|action| match action {
             Action::Restart { node, .. } if is_of_recovery(self.observed, self.plan, node) => {

@@ -1,7 +1,7 @@
-//! Checks plans for ScyllaDB clusters. On their nodes the operator may do only two things: request
-//! that the topology moves to Raft, and carry out a recovery. This file checks the request: a
-//! person must have approved it, and every member must be alive. The file `database.rs` checks the
-//! recovery.
+//! Checks plans for ScyllaDB clusters. In such a cluster the operator may do only two things: ask a
+//! node to move the topology to Raft, and carry out a recovery. This file checks the request to
+//! move the topology: a person must have approved it, and every member must be alive. The file
+//! `database.rs` checks the recovery.
 
 use crate::{
     crd::Group0UpgradeSpec,

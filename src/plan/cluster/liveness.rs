@@ -1,7 +1,7 @@
 //! Decides which hosts are permanently lost. Two conditions must hold. First, the host has not
 //! answered for `recovery.deadAfter`, and no peer has seen it up in this time. Second, Kubernetes
-//! proves the loss, or a person has declared it. Learners that were lost while they joined need no
-//! proof, because they have no data.
+//! proves the loss, or a person has declared it. No proof is needed for a learner that was lost
+//! while it was joining, because it has no data.
 
 use super::DeadHost;
 use crate::{
@@ -70,8 +70,8 @@ pub(in crate::plan) fn still_holds_its_pod(
 }
 
 /// Updates the evidence that a host is lost. The evidence names the pod that showed the loss. If
-/// that pod was deleted since, the evidence stays valid. If that pod still exists and no longer
-/// shows the loss, the evidence is dropped.
+/// that pod has been deleted in the meantime, the evidence stays valid. If that pod still exists
+/// and no longer shows the loss, the evidence is dropped.
 fn update_evidence(
     observed: &Observation,
     journal: &Journal,
@@ -92,11 +92,11 @@ fn update_evidence(
     };
 }
 
-/// Returns the loss that this host's pod proves: that of the volume, that of the Kubernetes node,
-/// or none.
+/// Returns what the pod proves to be lost: the host's volume or the host's Kubernetes node. Returns
+/// `None` if the pod proves neither.
 ///
 /// If another host now runs in the pod, the pod proves nothing about this host. If the pod was
-/// recreated since the host last answered, it may have moved to a different Kubernetes node. The
+/// recreated after the host last answered, it may have moved to a different Kubernetes node. The
 /// loss of that Kubernetes node then proves nothing, but the loss of the volume is still proof.
 fn loss_of(journal: &Journal, host: HostId, name: Option<&PodName>, pod: &Pod) -> Option<Loss> {
     let last = journal.node(name?);
@@ -125,8 +125,11 @@ impl<'a> Liveness<'a> {
         nodes.filter(move |node| !removed.contains(&node.host))
     }
 
-    /// Returns every host that a member reports, the last known host of each pod that does not
-    /// answer, and the hosts that the active recovery plan excludes.
+    /// Returns these hosts:
+    ///
+    /// - every host reported by a member
+    /// - the last known host of each pod that does not answer
+    /// - the hosts excluded by the active recovery plan
     fn known_hosts(&self, journal: &Journal) -> BTreeSet<HostId> {
         let unresponsive_pods =
             self.observed.nodes.iter().filter(|(_, view)| view.node.known().is_none());
@@ -289,8 +292,8 @@ impl<'a> Liveness<'a> {
         self.spec.recovery.confirm_dead.iter().any(|dead| dead.host_id == host.to_string())
     }
 
-    /// Returns why this host, which does not answer the operator, does not count as lost, and what
-    /// a person can do about that.
+    /// Explains why this host does not count as lost although it does not answer the operator. The
+    /// text also says what a person can do.
     pub fn why_not_dead(&self, host: HostId) -> String {
         let record =
             self.journal.unresponsive.get(&host).and_then(|record| Some((record, record.since?)));
@@ -298,7 +301,7 @@ impl<'a> Liveness<'a> {
         if record.evidence.is_some() || self.is_declared(host) {
             return format!(
                 "it has been unresponsive for {} s, and spec.recovery.deadAfter requires {} s; \
-                 wait until then, or start this host again",
+                 wait for the remaining time, or start this host again",
                 self.now.duration_since(since).as_secs(),
                 self.dead_after().as_secs()
             );
@@ -306,9 +309,9 @@ impl<'a> Liveness<'a> {
         let pod = record.pod.as_ref().and_then(|name| self.observed.nodes.get(name)?.pod.known());
         match pod.map(|pod| pod.kubernetes_node) {
             _ if self.journal.has_lost_its_pod(host, record) => {
-                "another host runs in its pod now, and nothing proves that its own volume or \
-                 Kubernetes node was lost; if it can never come back, add it to \
-                 spec.recovery.confirmDead"
+                "another host runs in its pod now, and nothing proves that the original host's \
+                 volume or Kubernetes node was lost; if the original host can never come back, add \
+                 it to spec.recovery.confirmDead"
                     .into()
             }
             Some(KubernetesNode::Deleted) => {

@@ -20,15 +20,16 @@ use std::collections::BTreeSet;
 pub(super) struct Cluster {
     /// Hosts that were permanently removed.
     pub removed: BTreeSet<HostId>,
-    /// The members of the ring and the voters of group 0, as the observed members report them.
+    /// All hosts that are in the ring or are voters of group 0, according to the observed members.
     /// Empty if no member was observed.
     pub members: BTreeSet<HostId>,
     /// Members that are permanently lost.
     pub dead: Vec<DeadHost>,
     /// Learners that were lost while they joined. They have no data yet.
     pub orphaned_learners: Vec<DeadHost>,
-    /// Members that have no pod: every pod answers, but none as one of these members, and no peer
-    /// sees them up. Empty while any pod does not answer, because such a member could run there.
+    /// Members that have no pod: every pod answers with another host id, and no peer sees the
+    /// member up. Empty while any pod does not answer, because the member could be running in that
+    /// pod.
     pub missing: BTreeSet<HostId>,
     /// Members that have been unresponsive for `recovery.deadAfter`, and whose loss is neither
     /// proven nor declared by a person.
@@ -50,8 +51,8 @@ pub(super) struct DeadHost {
     pub name: String,
     /// Since when it counts as lost.
     pub since: Timestamp,
-    /// Whether Kubernetes proves the loss, or the host is an orphaned learner, which has no data.
-    /// Otherwise a person has declared the loss.
+    /// `true` if Kubernetes proves the loss, or if the host is an orphaned learner, which has no
+    /// data. `false` if the loss was only declared by a person.
     pub is_proven: bool,
 }
 
@@ -86,7 +87,7 @@ impl Cluster {
         self.dead.iter().chain(&self.orphaned_learners)
     }
 
-    /// Whether group 0 works, which means that a majority of its voters answers and has completed
+    /// Whether group 0 works, which means that a majority of its voters answer and have completed
     /// the upgrade. Such a group commits entries without the other members.
     pub fn has_working_group(&self) -> bool {
         self.quorum.as_ref().is_some_and(Quorum::is_working)
@@ -100,9 +101,9 @@ pub(super) fn names<'a>(lost: impl Iterator<Item = &'a DeadHost>) -> Vec<String>
     names
 }
 
-/// Returns the hosts that nodes report as permanently removed. Ignores the report of a node that a
-/// later recovery has removed. Each recovery increases the group's `incarnation`, so the node with
-/// the higher value has the newer information.
+/// Returns the hosts that are permanently removed, according to the nodes. A node's report is
+/// ignored if that node was itself removed by a later recovery. Each recovery increases the group's
+/// `incarnation`, so the node with the higher `incarnation` has the newer information.
 pub(crate) fn removed(observed: &Observation) -> BTreeSet<HostId> {
     let nodes = || observed.nodes.values().filter_map(|view| view.node.known());
     let is_later = |other: &ObservedNode, node: &ObservedNode| {

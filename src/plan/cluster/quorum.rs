@@ -1,6 +1,6 @@
-//! Counts the voters of group 0 that answer. The planner and the status use this module to decide
-//! whether they are a majority. The audit counts again by its own rules. For ScyllaDB clusters,
-//! [`crate::readiness`] and [`crate::quorum_loss`] count the voters.
+//! Counts how many voters of group 0 answer. The planner and the status use this module to decide
+//! whether those voters form a majority. The audit counts again by its own rules. For ScyllaDB
+//! clusters, [`crate::readiness`] and [`crate::quorum_loss`] count the voters.
 
 use crate::observe::{HostId, ObservedNode, UpgradeState};
 use std::collections::BTreeSet;

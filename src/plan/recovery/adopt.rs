@@ -1,6 +1,6 @@
 //! Adopts a recovery plan from the nodes, which store a copy of it. This is needed if the journal
-//! in the `Group0Upgrade` lacks the plan, because the object was recreated or its status was reset
-//! to an older version.
+//! in the `Group0Upgrade` lacks the plan. That happens when the object is recreated, or when its
+//! status is reset to an older version.
 
 use super::super::{Recovery, StallClass, input::PlanInput};
 use crate::observe::{PlanState, StoredPlan};
@@ -10,8 +10,8 @@ use crate::observe::{PlanState, StoredPlan};
 /// plan in the journal. A plan that a node has withdrawn is ignored, unless another node has
 /// already begun to delete its old group under that plan.
 ///
-/// A plan counts as begun once a node has enabled the plan's fence, which makes the node ignore the
-/// excluded hosts. If a node has already deleted its old group under an earlier plan, the recovery
+/// A plan counts as begun once a node has enabled the plan's fence (the node then ignores the
+/// excluded hosts). If a node has already deleted its old group under an earlier plan, the recovery
 /// can no longer be withdrawn. In that case a plan counts as begun as soon as a node has stored it.
 /// The text of the plan is copied without being parsed.
 pub(super) fn from_nodes(input: &PlanInput<'_>) -> Option<Recovery> {

@@ -3,8 +3,8 @@
 use super::super::{Approval, Blocker, Recovery, input::PlanInput, plan_hash};
 use crate::{crd::RecoveryMode, observe::HostId};
 
-/// Returns a blocker for the approval that this recovery plan still needs, or an empty list if it
-/// needs none. If the plan replaces an earlier one, the list begins with the reason for the
+/// Returns a list with a blocker if this recovery plan still needs approval, and an empty list
+/// otherwise. If the plan replaces an earlier one, the list begins with the reason for the
 /// replacement.
 pub(super) fn missing(input: &PlanInput<'_>, recovery: &Recovery) -> Vec<Blocker> {
     let Some(approval) = approval(input, recovery) else { return Vec::new() };
@@ -12,8 +12,8 @@ pub(super) fn missing(input: &PlanInput<'_>, recovery: &Recovery) -> Vec<Blocker
 }
 
 /// Returns a blocker if this recovery plan still needs approval. Mode `Automatic` needs no approval
-/// if the loss of every excluded host is proven. There is one exception: if the donor (the survivor
-/// whose log the previous plan chose to keep) was lost, a person must approve the next plan.
+/// if the loss of every excluded host is proven. There is one exception: a person must approve the
+/// plan if the previous plan's donor was lost. The donor is the survivor whose Raft log is kept.
 pub(super) fn approval(input: &PlanInput<'_>, recovery: &Recovery) -> Option<Blocker> {
     let spec = &input.spec.recovery;
     let (hash, approved) = (plan_hash(&recovery.plan), spec.approved_plan_hash.as_ref());

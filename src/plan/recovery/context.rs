@@ -35,9 +35,9 @@ pub(super) struct StepContext<'a> {
 }
 
 impl<'a> StepContext<'a> {
-    /// Collects how far each survivor has carried out this recovery. If one survivor has passed the
-    /// point of no return, the whole recovery counts as past that point, even if the journal does
-    /// not say so.
+    /// Collects each survivor's progress in this recovery. If one survivor has passed the point of
+    /// no return, the whole recovery counts as past that point, even if the journal does not say
+    /// so.
     pub fn new(input: &'a PlanInput<'a>, recovery: &Recovery) -> Self {
         let mut survivors = answering(input);
         survivors.retain(|host, _| recovery.plan.survivors.contains(host));
@@ -116,8 +116,8 @@ impl<'a> StepContext<'a> {
     }
 
     /// Plans an in-place restart of the first of these survivors. The restart requires that all
-    /// survivors answer, and that each sees the current process of every other survivor as up.
-    /// Otherwise returns the blockers.
+    /// survivors answer, and that each sees the current process of every other survivor as up. If
+    /// these conditions are not met, returns the blockers.
     pub fn restart_one(&self, mut members: Vec<Member<'_>>) -> Option<Missing> {
         members.sort_by_key(|member| (member.name.rack, Reverse(member.name.ordinal)));
         let first = members.first()?;

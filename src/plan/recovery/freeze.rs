@@ -23,8 +23,8 @@ struct MembersByState<'a> {
     unknown: Vec<HostId>,
 }
 
-/// Returns a recovery plan that excludes the hosts that are lost now, or every safety check that
-/// forbids such a plan.
+/// Returns a recovery plan that excludes the currently lost hosts. If safety checks forbid such a
+/// plan, returns their blockers as the error.
 pub(super) fn plan(input: &PlanInput<'_>, trigger: StallClass) -> Result<Recovery, Vec<Blocker>> {
     let members = MembersByState::take(input);
     let frozen = members.choices(next_number(input));

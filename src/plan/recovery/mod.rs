@@ -6,8 +6,8 @@
 //!
 //! [`freeze`] decides which hosts survive and which are excluded. [`approval`] decides whether a
 //! person must approve the plan. [`steps`] defines the steps. [`withdraw`] withdraws a plan before
-//! its point of no return. [`adopt`] takes a plan over from the nodes if the `Group0Upgrade` has
-//! lost it. [`super::audit`] has the rules that no plan may break.
+//! its point of no return. [`adopt`] takes a plan over from the nodes if the plan is missing from
+//! the `Group0Upgrade`. [`super::audit`] contains the rules that no plan may break.
 
 mod adopt;
 mod approval;
@@ -24,12 +24,13 @@ use super::{
 };
 use crate::observe::Part;
 
-/// Returns the plan for the next step of the active recovery. If no recovery is active, returns a
-/// plan that cleans up nodes that were unreachable when a recovery plan was withdrawn.
+/// Plans the next step of the active recovery. If no recovery is active, plans the cleanup of nodes
+/// that were unreachable when a recovery plan was withdrawn.
 pub(super) fn follow(input: &PlanInput<'_>) -> Option<Plan> {
     let mut plan = by_plan(input)?;
     // No action of the recovery begins if another `Group0Upgrade` owns one of the StatefulSets.
-    // Outdated observations are used, too, because that other object may still be the owner.
+    // Even an outdated observation of a StatefulSet counts here, because the other `Group0Upgrade`
+    // may still be the owner.
     let taken =
         input.observed.sets.iter().filter_map(Part::known).find_map(|set| input.taken_by(set));
     if let Some(taken) = taken {
@@ -53,8 +54,8 @@ fn by_plan(input: &PlanInput<'_>) -> Option<Plan> {
     }
 }
 
-/// Begins a recovery after the loss of hosts. Adds a recovery plan to the journal, or a blocker for
-/// each safety check that forbids a recovery. No node receives an order yet.
+/// Begins a recovery after the loss of hosts. Adds a recovery plan to the journal. If safety checks
+/// forbid a recovery, reports a blocker for each of them instead. No node receives an order yet.
 pub(super) fn begin(input: &PlanInput<'_>, plan: &mut Plan, trigger: StallClass) {
     match freeze::plan(input, trigger) {
         Ok(recovery) => {

@@ -39,8 +39,8 @@ pub(super) fn next(input: &PlanInput<'_>, recovery: &Recovery) -> Plan {
         return conclude(context, Step::Withdraw, missing);
     }
     // Selects the first step to check. After the new group was verified, the earlier steps are
-    // skipped, because an outdated status must not begin them again. After all survivors have
-    // closed the plan, only the lost nodes are still to be replaced.
+    // skipped, so that an outdated node status cannot trigger them again. After all survivors have
+    // closed the recovery plan, the only remaining step is to replace the lost nodes.
     let from = match (context.recovery.ended_at, context.recovery.verified_at) {
         (Some(_), _) => Step::Replace,
         (None, Some(_)) => Step::Verify,
@@ -99,8 +99,8 @@ fn approve(context: &mut StepContext<'_>) -> Option<Missing> {
     )
 }
 
-/// Makes the survivors ignore the excluded hosts (the fence). This has two phases: no survivor
-/// enables its fence before all survivors have stored the plan.
+/// Makes the survivors ignore the excluded hosts, which is called the fence. This takes two phases:
+/// first all survivors store the recovery plan, and only then do they enable the fence.
 fn fence(context: &mut StepContext<'_>) -> Option<Missing> {
     let unprepared = context
         .without(|member| context.state(member).is_some_and(|state| state != PlanState::Withdrawn));
@@ -134,8 +134,8 @@ fn enter(context: &mut StepContext<'_>) -> Option<Missing> {
 }
 
 /// Chooses the survivor with the longest log (the donor), and merges the schema of that log into
-/// all survivors. The choice is made once, in recovery mode, because no log can grow any more in
-/// this mode.
+/// all survivors. The donor is chosen only once. The choice is made in recovery mode, because the
+/// logs cannot grow in that mode.
 fn roll_forward(context: &mut StepContext<'_>) -> Option<Missing> {
     if context.recovery.reset_at.is_some() {
         return None;
@@ -184,9 +184,9 @@ fn choose_donor(context: &StepContext<'_>) -> Result<Donor, Missing> {
 /// to be committed. All survivors are about to adopt the schema of that log, so these entries would
 /// be lost.
 ///
-/// Returns `None` if a person has overridden this check. Also returns `None` if an earlier plan has
-/// passed its point of no return, because that plan has already merged every entry that could be
-/// saved into the schema of all survivors.
+/// Returns `None` if a person has overridden this check. Also returns `None` if an earlier recovery
+/// plan has passed its point of no return. That plan has already merged every recoverable entry
+/// into the schema of all survivors.
 fn missing_entries(context: &StepContext<'_>, longest: &Member<'_>) -> Option<Blocker> {
     let evidence = &longest.node.evidence;
     let of_its_group =
@@ -294,12 +294,13 @@ fn unfinished(context: &StepContext<'_>) -> Vec<Blocker> {
     unrecognized.chain(unfinished).chain(forming::not_one_group(&members)).collect()
 }
 
-/// Deletes the volume claim and the pod of each lost host, once each, so that a new member starts
-/// in its place. Does nothing if `recovery.replaceLostNodes` is `false`.
+/// Deletes the volume claim and the pod of each lost host, so that a new member starts in the
+/// host's place. Each pod is replaced only once. Does nothing if `recovery.replaceLostNodes` is
+/// `false`.
 ///
-/// Skips a pod if another host has answered in it since. Also skips a pod if the lost host answers
-/// in it again. A person has to decide about such a host, and the recovery does not wait for that
-/// decision.
+/// Skips a pod if another host has answered from it in the meantime. Also skips a pod if the lost
+/// host answers from it again. A person has to decide what to do with a host that has returned, and
+/// the recovery does not wait for that decision.
 fn replace(context: &mut StepContext<'_>) -> Option<Missing> {
     let input = context.input;
     let is_open = |(host, pod): &(HostId, &PodName)| input.journal.node(pod).host == Some(*host);
@@ -324,10 +325,10 @@ fn answers(input: &PlanInput<'_>, pod: &PodName) -> bool {
     input.observed.nodes.get(pod).is_some_and(|view| input.fresh(&view.node).is_ok())
 }
 
-/// Returns the pods whose host id is unknown, because an excluded host with an unknown pod may have
-/// run in one of them. The result is empty if the pods of all excluded hosts are known. It is also
-/// empty while any member does not answer, because one of these pods could hold that member's
-/// volume.
+/// Returns the pods whose host id is unknown. If the pod of an excluded host is unknown, that host
+/// may have run in one of them. The result is empty if the pods of all excluded hosts are known. It
+/// is also empty while any member does not answer, because one of these pods could hold that
+/// member's volume.
 fn pods_without_known_host<'a>(context: &StepContext<'a>) -> impl Iterator<Item = &'a PodName> {
     let input = context.input;
     let has_unknown_pod =

@@ -8,10 +8,10 @@ use super::{
     freeze, report, withdraw,
 };
 
-/// Returns a waiting plan if a survivor has stored a recovery plan that is not in the journal. That
-/// is a plan with a higher number than the journal's plan, or with the same number and a different
-/// text. A person has to find out who made it. Meanwhile, the journal's plan can still be withdrawn
-/// if it has not passed its point of no return.
+/// Makes the operator wait if a survivor has stored a recovery plan that is not in the journal.
+/// Such a recovery plan has either a higher number than the one in the journal, or the same number
+/// and a different text. A person has to find out who made it. Meanwhile, the journal's recovery
+/// plan can still be withdrawn if it has not passed its point of no return.
 pub(super) fn other_plan(context: &StepContext<'_>) -> Option<Plan> {
     let Recovery { plan: ours, ended_at, .. } = &context.recovery;
     let is_other = |member: &&Member<'_>| {
@@ -33,8 +33,8 @@ pub(super) fn other_plan(context: &StepContext<'_>) -> Option<Plan> {
 
 /// Returns a new recovery plan, made from the hosts that are alive now, if the current plan cannot
 /// be finished. This happens if a survivor was lost. It also happens if an excluded host is alive
-/// again and the current plan cannot be withdrawn, because an earlier plan had passed its point of
-/// no return.
+/// again and the current plan cannot be withdrawn. Withdrawal is impossible once an earlier
+/// recovery plan has passed its point of no return.
 pub(super) fn plan(context: &StepContext<'_>) -> Option<Plan> {
     let (input, recovery) = (context.input, &context.recovery);
     if recovery.verified_at.is_some()
@@ -65,7 +65,7 @@ fn lost_survivor(context: &StepContext<'_>) -> Option<ReplanReason> {
     let dead = &context.input.cluster.dead;
     let lost_survivor = dead.iter().find(|dead| plan.survivors.contains(&dead.host))?;
     let lost_donor = dead.iter().find(|dead| *donor == Some(Donor::Host(dead.host)));
-    let was_lost = format!("was lost while recovery plan {} was carried out", plan.number);
+    let was_lost = format!("was lost while recovery plan {} was being carried out", plan.number);
     let (event, text) = match lost_donor {
         Some(donor) => (
             ReplanEvent::DonorLost,

@@ -38,9 +38,12 @@ pub(super) fn cause(context: &StepContext<'_>) -> Option<String> {
     recovery.withdrawn.clone().or_else(|| reason(context)).filter(|_| may_be)
 }
 
-/// Returns the reason if this recovery plan must be withdrawn. The possible reasons are: a person
-/// has disabled recoveries, an excluded host is alive, the group works without a recovery, or a
-/// survivor stays unreachable.
+/// Returns the reason if this recovery plan must be withdrawn. The possible reasons are:
+///
+/// - A person has disabled recoveries.
+/// - An excluded host is alive.
+/// - Group 0 works without a recovery.
+/// - A survivor stays unreachable.
 fn reason(context: &StepContext<'_>) -> Option<String> {
     let (input, recovery) = (context.input, &context.recovery);
     if input.spec.recovery.mode == RecoveryMode::Disabled {
@@ -61,8 +64,8 @@ fn reason(context: &StepContext<'_>) -> Option<String> {
     unreachable(context)
 }
 
-/// Returns a host that the recovery plan excludes, but that has shown a sign of life since the plan
-/// was made. Ignores hosts that were already permanently removed.
+/// Returns an excluded host that has shown a sign of life after the recovery plan was made. Ignores
+/// hosts that were already permanently removed.
 pub(super) fn alive(input: &PlanInput<'_>, recovery: &Recovery) -> Option<HostId> {
     let is_alive = |host: &&HostId| {
         input.journal.unresponsive_since(**host).is_none_or(|since| since > recovery.frozen_at)
@@ -71,8 +74,8 @@ pub(super) fn alive(input: &PlanInput<'_>, recovery: &Recovery) -> Option<HostId
 }
 
 /// Returns a reason to withdraw the plan if a survivor is still unreachable after
-/// `deadlines.noProgress` and therefore cannot store the plan. Applies only while no node has
-/// enabled its fence, which makes the node ignore the excluded hosts.
+/// `deadlines.noProgress` and therefore cannot store the plan. Applies only until the first node
+/// enables its fence, that is, begins to ignore the excluded hosts.
 fn unreachable(context: &StepContext<'_>) -> Option<String> {
     let no_progress = signed(context.input.spec.deadlines.no_progress.into());
     let is_late = context.input.now.duration_since(context.recovery.step_since) >= no_progress;
@@ -151,8 +154,9 @@ pub(super) fn leftovers(input: &PlanInput<'_>) -> Option<Plan> {
 }
 
 /// Restarts a node that is still in recovery mode because of a withdrawn plan. The restart ends
-/// that mode. It waits until all other nodes serve clients, except lost nodes and nodes that have
-/// not answered for `deadlines.noProgress`.
+/// that mode. The operator first waits until all other nodes serve clients. It does not wait for
+/// lost nodes. It stops waiting for unresponsive nodes after `deadlines.noProgress` without
+/// progress.
 fn leave(input: &PlanInput<'_>) -> Option<Plan> {
     let dead = &input.cluster.dead;
     let since = input.journal.progress.as_ref().map_or(input.now, |progress| progress.since);
