@@ -116,7 +116,7 @@ async fn what_is_no_database_is_named() {
     for (host, words) in [
         (closed.as_str(), "connection refused"),
         (&silent, "no answer within 0.5 s"),
-        (&web, "something else than CQL"),
+        (&web, "does not speak CQL"),
         ("nowhere.invalid", "port 9042"),
     ] {
         let (code, report) = check(&["--timeout", "0.5", "--hosts", host]).await;

@@ -66,9 +66,10 @@ macro_rules! guards {
                 match self { $(Self::$name => GuardTiming::$timing,)+ }
             }
 
-            /// Whether a person may override this guard. A guard cannot be overridden if it
-            /// prevents two operators from acting at once. The same holds if it requires every node
-            /// to answer, or to be in the initial upgrade state.
+            /// Whether a person may override this guard. Three kinds of guard cannot be overridden:
+            /// - guards that keep two operators from acting at once;
+            /// - guards that require an answer from every node;
+            /// - guards that require the initial upgrade state on every node.
             pub const fn may_be_overridden(self) -> bool {
                 match self { $(Self::$name => $may_be_overridden,)+ }
             }

@@ -79,12 +79,12 @@ pub fn of_pods(outdated: Vec<String>, blocked: Vec<String>) -> Vec<Refusal> {
 }
 
 /// How nodes return from recovery mode to their group 0.
-const WAY_BACK: &str = "These nodes are in recovery mode, or will enter it at their next start. To \
-                        take them back to their group 0, run on each of them: UPDATE \
-                        system.scylla_local SET value = 'use_post_raft_procedures' WHERE key = \
-                        'group0_upgrade_state' IF value = 'recovery'; then restart them, one after \
-                        the other. Exception: if the schema was not on Raft before, follow \
-                        ScyllaDB's manual instead.";
+const WAY_BACK: &str = "These nodes are in recovery mode, or will enter it at their next start. If \
+                        the cluster has never finished moving its schema to Raft, follow \
+                        ScyllaDB's manual. Otherwise, to take them back to their group 0, run on \
+                        each of them: UPDATE system.scylla_local SET value = \
+                        'use_post_raft_procedures' WHERE key = 'group0_upgrade_state' IF value = \
+                        'recovery'; then restart them, one after the other.";
 
 /// The first release that recovers with the setting `recovery_leader`.
 pub const RECOVERY_LEADER_FROM: Release = Release::new(2025, 2, 0);

@@ -146,7 +146,7 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
         quorum: 3 of 3 voters of group 0 are seen up
 
         Not ready: something is left to do on this release.
-        - all nodes: The topology is not on Raft yet. It moves only on request. The request comes last, when nothing else is left to do.
+        - all nodes: The topology is not on Raft yet. You must request the move, after you have resolved all other findings.
 
         Next, on one node, once:
 
@@ -169,7 +169,7 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
         Not ready: something is left to do on this release.
         - 127.0.77.3: The node cannot be read: port 9042: connection refused. If the node is down, start it. If its ports are closed, open them.
         - 127.0.77.3: At least one node does not see this node up and NORMAL. Check again in a minute. If nothing has changed by then, start the nodes that are down, or repair the network between the nodes.
-        - 127.0.77.1, 127.0.77.2: The topology is not on Raft yet. It moves only on request. The request comes last, when nothing else is left to do.
+        - 127.0.77.1, 127.0.77.2: The topology is not on Raft yet. You must request the move, after you have resolved all other findings.
     "]].assert_eq(&report(&recorded("b-legacy-one-down")).text());
     let json = serde_json::to_value(report(&recorded("e-done"))).unwrap();
     assert_eq!(

@@ -366,8 +366,8 @@ impl Scene<'_> {
         });
         if !has_begun && !not_yet.is_empty() {
             let mut findings = self.before_the_topology();
-            let message = "The topology is not on Raft yet. It moves only on request. The request \
-                           comes last, when nothing else is left to do.";
+            let message = "The topology is not on Raft yet. You must request the move, after you \
+                           have resolved all other findings.";
             findings.push(todo(Code::TopologyNotOnRaft, not_yet, message));
             return findings;
         }

@@ -165,7 +165,7 @@ impl Connection {
             }
             _ => {
                 return Err(Failure::Foreign(
-                    "it answers something else than CQL; check the port".into(),
+                    "the server does not speak CQL; check the port".into(),
                 ));
             }
         }
@@ -308,7 +308,7 @@ mod tests {
     #[tokio::test]
     async fn what_speaks_no_cql_is_named() {
         for (first, words) in [
-            ("HTTP/1.1 400 Bad Request", "something else than CQL"),
+            ("HTTP/1.1 400 Bad Request", "does not speak CQL"),
             ("\u{15}\u{3}\u{3}", "it requires TLS"),
         ] {
             let (ours, mut theirs) = duplex(1 << 10);

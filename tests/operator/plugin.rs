@@ -287,7 +287,7 @@ async fn what_is_approved_is_what_the_person_saw() {
     assert_eq!((after.metadata.generation, after.spec), (Some(generation + 2), before.spec));
 
     let guard = "override DiskFull --for 90m --reason known";
-    assert!(person.does(guard).contains("although DiskFull refuses"));
+    assert!(person.does(guard).contains("even if the guard DiskFull fails"));
     person.does(guard);
     person.does("override OneBudget --for 1h --reason known");
     let overrides = scene.object().await.unwrap().spec.overrides;

@@ -2,9 +2,9 @@
 //! recovery after a person has approved it. Meanwhile, survivors crash and take long to start, lost
 //! nodes return, removals take hours, and the operator is killed.
 //!
-//! Each seed produces one cluster. `GROUP0_SCYLLA_SEEDS` sets the number of seeds. Each run counts
-//! the moments at which an operator without its safety checks would have done harm. Without such
-//! moments, a successful run would prove nothing.
+//! Each random seed produces one cluster. `GROUP0_SCYLLA_SEEDS` sets the number of seeds. Each run
+//! counts the moments at which an operator without its safety checks would have done harm. Without
+//! such moments, a successful run would prove nothing.
 
 #![allow(clippy::unwrap_used)]
 
@@ -39,7 +39,7 @@ const WATCH: Millis = 600 * SECOND;
 /// The longest pause between two reconciles, while nothing changes.
 const PAUSE_MAX: Millis = 300 * SECOND;
 
-/// The outcome of one seed.
+/// The outcome of one random seed.
 struct Run {
     armed: BTreeMap<Trap, u32>,
     harm: Vec<String>,

@@ -1,5 +1,5 @@
-//! Simulates one cluster for each seed: what happens to its nodes, what a person does, and what the
-//! operator sees and does.
+//! Simulates one cluster for each random seed: what happens to its nodes, what a person does, and
+//! what the operator sees and does.
 
 use crate::{
     dice::Dice,
@@ -93,7 +93,7 @@ pub enum Happening {
     Declare,
 }
 
-/// The simulated world of one seed.
+/// The simulated world of one random seed.
 pub struct World {
     /// Virtual time.
     pub now: Millis,

@@ -2,9 +2,9 @@
 //! Meanwhile, nodes die, start and join, and repairs run. The operator itself is slow at times, or
 //! is killed.
 //!
-//! Each seed produces one cluster. `GROUP0_SCYLLA_SEEDS` sets the number of seeds. Each run counts
-//! the moments at which an operator without its safety checks would have done harm. Without such
-//! moments, a successful run would prove nothing.
+//! Each random seed produces one cluster. `GROUP0_SCYLLA_SEEDS` sets the number of seeds. Each run
+//! counts the moments at which an operator without its safety checks would have done harm. Without
+//! such moments, a successful run would prove nothing.
 
 #![allow(clippy::unwrap_used)]
 
@@ -33,7 +33,7 @@ use world::{Happening, Missing, QUIET, Trap, World};
 /// cluster.
 const PATIENCE: Millis = 400_000;
 
-/// The outcome of one seed.
+/// The outcome of one random seed.
 struct Run {
     armed: BTreeMap<Trap, u32>,
     harm: Vec<String>,

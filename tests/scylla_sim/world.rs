@@ -1,5 +1,5 @@
-//! Simulates one ScyllaDB cluster for each seed: its servers, the events that happen to them, and
-//! what the operator sees of them.
+//! Simulates one ScyllaDB cluster for each random seed: its servers, the events that happen to
+//! them, and what the operator sees of them.
 
 use crate::{
     dice::Dice,
@@ -105,7 +105,7 @@ struct Follower {
     sequence: u64,
 }
 
-/// The simulated world of one seed.
+/// The simulated world of one random seed.
 pub struct World {
     /// Virtual time.
     pub now: Millis,

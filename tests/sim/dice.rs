@@ -1,5 +1,5 @@
-//! Makes every random choice in the simulated cluster. The choices depend only on the seed, so a
-//! seed always gives the same run.
+//! Makes every random choice in the simulated cluster. The choices depend only on the random seed,
+//! so a seed always gives the same run.
 
 use group0_core::random::Random;
 use std::{ops::Range, time::Duration};

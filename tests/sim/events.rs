@@ -1,5 +1,6 @@
 //! Counts named events during a run, such as a crash or a recovery. A run in which nothing goes
-//! wrong proves nothing. So when many seeds are run, each required event must occur at least once.
+//! wrong proves nothing. So when many random seeds are run, each required event must occur at least
+//! once.
 
 use group0_core::io::Point;
 use std::collections::BTreeMap;
@@ -8,10 +9,10 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug, Default)]
 pub struct Events(BTreeMap<String, u64>);
 
-/// With at least this many seeds, all events in [`required`] must have occurred.
+/// With at least this many random seeds, all events in [`required`] must have occurred.
 const SEEDS_THAT_REACH_ALL: u64 = 800;
-/// With at least this many seeds, even the events in [`RARE`] must have occurred. Each of these
-/// events occurs only once in 500 to 2,000 seeds.
+/// With at least this many random seeds, even the events in [`RARE`] must have occurred. Each of
+/// these events occurs only once in 500 to 2,000 seeds.
 const SEEDS_THAT_REACH_THE_RARE: u64 = 15_000;
 const RARE: [&str; 5] = [
     "stall NodeLost",
@@ -47,7 +48,7 @@ impl Events {
         self.0.iter().map(|(name, count)| (name.as_str(), *count))
     }
 
-    /// The events that this many seeds should have reached and have not.
+    /// The events that this many random seeds should have reached and have not.
     pub fn missing(&self, seeds: u64) -> Vec<String> {
         let required = (seeds >= SEEDS_THAT_REACH_ALL).then(required).unwrap_or_default();
         let rare =
@@ -61,7 +62,7 @@ pub fn crash_at(point: Point, after: bool) -> String {
     format!("crash {} {}", if after { "after" } else { "before" }, point.name())
 }
 
-/// The events that a run of many seeds must reach.
+/// The events that a run of many random seeds must reach.
 fn required() -> Vec<String> {
     let named = [
         "a wrong hash approved",

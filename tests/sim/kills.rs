@@ -22,7 +22,7 @@ use std::{
     time::Instant,
 };
 
-/// The seed of all these worlds.
+/// The random seed of all these worlds.
 const SEED: u64 = 1;
 
 /// A scenario that is repeated with different kills.

@@ -1,5 +1,5 @@
-//! The log of a run, and a digest of this log. Two runs with the same seed must have the same
-//! digest. Otherwise something in the simulation is not deterministic.
+//! The log of a run, and a digest of this log. Two runs with the same random seed must have the
+//! same digest. Otherwise something in the simulation is not deterministic.
 
 use std::{fmt, time::Duration};
 

@@ -1,13 +1,13 @@
 //! Simulates whole clusters. The real code of nodes and operators runs on simulated clocks, disks
 //! and networks, in which random faults occur. The simulation is deterministic.
 //!
-//! A seed determines a run: the same seed gives the same log, byte for byte. `make sim SEEDS=n`
-//! runs many seeds. `SEED=n` runs one, and `LOG=1` prints its log. If a seed fails, the simulator
-//! searches for the smallest cluster in which the seed still fails, and prints the command for this
-//! cluster.
+//! A random seed determines a run: the same seed gives the same log, byte for byte.
+//! `make sim SEEDS=n` runs many seeds. `SEED=n` runs one, and `LOG=1` prints its log. If a seed
+//! fails, the simulator searches for the smallest cluster in which the seed still fails, and prints
+//! the command for this cluster.
 //!
-//! [`setup`] derives the cluster and the faults from a seed, and [`world`] runs the simulation. A
-//! world is one simulated cluster with everything around it. It consists of processes
+//! [`setup`] derives the cluster and the faults from a random seed, and [`world`] runs the
+//! simulation. A world is one simulated cluster with everything around it. It consists of processes
 //! ([`process`]):
 //!
 //! - each [`node`], with its [`disk`] and its [`clock`]
@@ -17,9 +17,9 @@
 //!
 //! The [`network`] connects the processes, and [`injector`] causes faults. [`invariants`] defines
 //! the conditions that must always hold. [`events`] lists the events that must have occurred.
-//! [`runner`] spreads the seeds over the CPU cores.
+//! [`runner`] spreads the random seeds over the CPU cores.
 //!
-//! Before the seeds, the simulator runs fixed scenarios:
+//! Before the random seeds, the simulator runs fixed scenarios:
 //!
 //! - [`replay`] runs scripts that are also run on a real API server
 //! - [`scenarios`] simulates failures that other Kubernetes operators have had; `STORY=n` runs one

@@ -1,4 +1,4 @@
-//! Prints the results of one seed, of a seed that fails, and of all seeds together.
+//! Prints the results of one random seed, of a seed that fails, and of all seeds together.
 
 use crate::{
     runner::Total,
@@ -16,7 +16,7 @@ pub fn trace() {
     drop(tracing::subscriber::set_global_default(subscriber.with_env_filter(filter).finish()));
 }
 
-/// Prints the result of one seed.
+/// Prints the result of one random seed.
 pub fn one(seed: u64, outcome: &Outcome) {
     for (name, count) in outcome.events.all() {
         println!("{count:>9} {name}");
@@ -33,7 +33,7 @@ pub fn one(seed: u64, outcome: &Outcome) {
     );
 }
 
-/// Prints a seed that fails, and the smallest world in which it fails.
+/// Prints a random seed that fails, and the smallest world in which it fails.
 pub fn failure(
     seed: u64,
     violation: &Violation,
@@ -69,7 +69,7 @@ fn replay(seed: u64, limits: &Limits) -> String {
     format!("make sim SEED={seed} LOG=1{with}{without}{nodes}{changes}")
 }
 
-/// Prints the result of all seeds.
+/// Prints the result of all random seeds.
 pub fn many(total: &Total, missing: &[String], took: Duration) {
     for (name, count) in total.events.all() {
         println!("{count:>9} {name}");

@@ -1,5 +1,5 @@
-//! Runs many seeds on all cores. For a seed that fails, searches for the smallest world in which it
-//! still fails.
+//! Runs many random seeds on all cores. For a seed that fails, searches for the smallest world in
+//! which it still fails.
 
 use crate::{
     events::Events,
@@ -20,12 +20,12 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// The default number of seeds. They take less than four minutes on two cores.
+/// The default number of random seeds. They take less than four minutes on two cores.
 const SEEDS: u64 = 1000;
-/// The maximum number of failing seeds whose world is made smaller. That takes dozens of runs for
-/// each.
+/// The maximum number of failing random seeds whose world is made smaller. That takes dozens of
+/// runs for each.
 const SHRUNK_MAX: usize = 6;
-/// One seed out of this number is run twice, to check that both runs have the same log.
+/// One random seed out of this number is run twice, to check that both runs have the same log.
 const TWICE_EVERY: u64 = 50;
 
 thread_local! {
@@ -63,10 +63,10 @@ fn faults(variable: &str) -> Vec<Fault> {
 }
 
 impl Request {
-    /// Reads from the environment what to run. `SEEDS` and `FIRST_SEED` select many seeds. `SEED`,
-    /// `KILL` or `STORY` selects a single run, and `LOG=1` prints its log. `WITH` lists faults that
-    /// must occur in every run. `WITHOUT`, `NODES` and `CHANGES` make the simulated clusters
-    /// smaller.
+    /// Reads from the environment what to run. `SEEDS` and `FIRST_SEED` select many random seeds.
+    /// `SEED`, `KILL` or `STORY` selects a single run, and `LOG=1` prints its log. `WITH` lists
+    /// faults that must occur in every run. `WITHOUT`, `NODES` and `CHANGES` make the simulated
+    /// clusters smaller.
     pub fn of_environment() -> Self {
         Self {
             first: variable("FIRST_SEED").unwrap_or(1),
@@ -85,12 +85,12 @@ impl Request {
     }
 }
 
-/// The results of all seeds together.
+/// The results of all random seeds together.
 #[derive(Default)]
 pub struct Total {
-    /// The number of seeds.
+    /// The number of random seeds.
     pub seeds: u64,
-    /// The seeds with a violation.
+    /// The random seeds with a violation.
     pub failed: Vec<(u64, Violation)>,
     /// The events that occurred.
     pub events: Events,
@@ -170,7 +170,7 @@ pub fn on_all_cores(count: u64, job: impl Fn(u64) + Sync) {
     });
 }
 
-/// Runs a seed and adds its result to the total. Some seeds are run twice.
+/// Runs a random seed and adds its result to the total. Some seeds are run twice.
 fn take(seed: u64, request: &Request, total: &Mutex<Total>) {
     let mut run = outcome(seed, &request.limits, false);
     if seed.is_multiple_of(TWICE_EVERY) && run.violation.is_none() {
@@ -223,7 +223,7 @@ pub fn outcome_of(make: impl FnOnce() -> World) -> Outcome {
     })
 }
 
-/// Searches for the smallest simulated cluster with which this seed still violates the same
+/// Searches for the smallest simulated cluster with which this random seed still violates the same
 /// invariant. The search removes faults, nodes and schema changes one at a time, as long as the
 /// violation still occurs.
 fn shrink(seed: u64, limits: &Limits) -> (Limits, Violation) {

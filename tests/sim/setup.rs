@@ -1,5 +1,5 @@
-//! Derives the setup of a run from its seed: the size of the cluster, the faults that occur, and
-//! their intensity.
+//! Derives the setup of a run from its random seed: the size of the cluster, the faults that occur,
+//! and their intensity.
 //!
 //! Most runs have only some of the faults. Such runs find more errors than runs with all faults,
 //! because a cluster in which everything breaks never reaches an interesting state.
@@ -121,7 +121,7 @@ impl Fault {
 /// Faults with at least this strength do not count as weak.
 const NOT_WEAK: u64 = 41;
 
-/// The world of a seed.
+/// The world of a random seed.
 #[derive(Clone, Debug)]
 pub struct Setup {
     pub seed: u64,
@@ -210,7 +210,7 @@ impl Setup {
         Self { nodes, planned_loss, ..Self::quiet(seed, 1, unusual, None) }
     }
 
-    /// Draws the world of a seed, within these limits.
+    /// Draws the world of a random seed, within these limits.
     pub fn draw(seed: u64, limits: &Limits) -> Self {
         let mut dice = Dice::of(seed, 1);
         let nodes = dice.pick(&[3, 3, 3, 3, 4, 4, 4, 5, 5, 6, 7, 12]);

@@ -100,7 +100,7 @@ fn a_pause_is_set_and_unset_once() {
     );
     assert!(refusal(&running, &Request::Resume).starts_with("already: demo is not paused"));
     let change = decide(&paused, &Request::Cancel, now()).unwrap();
-    assert!(change.follows.last().unwrap().contains("only after: kubectl group0 resume"));
+    assert!(change.follows.last().unwrap().contains("only after you run: kubectl group0 resume"));
 }
 
 #[test]
@@ -153,7 +153,7 @@ fn only_an_unresponsive_host_is_declared_lost() {
     for name in ["db-1", HOST] {
         let change = decide(&object, &dead(name), now()).unwrap();
         assert_eq!(change.patches, std::slice::from_ref(&declared));
-        assert!(change.follows[0].contains("from 2026-07-01T12:03:00Z on"), "{change:?}");
+        assert!(change.follows[0].contains("at 2026-07-01T12:03:00Z"), "{change:?}");
     }
     assert!(refusal(&object, &dead("db-0")).starts_with("not now: db-0 shows signs of life"));
     assert!(refusal(&object, &dead("db-7")).contains("these hosts are unresponsive: host 0ba8"));

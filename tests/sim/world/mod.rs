@@ -1,6 +1,6 @@
-//! Runs the simulated cluster of one seed: its processes ([`lifecycle`]), the network between them,
-//! the faults ([`faults`]), and the checks. [`survivor_data`] computes which data must survive a
-//! loss of nodes.
+//! Runs the simulated cluster of one random seed: its processes ([`lifecycle`]), the network
+//! between them, the faults ([`faults`]), and the checks. [`survivor_data`] computes which data
+//! must survive a loss of nodes.
 
 mod faults;
 mod lifecycle;
@@ -105,7 +105,7 @@ struct Slot {
     is_ready: bool,
 }
 
-/// The world of one seed.
+/// The world of one random seed.
 pub struct World {
     setup: Setup,
     now: Duration,

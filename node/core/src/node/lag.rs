@@ -95,10 +95,11 @@ impl Node {
         })
     }
 
-    /// Returns the lag caused by failed schema pulls, which can occur before the upgrade. Two nodes
-    /// with different schemas pull from each other, and neither knows which one is behind. So
-    /// `is_behind` is set only if this node has not exchanged schemas with any peer since the
-    /// process started.
+    /// Returns the lag caused by failed schema pulls. Nodes pull schemas only before the upgrade.
+    ///
+    /// If two schemas differ, the nodes usually cannot tell which one is out of date. But a node
+    /// that has completed no exchange since its start may have missed changes while it was down.
+    /// Only such a node sets `is_behind`.
     fn pulls_lag(&mut self) -> Option<Lagging> {
         if self.lag.failed.is_empty() {
             return None;

@@ -84,7 +84,7 @@ fn one_fails_and_stays() -> World {
 }
 
 #[test]
-fn an_upgraded_node_accepts_schema_changes_right_after_a_restart() {
+fn a_node_accepts_schema_changes_as_soon_as_it_is_final() {
     for host in 0..3 {
         let mut world = with_keyspace(3);
         upgrade(&mut world);
