@@ -53,8 +53,8 @@ async fn claim(node: &Node, epoch: u64) -> Result<(), Failure> {
 }
 
 /// Requests a restart of a node. If there is no answer, repeats the request, as an operator does. A
-/// repeated request cannot restart the node twice, because it identifies the process to stop by its
-/// generation.
+/// repeated request cannot restart the node twice, because the request names the generation of the
+/// process that must stop.
 async fn restart(node: &Node, epoch: u64, generation: u64) -> Result<(), Failure> {
     for _ in 0..TRIES {
         node.until("to answer", |_| true).await;

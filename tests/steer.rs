@@ -32,8 +32,9 @@ spec:
 /// The time limit of each wait. Several clusters may share two cores.
 const LIMIT: Duration = Duration::from_mins(2);
 
-/// The upgrade must be complete before the test has killed this many operators. That is enough,
-/// because an upgrade takes seconds, and later operators live longer.
+/// The upgrade must be complete before the test has killed this many operators. The limit is high
+/// enough, because an upgrade takes only seconds, and the test lets later operators run longer
+/// before it kills them.
 const MOST_LIVES: u64 = 60;
 
 /// A folder with a cluster. Dropping this value kills the cluster's nodes.
@@ -237,9 +238,9 @@ fn rounds() -> u64 {
     std::env::var("GROUP0_RESUME_ROUNDS").ok().and_then(|text| text.parse().ok()).unwrap_or(1)
 }
 
-/// Returns how long each operator lives until the test kills it. Each lifetime is a random time
-/// plus a minimum, which grows from one operator to the next. The same `round` always has the same
-/// lifetimes.
+/// Returns how long each operator lives until the test kills it. Each lifetime is a minimum plus a
+/// random time. The minimum grows from one operator to the next. The same `round` always has the
+/// same lifetimes.
 fn lifetimes(round: u64) -> impl Iterator<Item = Duration> {
     let mut random = Random::seeded(round);
     (0..MOST_LIVES).map(move |life| Duration::from_millis(60 + 20 * life + random.within(0..300)))

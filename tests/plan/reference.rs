@@ -58,8 +58,8 @@ fn guards() -> String {
     text
 }
 
-/// Compares the part of a page between its two marks with `expected`. If the variable `UPDATE` is
-/// set, writes `expected` there instead.
+/// Compares the generated section `name` of a manual page with `expected`. If the environment
+/// variable `UPDATE` is set, overwrites the section with `expected` instead.
 fn check(page: &str, name: &str, expected: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs").join(page);
     let text = fs::read_to_string(&path).unwrap();

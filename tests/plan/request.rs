@@ -1,6 +1,6 @@
-//! Tests the planner for ScyllaDB clusters. Such a cluster moves its topology to Raft when the
-//! operator requests it, without a restart. The observations were recorded from a real ScyllaDB
-//! 6.0.4.
+//! Tests the planner for ScyllaDB clusters. Such a cluster moves its topology to Raft at the
+//! operator's request, and needs no restart for this. The observations were recorded from a real
+//! ScyllaDB 6.0.4.
 
 use crate::world::parts::{known, new_pod, new_set};
 use group0_operator::{
@@ -179,8 +179,9 @@ fn a_request_is_made_once_and_again_only_when_nothing_came_of_it() {
     )));
 }
 
-/// If the request to move the topology is refused, nothing has changed. The upgrade can still be
-/// cancelled. Otherwise the operator repeats the request after a few seconds.
+/// If the request to move the topology is refused, nothing has changed. A person can therefore
+/// still cancel the upgrade. If nobody cancels it, the operator repeats the request after a few
+/// seconds.
 #[test]
 fn a_refused_request_is_no_point_of_no_return() {
     let healthy = seen("a-legacy-healthy", |_| ());
@@ -226,8 +227,8 @@ fn it_is_complete_a_minute_after_the_last_node_is_done() {
 }
 
 /// A node dies while ScyllaDB moves its topology to Raft. The move needs every node. The planner
-/// must take no action, even if there is proof that the node is lost. A person has to start the
-/// node again.
+/// must take no action, even if there is proof that the node is lost. Bringing the node back is
+/// left to a person.
 #[test]
 fn a_node_that_dies_in_the_middle_is_left_to_a_person() {
     let mut lost = seen("f2-upgrade-node-lost", |_| ());

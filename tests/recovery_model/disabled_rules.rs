@@ -43,9 +43,9 @@ fn groups_must_not_be_deleted_before_all_are_in_recovery() {
     );
 }
 
-/// Once a survivor has deleted its group, the recovery plan must not be withdrawn any more. This
-/// test switches that rule off. The model checker must find that a survivor deletes its group and
-/// then withdraws the plan.
+/// A recovery plan must not be withdrawn after a survivor has deleted its group. This test switches
+/// that rule off. The model checker must find that a survivor deletes its group and then withdraws
+/// the plan.
 #[test]
 fn a_plan_must_not_be_withdrawn_after_a_group_is_deleted() {
     finds_violation(
@@ -85,9 +85,9 @@ fn a_new_group_must_have_a_new_incarnation() {
 }
 
 /// Each new group must get a higher incarnation number than all earlier groups. During a recovery,
-/// the founder of the new group is lost before any other node learns of this group. The second
-/// recovery must still take the lost group's incarnation into account. This test switches that rule
-/// off. The model checker must find two groups with the same incarnation.
+/// the founder of the new group is lost before any other node learns of this group. This loss leads
+/// to a second recovery, which must still take the lost group's incarnation into account. This test
+/// switches that rule off. The model checker must find two groups with the same incarnation.
 #[test]
 fn the_incarnation_must_exceed_that_of_a_lost_plan() {
     finds_violation(
@@ -110,8 +110,9 @@ fn the_incarnation_must_exceed_that_of_a_lost_founder() {
     );
 }
 
-/// A person approves a recovery plan by its hash. This test lets any text approve the plan. The
-/// model checker must find that the operator carries out a plan whose hash was never approved.
+/// A person approves a recovery plan by its hash. This test makes any text count as approval of the
+/// plan. The model checker must find that the operator carries out a plan whose hash was never
+/// approved.
 #[test]
 fn only_its_own_hash_may_approve_a_plan() {
     let setup = approved(with(|remaining| remaining.mistakes = 1));

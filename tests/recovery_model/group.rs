@@ -210,9 +210,9 @@ fn commit(world: &mut World, at: NodeIndex) {
     }
 }
 
-/// Completes the upgrade of `at` early, because the member `of` has already completed its own. The
-/// schemas of the two nodes are merged. The result is committed through the group, so every member
-/// gets it.
+/// Completes the upgrade of a node (`at`) early, because another member (`of`) has already
+/// completed the upgrade. The schemas of the two nodes are merged. The result is committed through
+/// the group, so every member gets it.
 fn finish_early(world: &mut World, at: NodeIndex, of: NodeIndex) {
     let schema: Bits = world.nodes[at].schema | world.nodes[of].schema;
     let group = world.nodes[at].group.expect("a member");

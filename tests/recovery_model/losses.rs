@@ -54,7 +54,7 @@ pub fn the_upgraded_node() -> Setup {
 }
 
 /// One of three nodes is lost. A schema change that it acknowledged must survive the recovery, even
-/// if the change is only in the log of another node. Scenario 62 of
+/// if the only other copy is an unapplied entry in a survivor's log. Scenario 62 of
 /// `docs/contributing/scenarios.md` is the same case with five nodes, three of which are lost.
 #[test]
 fn one_node_is_lost() {
@@ -66,9 +66,9 @@ fn one_node_is_lost() {
     holds("one node is lost", Setup { reaches, ..the_upgraded_node() });
 }
 
-/// A lost node comes back at any moment of the recovery, and may be lost again. The recovery plan
-/// must be withdrawn, or the node must stay removed. Covers scenarios 63, 64, 77 and 78 of
-/// `docs/contributing/scenarios.md`.
+/// A lost node comes back at any moment of the recovery, and may be lost again. Either the operator
+/// withdraws the recovery plan, or the node stays removed from the cluster. Covers scenarios 63,
+/// 64, 77 and 78 of `docs/contributing/scenarios.md`.
 #[test]
 fn a_lost_node_returns() {
     let reaches = vec![
@@ -187,9 +187,9 @@ fn a_lost_node_returns_while_a_survivor_is_down() {
     );
 }
 
-/// In this test, every recovery plan needs the approval of a person. The person may approve a wrong
-/// hash first, or replace the right hash before the operator reads it. The operator must never
-/// carry out a plan that was not approved.
+/// In this test, every recovery plan needs the approval of a person. The person may enter a wrong
+/// plan hash first, or overwrite the right hash before the operator reads it. The operator must
+/// never carry out a plan that was not approved.
 #[test]
 fn a_person_approves_the_plan() {
     let setup = approved(the_upgraded_node());
@@ -217,9 +217,9 @@ pub fn approved(setup: Setup) -> Setup {
     Setup { needs_approval: true, has_person: true, ..setup }
 }
 
-/// A survivor is permanently lost during the recovery. A second recovery with the only remaining
-/// node must complete. Its plan needs approval if the first plan had chosen the lost survivor as
-/// the source of the schema.
+/// A survivor is permanently lost during the recovery. The only remaining node must complete a
+/// second recovery. The second plan needs approval if the first plan had chosen the lost survivor
+/// as the source of the schema.
 #[test]
 fn a_survivor_is_lost_during_the_recovery() {
     let reaches = vec!["recovered", "two recovery plans", "the source of the schema is lost"];

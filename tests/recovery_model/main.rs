@@ -1,6 +1,6 @@
 //! Explores every possible order of events while three nodes recover from a loss. The model runs
-//! real code for the operator's planner and for each node's recovery state machine. One or two
-//! nodes are lost together, at any moment. In some searches, another node is lost later.
+//! the real code of the operator's planner and of each node's recovery state machine. At any
+//! moment, one node can be lost, or two at once. In some searches, another node is lost later.
 //!
 //! * `world`: the state of the model
 //! * `transitions`: the possible events

@@ -60,7 +60,7 @@ impl Operator {
 /// Runs the planner once. Returns its actions and the new journal, without the timestamp of the
 /// last progress. The model's clock jumps by many minutes whenever a node is lost or comes back,
 /// and otherwise stands still. If the journal kept the timestamp, the planner would report a stall
-/// after every jump. The planner does not need the timestamp to report a permanent loss and begin a
+/// after every jump. Even without the timestamp, the planner reports a permanent loss and begins a
 /// recovery.
 fn decide(observed: &observation::ObservedState, before: &Journal) -> Decision {
     let (spec, observation, now) = (observed.spec(), observed.observation(), observed.now());

@@ -57,10 +57,10 @@ pub fn approve(setup: &Setup, world: &mut World, approved: Approved) {
     }
 }
 
-/// Returns the index of the current recovery plan if this plan still waits for approval. In some
-/// setups every plan needs approval. In the other setups, a plan needs approval in only two cases.
-/// Either the survivor chosen to provide the schema has been lost, or a host that the plan removes
-/// has come back.
+/// Returns the index of the current recovery plan if this plan is still waiting for approval. In
+/// some test setups, every plan needs approval. In the other setups, a plan needs approval in only
+/// two cases. The first is that the survivor chosen to provide the schema has been lost. The second
+/// is that a host excluded by the plan has come back.
 fn pending_plan(setup: &Setup, world: &World) -> Option<u8> {
     let recovery = world
         .journal
@@ -100,8 +100,8 @@ pub fn approved_hash(setup: &Setup, world: &World) -> Option<String> {
     }
 }
 
-/// Records a violation if the operator sends a request for a recovery plan whose hash was never
-/// approved. Requests that withdraw a plan need no approval.
+/// Records a violation if the operator asks a node to carry out a recovery plan whose hash was
+/// never approved. Requests that withdraw a plan need no approval.
 pub fn check_approval(setup: &Setup, world: &mut World, request: &Request) {
     let is_lift = matches!(request.action, Action::Recover { verb: RecoveryStep::LiftFence, .. });
     let Some(plan) = request.plan.as_ref().filter(|_| setup.needs_approval && !is_lift) else {

@@ -127,7 +127,7 @@ fn one_group_per_incarnation(_: &Search, world: &World) -> bool {
 
 /// Checks that no acknowledged schema change is missing at the end of a recovery. If a majority was
 /// lost, the check covers only the changes that a survivor had. If the former group continues
-/// without a recovery, it is enough that the log of one node has the change.
+/// without a recovery, it is enough that at least one node's log contains the change.
 fn no_acknowledged_change_lost(search: &Search, world: &World) -> bool {
     let setup = &search.setup;
     let required = if world.loses_a_minority(setup) {

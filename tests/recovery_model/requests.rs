@@ -84,8 +84,9 @@ pub fn recover(
     }
 }
 
-/// Returns the stored recovery plan for the state machine. If the rule `NoWithdrawalAfterReset` is
-/// switched off, the result hides the fact that the node has deleted its group.
+/// Returns the recovery plan that a node has stored, as input for the node's state machine. If the
+/// rule `NoWithdrawalAfterReset` is switched off, the result hides the fact that the node has
+/// deleted its group.
 fn stored_record(setup: &Setup, world: &World, at: NodeIndex) -> Option<Record> {
     let record = Record::clone(world.nodes[at].plan.as_ref()?);
     if setup.enforces(Rule::NoWithdrawalAfterReset) {
@@ -119,8 +120,8 @@ fn leave(node: &mut Node) {
 }
 
 /// Deletes the group of a node. This deletion is the recovery's point of no return. Records a
-/// violation if the first such deletion happens while a survivor still takes part in the former
-/// group.
+/// violation if this node is the first to delete the group, and a survivor is still taking part in
+/// that group.
 fn forget_group(setup: &Setup, world: &mut World, at: NodeIndex) {
     let has_reset =
         |other: NodeIndex| world.nodes[other].plan.as_ref().is_some_and(|record| record.is_reset);

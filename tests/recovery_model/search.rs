@@ -23,9 +23,9 @@ impl Search {
         Self { setup, operator: Operator::default(), reach: Reach::default() }
     }
 
-    /// Prepares a second search with the same losses and faults, which prints the path to a stuck
-    /// state. In a stuck state the cluster cannot recover, even without further faults. Returns
-    /// `None` if the first search found no such state.
+    /// Prepares a second search that prints the path to a stuck state. It uses the same losses and
+    /// faults as the first search. In a stuck state the cluster cannot recover, even without
+    /// further faults. Returns `None` if the first search found no such state.
     pub fn for_the_stuck(&self) -> Option<Self> {
         Some(Self { reach: self.reach.for_the_stuck()?, ..Self::new(self.setup.clone()) })
     }

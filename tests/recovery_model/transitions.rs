@@ -108,9 +108,9 @@ pub fn possible(setup: &Setup, world: &World) -> Vec<Transition> {
     transitions
 }
 
-/// Whether this node accepts schema changes through gossip. A node does so while it is in recovery,
-/// and before the first group 0 exists. In this model, a node that is going to be lost gets no
-/// changes before group 0 exists, because they would be lost with it.
+/// Whether this node accepts schema changes through gossip. A node accepts them in recovery mode,
+/// and also before the first group 0 exists. In the second case, the model sends no changes to a
+/// node that is going to be lost, because they would be lost with it.
 fn changes_by_gossip(setup: &Setup, node: &Node, at: NodeIndex) -> bool {
     let is_before =
         setup.is_forming && node.is_in_service() && node.upgrade_state == UpgradeState::PreRaft;

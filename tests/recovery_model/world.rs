@@ -1,8 +1,8 @@
 //! The state of the model: three nodes with their Raft logs, the current operator, and the requests
 //! from former operators that are still in flight.
 //!
-//! The schema of a node is a set of schema changes, with one bit for each. `transitions` defines
-//! the possible events.
+//! The schema of a node is modelled as a bit set, with one bit for each schema change.
+//! `transitions` defines the possible events.
 
 use crate::person::Person;
 use group0_core::{

@@ -2,13 +2,13 @@
 //! such a file on any machine.
 //!
 //! The text files in the folder contain paths, addresses and process ids, which differ between
-//! machines. Packing puts placeholders in place of the folder's path and the path of the node's
-//! executable. It also replaces each process id with an id that no process can have. Unpacking
-//! fills in the paths and changes the subnet of the addresses.
+//! machines. Packing replaces two paths with placeholders: that of the folder, and that of the
+//! node's executable. It also replaces each process id with an id that no process can have.
+//! Unpacking fills in the paths and changes the subnet of the addresses.
 //!
-//! The databases are not changed. They contain peer addresses in [`SUBNET`], where nothing listens
-//! any more. The nodes therefore find each other through their seeds, as pods do after their
-//! addresses have changed.
+//! The nodes' databases are not changed, so they still contain the old peer addresses in
+//! [`SUBNET`]. Nothing listens there any more. The nodes therefore find each other through their
+//! seed nodes, as pods do after their addresses have changed.
 
 use crate::release::Programs;
 use std::{

@@ -145,8 +145,8 @@ impl Local {
         }
     }
 
-    /// Kills all node processes of this cluster and returns their number. Finds them by the path of
-    /// their configuration, because the operator may not have recorded every process.
+    /// Kills all node processes of this cluster and returns how many there were. Finds them by the
+    /// path of their configuration file, because the operator may not have recorded every process.
     fn kill_nodes(&self) -> usize {
         let configurations = format!("{}/", self.cluster().join("nodes").display());
         let pids = fs::read_dir("/proc")

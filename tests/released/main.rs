@@ -1,6 +1,6 @@
-//! Tests that today's programs are compatible with former releases. They must open the data of a
-//! former release and continue the upgrades that it began. They must also accept every name that it
-//! accepted, such as flags and configuration keys.
+//! Tests that the current programs are compatible with former releases. The programs must open the
+//! data of a former release, and continue any upgrade that this release began. They must also
+//! accept every name that the former release accepted, such as flags and configuration keys.
 //!
 //! Each former release has a folder here, named after its commit. The folder holds archived
 //! clusters ([`stored`]), `Group0Upgrade` objects ([`objects`]) and a list of all names that users

@@ -24,8 +24,9 @@ fn with(program: &Path, flag_and_hold: bool) -> Start {
     Start { flag_and_hold, program: Some(program.to_owned()), ..Start::default() }
 }
 
-/// Moves a cluster of each former release to group 0. `early` is the number of nodes that get
-/// today's program before the move. The other nodes get it after the move.
+/// For each former release, starts a cluster of that release and moves it to group 0. `early` is
+/// the number of nodes that are updated to the current release before the move. The other nodes are
+/// updated after the move.
 async fn nodes(early: usize) {
     for release in Release::all() {
         let Some(former) = release.programs() else { continue };

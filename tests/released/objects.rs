@@ -20,9 +20,9 @@ use std::fs;
 
 /// Precedes each fact.
 const FACT: &str = "# remembered: ";
-/// The prefixes of the stored facts that a new operator may change. The epoch changes because the
-/// new operator claims its own epoch. The new operator also forgets an unfinished action of its
-/// predecessor if a late effect of this action is harmless.
+/// A new operator may change the stored facts that begin with one of these prefixes. It replaces
+/// the epoch with its own. It also drops the record of an action that its predecessor has begun, if
+/// this action can do no harm by taking effect late.
 const CHANGES: [&str; 2] = ["epoch ", "begun "];
 
 /// Everything that the operator has stored in this `Group0Upgrade`, except figures that it can
@@ -182,8 +182,8 @@ async fn reconciled(object: Group0Upgrade, owner: Option<Owner>) -> (Group0Upgra
 }
 
 /// Brings the object into the phase `Failed`, by simulating that another `Group0Upgrade` owns its
-/// StatefulSet. The recorder cannot get this phase from `group0-operator local`, which manages only
-/// one object.
+/// StatefulSet. The recorder needs this simulation, because `group0-operator local` manages only
+/// one object and so never reaches this phase.
 pub async fn failed(object: Group0Upgrade) -> Group0Upgrade {
     reconciled(object, Some(Owner { uid: "another object".into(), exists: true })).await.0
 }

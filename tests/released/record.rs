@@ -3,8 +3,8 @@
 //! of that commit.
 //!
 //! The recorder brings real clusters into each [`State`], kills all their processes and archives
-//! their folders. It also reads every version of the `Group0Upgrade` that the operator writes. For
-//! each phase of the upgrade, it keeps the version in which the operator has stored the most facts.
+//! their folders. It also takes a copy of the `Group0Upgrade` whenever the operator writes the
+//! object. For each phase of the upgrade, it keeps the copy that contains the most stored facts.
 
 use crate::{
     archive,
@@ -51,7 +51,7 @@ spec:
 ";
 
 /// The CQL statements that create the recorded schema: keyspaces, types, tables, an index and a
-/// view. Some statements drop or rename columns, or drop tables and a keyspace.
+/// view. Some statements rename columns. Others drop columns, tables or a keyspace.
 const SCHEMA: [&str; 20] = [
     "CREATE KEYSPACE shop WITH replication = {'class': 'NetworkTopologyStrategy', 'datacenter1': \
      3}",

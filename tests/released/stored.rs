@@ -1,11 +1,11 @@
-//! Tests that today's programs can open clusters that former releases stored. All data must still
-//! be there, and the upgrade of each cluster must complete.
+//! Tests that the current programs can start clusters from data written by former releases. All
+//! data must still be there, and the upgrade of each cluster must complete.
 //!
-//! Each archive is the folder of a `group0-operator local` cluster after a power failure. It has
-//! the databases of the nodes, and the operator's status and template. Two text files beside it
-//! list the stored state of each node and the rows of the schema. The test starts the operator in
-//! paused mode, and compares the running nodes with these two files. Then the operator continues
-//! the upgrade.
+//! Each archive is the folder of a `group0-operator local` cluster after a power failure. It
+//! contains the databases of the nodes, and the operator's status and template. Two text files
+//! beside the archive list the stored state of each node and the rows of the schema. The test
+//! starts the operator in paused mode, and compares the running nodes with these two files. Then
+//! the operator continues the upgrade.
 
 use crate::{
     harness::{Node, WAIT_MAX, same_schema},

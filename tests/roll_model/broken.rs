@@ -1,5 +1,5 @@
-//! Tests the model checker. The operator relies on certain rules of the API server and of the
-//! nodes. Each test here deliberately switches one rule off, and the model checker must find a
+//! Tests the model checker. The operator relies on the API server and the nodes to enforce certain
+//! rules. Each test here deliberately switches one rule off, and the model checker must find a
 //! violation.
 
 use crate::{

@@ -92,9 +92,9 @@ impl Rules<'_> {
         moves
     }
 
-    /// Returns the next step of this operator. If no operator considers itself the leader, the step
-    /// is that this operator gets elected. Returns `None` if this operator is not a leader and the
-    /// other one is.
+    /// Returns the next step of this operator. If no operator considers itself the leader, the next
+    /// step is the election of this operator. Returns `None` if only the other operator considers
+    /// itself the leader.
     pub fn of_operator(&self, world: &World, number: usize) -> Option<Move> {
         let process = &world.operators[number];
         if !process.leads {

@@ -104,10 +104,10 @@ pub struct Operators {
 }
 
 impl Operators {
-    /// Creates the operators of a search. `backup` sets `spec.backup.enabled`. With
-    /// `forget_versions`, the operators do not remember the versions of the pods that they
-    /// observed, so there are fewer states. This option is valid only if the operators never
-    /// observe outdated pods.
+    /// Creates the operators for one search of the model checker. `backup` sets
+    /// `spec.backup.enabled`. With `forget_versions`, the operators do not remember the resource
+    /// versions of observed pods, so the search has fewer states. Use `forget_versions` only if the
+    /// operators never observe outdated pods.
     pub fn new(backup: bool, forget_versions: bool) -> Self {
         Self { backup, forget_versions, ..Self::default() }
     }
@@ -139,8 +139,8 @@ impl Operators {
     }
 
     /// Reads the journal from a status. Leaves out the records of progress and of unresponsive
-    /// hosts, because the operator uses them only to measure time, and time does not advance in
-    /// this model.
+    /// hosts. The operator uses these records only to measure time, which does not advance in this
+    /// model.
     fn journal(&self, status: &Group0UpgradeStatus) -> Journal {
         let mut journal = status::journal(status, seen::names());
         journal.progress = None;

@@ -114,9 +114,9 @@ fn writes_without_answer() {
     );
 }
 
-/// The operator observes a pod or its node late: it sees the state from before the last restart.
-/// The upgrade must still complete. The operator must not restart a pod until the previously
-/// restarted pod is healthy again.
+/// The operator gets outdated data about a pod or the database node in it: it sees their state from
+/// before the last restart. The upgrade must still complete. The operator must not restart a pod
+/// until the previously restarted pod is healthy again.
 #[test]
 fn outdated_observations() {
     holds(
@@ -135,8 +135,8 @@ fn outdated_observations_while_one_node_is_unhealthy() {
 }
 
 /// Another operator becomes the leader. The former leader does not notice, and may resume its work
-/// at any later time. The upgrade must still complete, and neither operator may restart a pod until
-/// the previously restarted pod is healthy again.
+/// at any later time. The upgrade must still complete. Neither operator may restart a pod until the
+/// previously restarted pod is healthy again.
 #[test]
 fn another_operator() {
     holds(

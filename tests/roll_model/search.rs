@@ -40,8 +40,8 @@ impl Search {
     }
 
     /// Whether the upgrade ends if no further fault happens after this state. The check assumes
-    /// that every stopped pod comes back, and that the operators take turns, including any paused
-    /// operator. Actions that got no answer never take effect.
+    /// that every stopped pod comes back, and that all operators, even paused ones, run in turn. It
+    /// also assumes that actions that got no answer never take effect.
     pub fn ends_well(&self, world: &World) -> bool {
         if world.broken.is_some() {
             return true;

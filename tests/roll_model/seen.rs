@@ -120,7 +120,7 @@ fn node(seen: &Seen, place: Place, view: &View) -> ObservedNode {
     }
 }
 
-/// Returns what the node `of` reports about the node `other`. In this model, `other` is always
+/// Returns what a node reports about one of its peers (`other`). In this model, the peer is always
 /// reported as up, even if it is down. The report also says that the two nodes have compared
 /// schemas, unless one of them has just started or is not ready.
 fn peer(of: &View, other: &View) -> Peer {

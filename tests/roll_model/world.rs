@@ -53,8 +53,8 @@ pub struct Setup {
     /// Whether the search begins right before the operator sends the first `Proceed`.
     pub from_no_return: bool,
     /// Whether to explore fewer states. If set, a node starts and compares schemas with its peers
-    /// in a single step, and harmless actions take effect at once. Setups without this option
-    /// verify that the result is the same.
+    /// in a single step, and harmless actions take effect at once. Other searches run without this
+    /// option, to verify that the shortcuts do not change the result.
     pub lean: bool,
     /// The rule that is switched off, to prove that the checker notices it.
     pub off: Option<Rule>,

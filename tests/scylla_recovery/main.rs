@@ -1,10 +1,10 @@
 //! Simulates ScyllaDB clusters that have lost nodes. The operator's real code carries out the
-//! recovery after a person has approved it. Meanwhile, survivors crash and take long to start, lost
-//! nodes return, removals take hours, and the operator is killed.
+//! recovery after a person has approved it. Meanwhile, survivors crash and are slow to restart, and
+//! lost nodes return. Removing a host can take hours, and the operator can be killed.
 //!
 //! Each random seed produces one cluster. `GROUP0_SCYLLA_SEEDS` sets the number of seeds. Each run
-//! counts the moments at which an operator without its safety checks would have done harm. Without
-//! such moments, a successful run would prove nothing.
+//! counts the moments at which an operator without its safety checks would have done harm. If there
+//! were no such moments, a successful run would not prove that the checks work.
 
 #![allow(clippy::unwrap_used)]
 

@@ -30,8 +30,9 @@ const HOUR: Millis = 60 * MINUTE;
 const POLL: Millis = 2 * SECOND;
 /// How long the operator waits for the answer to a request.
 const ANSWER_MAX: Millis = 5 * SECOND;
-/// How long the operator may take to notice that a supposedly lost node is alive. A recovery
-/// request sent after this time counts as harm, unless a survivor has already deleted its group.
+/// How long the operator may take to notice that a supposedly lost node is alive. If the operator
+/// still sends a recovery request after this time, the test counts the request as harmful, unless a
+/// survivor has already deleted its group.
 const NOTICED: Millis = 10 * SECOND;
 
 /// The statement by which a node that has left the recovery enters it again.
@@ -61,8 +62,8 @@ pub enum Trap {
     Killed,
 }
 
-/// A safety check of the operator that a test switches off, to prove that the check is needed. The
-/// test does so by feeding the operator false data that always passes the check.
+/// One of the operator's safety checks. A test switches it off to prove that it is needed. To
+/// switch it off, the test feeds the operator false data that always passes the check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Missing {
     /// The hosts that are declared lost never seem to be alive.
@@ -322,7 +323,7 @@ impl World {
     }
 
     /// Returns the answer of a node as the operator sees it. If a test has switched off a safety
-    /// check, replaces the data for this check, so that the check passes.
+    /// check, this function falsifies the answer so that the check passes.
     fn shown(&self, of: usize) -> Result<Database, String> {
         let mut database = self.answers[of].1.clone()?;
         let facts = &mut database.facts;

@@ -3,8 +3,8 @@
 //! is killed.
 //!
 //! Each random seed produces one cluster. `GROUP0_SCYLLA_SEEDS` sets the number of seeds. Each run
-//! counts the moments at which an operator without its safety checks would have done harm. Without
-//! such moments, a successful run would prove nothing.
+//! counts the moments at which an operator without its safety checks would have done harm. If there
+//! were no such moments, a successful run would not prove that the checks work.
 
 #![allow(clippy::unwrap_used)]
 

@@ -181,7 +181,7 @@ impl Cluster {
         join.into_iter().chain(self.repair_since.map(|_| "a repair runs".to_owned())).collect()
     }
 
-    /// Returns the facts that the node `of` reports about the cluster. Heartbeats and repairs
+    /// Returns the facts that the given node reports about the cluster. Heartbeats and repairs
     /// change quickly, so the caller adds them later, when the answer arrives at the operator.
     pub fn answer(&self, of: usize, now: Millis) -> Result<Database, String> {
         let host = &self.hosts[of];
@@ -259,7 +259,7 @@ impl Cluster {
         .collect()
     }
 
-    /// Lets the node `to` handle a request to move the topology to Raft. Returns an error if the
+    /// Lets the given node handle a request to move the topology to Raft. Returns an error if the
     /// request does permanent harm to the cluster.
     pub fn request(&mut self, to: usize, now: Millis) -> Result<(), &'static str> {
         if !self.hosts[to].is_normal(now) {

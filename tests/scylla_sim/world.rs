@@ -24,17 +24,17 @@ pub const QUIET: Millis = 240_000;
 /// most this age.
 const PROOF_MAX: Millis = 10_000;
 /// How long the operator may take to notice a danger: a dead member, a repair or a rolling restart.
-/// Its request to move the topology counts as harm only if the danger is older than this when the
-/// request arrives. The operator uses two heartbeat readings to prove that all members are alive.
-/// This proof may be up to [`PROOF_MAX`] old. The extra 4 s cover a member that dies halfway
+/// The test counts a request to move the topology as harmful only if it arrives more than this time
+/// after the danger began. The operator uses two heartbeat readings to prove that all members are
+/// alive. This proof may be up to [`PROOF_MAX`] old. The extra 4 s cover a member that dies halfway
 /// between the two readings, and so still appears alive.
 const TOO_LATE: Millis = PROOF_MAX + 4_000;
 /// When all pods are ready, the controller of the StatefulSet waits for this time before it deletes
 /// the next pod.
 const ROLL_PAUSE: Millis = 12_000;
 
-/// A safety check of the operator that a test switches off, to prove that the check is needed. In
-/// most cases the test does so by feeding the operator false data that always passes the check.
+/// One of the operator's safety checks. A test switches it off to prove that it is needed. To
+/// switch it off, the test usually feeds the operator false data that always passes the check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Missing {
     /// Every member seems to send heartbeats.
@@ -330,7 +330,7 @@ impl World {
     }
 
     /// Returns the answer of a node as the operator sees it. If a test has switched off a safety
-    /// check, replaces the data for this check, so that the check passes.
+    /// check, this function falsifies the answer so that the check passes.
     fn lie(&self, mut database: Database) -> Database {
         if self.has(Missing::Status) {
             for member in &mut database.facts.members {
@@ -507,7 +507,8 @@ impl group0_operator::act::Platform for World {
 
 impl World {
     /// Sends the request to move the topology to Raft. Like the real client in
-    /// [`group0_operator::scylla`], it first checks the node once more, on the same connection.
+    /// [`group0_operator::scylla`], this function first checks the node once more, on the
+    /// connection that then carries the request.
     async fn ask_for_topology(&mut self, node: &PodName) -> Result<(), Failure> {
         let to = usize::try_from(node.ordinal).unwrap();
         let host = &self.cluster.hosts[to];

@@ -36,8 +36,9 @@ pub struct Administrator {
     statuses: Statuses,
     /// The node that is being restarted, and since when.
     restarting: Option<(Pid, Duration)>,
-    /// The time at which the script began to wait for all nodes to be healthy before the next
-    /// restart. If the wait lasts too long, the script restarts the next node anyway.
+    /// Before each restart, the script waits for all nodes to be healthy. This is the time at which
+    /// the current wait began. If the wait lasts too long, the script restarts the next node
+    /// anyway.
     waiting_since: Option<Duration>,
     asked: BTreeMap<u64, Pid>,
     token: u64,

@@ -1,10 +1,10 @@
 //! Simulates clients that change the schema. Each client has its own keyspace, makes one change
 //! after another, and remembers the replies.
 //!
-//! Before the upgrade, changes made on different nodes have no order, so each client uses only its
-//! own node. One client is different: it waits for nodes to complete the upgrade, and then uses any
-//! node that has completed it. Every reply, and the final schema, must agree with what the client
-//! can expect ([`PossibleSchemas`]).
+//! Before the upgrade, changes made on different nodes have no order, so each client always uses
+//! the same node. One client is different: it sends its requests to any node that has completed the
+//! upgrade, and waits while there is none. Every reply, and the final schema, must agree with what
+//! the client can expect ([`PossibleSchemas`]).
 
 use crate::{
     dice::Dice,

@@ -6,8 +6,9 @@ use std::time::Duration;
 
 /// The time on a correct wall clock at the beginning of a run.
 const EPOCH: Micros = Micros(1_800_000_000_000_000);
-/// The maximum drift of a simulated clock, in parts per million (ppm). A quartz clock drifts by up
-/// to 100 ppm, and by up to 500 ppm while the host corrects it gradually (slewing).
+/// The maximum drift of a simulated clock, in parts per million (ppm). A quartz clock normally
+/// drifts by up to 100 ppm. While the operating system corrects it gradually (slewing), the drift
+/// can reach 500 ppm.
 const DRIFT_PPM_MAX: u64 = 500;
 
 /// The clocks of one host. A process measures time from its own start.

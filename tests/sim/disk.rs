@@ -1,10 +1,10 @@
 //! The simulated disk of a node. Its content survives when the node's process dies. Transactions
-//! are atomic, even in a crash. A crash may lose the latest transactions if their sync was
-//! deferred.
+//! are atomic, even in a crash. A crash may lose the latest transactions if they have not been
+//! synced to disk yet.
 //!
 //! Most disks store the tables in a map in memory. The other disks use the redb database, like a
-//! real node. There, redb runs on simulated storage that may lose unsynced writes in a crash. Such
-//! a disk also keeps a map of the rows that redb must still contain.
+//! real node. On these disks, redb runs on simulated storage that may lose unsynced writes in a
+//! crash. Such a disk also keeps the expected rows in a map, to check the content of redb.
 
 use crate::{dice::Dice, storage::SimulatedStorage};
 use group0_core::io::{Image, Persist, Table, Write};
@@ -70,8 +70,8 @@ impl Store {
     }
 
     /// Simulates a crash of the process. `during` is the transaction that was being written, if
-    /// any. The transactions that are not yet synced, including `during`, survive up to a random
-    /// point, and the later ones are lost. Returns how many of these transactions survive.
+    /// any. This transaction and the other unsynced ones survive up to a random point in their
+    /// sequence, and the later ones are lost. Returns how many unsynced transactions survive.
     pub fn crash(&mut self, during: Option<&Persist>, dice: &mut Dice) -> Result<usize, String> {
         let deferred = std::mem::take(&mut self.deferred);
         let open = deferred.iter().chain(during);

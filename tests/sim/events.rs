@@ -1,6 +1,6 @@
-//! Counts named events during a run, such as a crash or a recovery. A run in which nothing goes
-//! wrong proves nothing. So when many random seeds are run, each required event must occur at least
-//! once.
+//! Counts named events during a run, such as a crash or a recovery. The counts prove that the
+//! simulation really reaches these situations. When many random seeds are run, each required event
+//! must occur at least once.
 
 use group0_core::io::Point;
 use std::collections::BTreeMap;

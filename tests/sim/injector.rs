@@ -1,5 +1,5 @@
-//! Draws the faults of a run, and the times at which they occur. Some occur at any time, others
-//! right after a node or an operator has stored something.
+//! Randomly chooses the faults of a run, and the times at which they occur. Some faults occur at
+//! arbitrary times. Others occur right after a node or an operator has stored something.
 
 use crate::{
     dice::{CERTAIN, Dice},
@@ -102,9 +102,9 @@ impl Injector {
         schedule
     }
 
-    /// Sometimes returns a fault, and the delay after which it occurs. Called right after the node
-    /// `at` has stored a step of a procedure. Also called after each action of an operator; `at` is
-    /// then the first node.
+    /// Sometimes returns a fault, and the delay after which it occurs. Called right after the given
+    /// node has stored a step of a procedure. Also called after each action of an operator, with
+    /// the cluster's first node as the argument.
     pub fn aim(&mut self, at: Pid) -> Option<(Duration, Injection)> {
         if self.kinds.is_empty() || !self.dice.chance(self.aimed) {
             return None;

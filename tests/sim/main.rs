@@ -1,5 +1,5 @@
-//! Simulates whole clusters. The real code of nodes and operators runs on simulated clocks, disks
-//! and networks, in which random faults occur. The simulation is deterministic.
+//! Simulates whole clusters. The real code of nodes and operators runs with simulated clocks, disks
+//! and networks, which fail at random. The simulation is deterministic.
 //!
 //! A random seed determines a run: the same seed gives the same log, byte for byte.
 //! `make sim SEEDS=n` runs many seeds. `SEED=n` runs one, and `LOG=1` prints its log. If a seed

@@ -122,7 +122,7 @@ impl Task {
         match &mut self.kind {
             // The node has sent no status for a long time. It may have recorded its departure from
             // the cluster, and then crashed before informing its peers. Such a node never starts
-            // again, so another node must remove it.
+            // again and cannot finish its departure, so another node must remove it.
             TaskKind::Decommission if *received_at + DEAD_AFTER < now => Some(TaskAction::Order(
                 0,
                 AdminRequest::RemoveNode { order: None, host: status.host, ignore: vec![] },
@@ -192,7 +192,7 @@ fn recover(
         RecoveryProgress::ToStore => return Some(cql(node, ENTER)),
         // Isolate the node until well after it has left recovery mode. Its peers then do not
         // receive the schema changes that it makes in this mode. So the node itself must submit
-        // them to group 0 when it returns.
+        // these changes to group 0 when the isolation ends.
         RecoveryProgress::Stored(before) if status.generation > before && is_there => {
             *progress = RecoveryProgress::InRecovery(now + stay);
             return Some(TaskAction::Isolate(node, stay * 2));

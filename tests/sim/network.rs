@@ -288,9 +288,9 @@ impl Network {
         }
     }
 
-    /// Returns the time at which a request or an answer reaches the process `to`, or `None` if it
-    /// gets lost. After a loss, the caller either notices a broken connection, or notices nothing
-    /// until its timeout.
+    /// Returns the time at which a request or an answer reaches the receiving process, or `None` if
+    /// the message gets lost. After a loss, the caller either notices a broken connection, or
+    /// notices nothing until its timeout.
     fn leg(
         &mut self,
         from: Pid,
@@ -314,8 +314,8 @@ impl Network {
         Some(now + self.delay(from, to, faults_occur))
     }
 
-    /// Delivers a request to the process that currently has the address `to`, even if the caller no
-    /// longer waits for the answer.
+    /// Delivers a request to the process that currently has the destination address, even if the
+    /// caller is no longer waiting for the answer.
     ///
     /// Requests from CQL clients are an exception, because such a client keeps a connection to one
     /// process. If another process has the address now, the connection breaks, so that no change
@@ -441,7 +441,7 @@ impl Network {
         self.fail(exchange_id, Duration::ZERO, CallError::Aborted { sent }, context);
     }
 
-    /// Whether a request left its sender before the sender gave up waiting for the answer. A
+    /// Whether a request was actually sent before its caller stopped waiting for the answer. A
     /// request that has arrived was certainly sent. For any other request this function decides at
     /// random. If the request was not sent, it will never arrive.
     fn was_sent(&mut self, exchange_id: ExchangeId, has_arrived: bool) -> bool {

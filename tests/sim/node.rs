@@ -60,8 +60,8 @@ pub struct NodeKill {
     pub after: bool,
 }
 
-/// Returns the name under which the simulator counts the recovery steps that this node stores. They
-/// are counted only in fixed scenarios with a planned loss of nodes.
+/// Returns the name of the counter for the recovery steps that this node stores. The simulator
+/// counts these steps only in fixed scenarios with a planned loss of nodes.
 pub fn recovery_write(node: Pid) -> String {
     format!("write of a recovery at n{}", node + 1)
 }
@@ -89,9 +89,9 @@ pub struct NodeProcess {
     former: Option<HostId>,
     /// The last host here.
     last: Option<HostId>,
-    /// The procedure steps at which the node has crashed. The flag says whether the step was
-    /// already durable. The node crashes only once for each such pair, because a second crash there
-    /// would add little.
+    /// The procedure steps at which the node has crashed. The boolean says whether the step was
+    /// already durable. The node crashes only once for each such pair, because a second crash at
+    /// the same point would test little that is new.
     crashed_at: BTreeSet<(Point, bool)>,
     /// Until this time, the node reports the release [`NEWER`].
     pub newer_until: Duration,
@@ -696,7 +696,8 @@ fn parcel(send: Send) -> Parcel {
 
 /// Whether this transaction, which handles a client's request, changes the schema outside of
 /// group 0. Returns `false` if the transaction also applies a command of group 0, because the
-/// schema change then comes from that command. This case occurs only if the node is the only voter.
+/// schema change then comes from that command. One transaction can handle the request and apply a
+/// command only if the node is the sole voter.
 fn writes_schema_itself(persist: &Persist) -> bool {
     let of_schema = |write: &Write| {
         let (Write::Put(table, ..) | Write::Delete(table, _) | Write::DeleteRange(table, ..)) =

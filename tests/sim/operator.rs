@@ -1,9 +1,9 @@
 //! Runs the operator's real `reconcile` as a simulated process. All its requests go over the
-//! simulated network, and the process may die at any of them.
+//! simulated network, and the process may die during any request.
 //!
 //! A reconcile is one Rust future, which continues whenever an answer arrives. If the process dies,
-//! the future is dropped at that point. Independently of reconciles, the process watches and
-//! regularly polls the status of every node. It also renews its lease.
+//! the future is dropped at that point. Independently of reconciles, the process watches the status
+//! of every node, and also polls it regularly. It also renews its lease.
 
 use crate::{
     clock::Clock,
@@ -65,9 +65,10 @@ pub struct OperatorProcess {
     kill: Option<OperatorKill>,
     /// The number of actions so far.
     acts: u32,
-    /// The recent actions. Set only in fixed scenarios with a planned loss of nodes. `kills.rs`
-    /// repeats these scenarios and kills the operator at a different action each time. An action
-    /// that only repeats a recent one is not counted, because a kill there would show nothing new.
+    /// The operator's recent actions. Set only in fixed scenarios with a planned loss of nodes.
+    /// `kills.rs` reruns these scenarios and kills the operator at a different action each time. It
+    /// skips an action that merely repeats a recent one, because a kill there would show nothing
+    /// new.
     repeated: Option<Repeated>,
     complete: bool,
 }

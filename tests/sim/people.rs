@@ -175,9 +175,9 @@ impl People {
         }
     }
 
-    /// Returns the planned loss of nodes if it is due now. A loss is planned either for the middle
-    /// of the upgrade or for after it. A loss planned for the middle is dropped if the upgrade
-    /// completes first.
+    /// Returns the planned loss of nodes if it is due now. A loss is planned to happen either
+    /// during the upgrade or after it. In the first case, the loss is cancelled if the upgrade
+    /// completes before the loss is due.
     fn due_disaster(&mut self, phase: Phase) -> Option<Disaster> {
         let disaster = self.disaster.take()?;
         match (phase, disaster.is_early) {
@@ -246,8 +246,8 @@ impl People {
     /// hosts, so no recovery is needed.
     fn replace_lost(&mut self, moment: Moment<'_>, status: &Group0UpgradeStatus, out: &mut Outbox) {
         // Identify lost hosts by their ids, because other hosts may run in their pods by now. Ask a
-        // random node to remove the lost hosts. This node may be down, so people repeat the
-        // request.
+        // random node to remove the lost hosts. The chosen node may be down, so the simulated
+        // people repeat the request.
         let is_named =
             |host: &str| status.stall.as_ref().is_some_and(|stall| stall.evidence.contains(host));
         let is_lost = |host: &&UnresponsiveHostStatus| {
@@ -269,9 +269,9 @@ impl People {
         }
     }
 
-    /// Declares lost hosts dead in the spec of the `Group0Upgrade`. People know which machines are
-    /// destroyed, even if the cluster has forgotten the hosts on them. As long as a lost host may
-    /// still return, people declare nothing.
+    /// Declares lost hosts dead in the spec of the `Group0Upgrade`. The simulated people know which
+    /// machines were destroyed, even if the cluster has forgotten the hosts that ran on them. They
+    /// declare no host dead while a lost host may still return.
     fn confirm_dead(&self, spec: &mut Group0UpgradeSpec, status: &Group0UpgradeStatus) {
         if self.follow_ups.iter().any(|(_, change)| matches!(change, ManualChange::Return(_))) {
             return;

@@ -3,8 +3,9 @@
 //!
 //! If the outcome of a change is unknown, the change may take effect at any later time, or never.
 //! For example, it may sit in the log of a leader without a majority, or wait at a paused node.
-//! This uncertainty ends when the same client succeeds with a change that began at least
-//! [`LATE_EFFECT_MAX`] after the uncertain one. The earlier change can then no longer take effect.
+//! This uncertainty ends when a later change of the same client succeeds. The later change must
+//! have begun at least [`LATE_EFFECT_MAX`] after the uncertain one. The earlier change can then no
+//! longer take effect.
 
 use crate::history::Reply;
 use std::{
@@ -14,8 +15,8 @@ use std::{
 };
 
 /// The longest time that a client's request can be delayed before it enters a log of group 0. It is
-/// a little more than the sum of the client's timeout, the longest random pause of a process, and
-/// the node's own timeout.
+/// a little more than the sum of three durations: the client's timeout, the longest random pause of
+/// a process, and the node's own timeout.
 const LATE_EFFECT_MAX: Duration = Duration::from_secs(40);
 
 /// The tables by number, each with the numbers of its columns. `None` while the keyspace does not
@@ -106,10 +107,10 @@ impl Change {
         Effect::Changes(Some(after))
     }
 
-    /// Merges two definitions of the same table. This change creates the first definition on one
-    /// node, and `tables` contains the second, from another node. The merged table has the columns
-    /// of both. Returns `None` if this change creates no table, if `tables` lacks the table, or if
-    /// the merge changes nothing.
+    /// Merges two definitions of the same table. One definition comes from this change (`self`),
+    /// which creates the table on one node. The other definition is in `tables`, and comes from
+    /// another node. The merged table has the columns of both. Returns `None` if this change
+    /// creates no table, if `tables` lacks the table, or if the merge changes nothing.
     fn merged_with(self, tables: &Tables) -> Option<Tables> {
         let (Self::Create { table, column, .. }, Some(tables)) = (self, tables) else {
             return None;
@@ -142,9 +143,9 @@ pub struct PossibleSchemas {
     possible: BTreeSet<Possibility>,
     /// Changes of unknown outcome, each with the time at which it began.
     unknown: Vec<(Change, Duration)>,
-    /// Whether a node may be in recovery for a while in this run. Such a node changes its schema
-    /// locally, without group 0. When it leaves recovery, its changes are merged with those that
-    /// were made through group 0 meanwhile.
+    /// Whether this run may put a node into recovery mode for a while. Such a node changes its
+    /// schema locally, without group 0. When it leaves recovery, its changes are merged with those
+    /// that were made through group 0 meanwhile.
     merges: bool,
 }
 

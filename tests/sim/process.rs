@@ -1,9 +1,10 @@
 //! Defines what a simulated process is. A process receives messages and events, and leaves its
 //! effects in an outbox.
 //!
-//! Processes are nodes, clients, operators and others. They communicate only by messages over the
-//! simulated network, which take time and may get lost. No process calls another one directly. So
-//! when a process dies, the only effects that remain are those that it has already sent.
+//! Processes are nodes, clients, operators and others. They communicate only over the simulated
+//! network, where messages take time and may get lost. No process calls another one directly. So
+//! when a process dies, it can affect other processes only through the messages that it has already
+//! sent.
 
 use crate::{
     clock::Clock,

@@ -1,5 +1,5 @@
-//! Runs many random seeds on all cores. For a seed that fails, searches for the smallest world in
-//! which it still fails.
+//! Runs many random seeds on all cores. For a seed that fails, searches for the smallest simulated
+//! cluster in which it still fails.
 
 use crate::{
     events::Events,

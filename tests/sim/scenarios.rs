@@ -211,9 +211,10 @@ fn of_nodes() -> Vec<Scenario> {
         vec![fault(After::Taken(1), Duration::from_millis(200), Injection::Pause(0, seconds(14)))],
         |outcome| each_once(outcome).and_then(|()| apart(outcome, seconds(14))),
     );
-    // Let the operator wait five seconds between two restarts. By then it has noticed that a node
-    // is paused, and must not restart another one. After a longer wait, the paused node would have
-    // missed its deadline `podReady`, and the operator would rightly restart it first.
+    // Let the operator wait five seconds between two restarts. After this time it has noticed the
+    // paused node, and must not restart any other node. With a longer wait, the paused node would
+    // miss the `podReady` deadline. The operator would then be right to restart the paused node
+    // first.
     unrelated.setup.between = 5;
     vec![
         unrelated,
@@ -273,9 +274,9 @@ fn of_networks() -> Vec<Scenario> {
     let cut =
         |from, to| fault(After::Taken(3), Duration::ZERO, Injection::Cut(from, to, seconds(90)));
     let complete = first("phase Complete");
-    // The nodes are far apart, so messages between them take long. A client can therefore change
-    // the schema of one node at a critical moment. At this moment, the node has pulled the schema
-    // for the last time, but still accepts changes through gossip.
+    // There is a critical interval in which a node has already pulled the schema for the last time,
+    // but still accepts changes through gossip. Here the nodes are far apart, and their slow
+    // messages prolong this interval. A client can therefore change the node's schema within it.
     let late_change = |node| Step {
         after: first("phase Forming"),
         delay: Duration::from_millis(400),

@@ -202,10 +202,10 @@ impl Setup {
     /// A quiet world with this number of nodes, in which only the nodes in `lost` are lost.
     pub fn with_loss(seed: u64, nodes: usize, lost: Vec<usize>, is_early: bool) -> Self {
         let planned_loss = Some(Disaster { lost, is_early, another: None, returns: None });
-        // If nodes are to be lost during the upgrade, `Sites` puts the nodes far apart, which slows
-        // the upgrade enough for the loss to hit it. If they are lost after the upgrade, people
-        // must approve the recovery. `Disaster` ensures this: without it, the simulated people ask
-        // for an automatic recovery.
+        // For a loss during the upgrade, enable `Sites`. It puts the nodes far apart, so that the
+        // upgrade is still running when they are lost. For a loss after the upgrade, enable
+        // `Disaster`, so that the simulated people approve the recovery. Without `Disaster`, they
+        // would ask for an automatic recovery.
         let unusual: &[Fault] = if is_early { &[Fault::Sites] } else { &[Fault::Disaster] };
         Self { nodes, planned_loss, ..Self::quiet(seed, 1, unusual, None) }
     }
@@ -251,8 +251,8 @@ impl Setup {
     }
 
     /// Returns the node that people decommission in this run, if any. It is always the last node of
-    /// a cluster with more than three nodes. Few runs decommission a node, because the client of
-    /// that node then cannot make all its schema changes.
+    /// a cluster with more than three nodes. Decommissions are kept rare, because a client that
+    /// uses the decommissioned node cannot make all its schema changes.
     pub fn leaver(&self) -> Option<usize> {
         let may = self.up_to(Fault::Leave, 100) > 50 && self.may_lose_one();
         may.then(|| self.nodes - 1)

@@ -1,5 +1,6 @@
-//! Simulates the storage under the database redb. After a power failure, all synced data is still
-//! there. Of the data that was written but not synced, some sectors are there and others are not.
+//! Simulates the storage on which the redb database runs. After a power failure, all synced data is
+//! still there. Of the data that was written but not synced, some sectors are there and others are
+//! not.
 
 use crate::dice::Dice;
 use redb::StorageBackend;
@@ -44,9 +45,9 @@ impl SimulatedStorage {
         self.state(|state| state.dead = true);
     }
 
-    /// Makes the storage available again after a crash. If only the process had died, all written
-    /// data is there. After a power failure, each sector that was not synced has either its old or
-    /// its new content.
+    /// Makes the storage available again after a crash. After a crash of the process alone, all
+    /// written data is still there. After a power failure, each sector that was not synced has
+    /// either its old or its new content.
     pub fn revive(&self, dice: &mut Dice) {
         let lost_power = dice.coin();
         self.state(|state| {

@@ -1,6 +1,6 @@
 //! Compares `group0-node` with ScyllaDB 6.0.4, which it can imitate. Requests to ScyllaDB were
 //! recorded together with its answers. The test sends the same requests to a `group0-node`. Every
-//! difference between the answers must have a reason.
+//! difference between the answers must be listed in this file, with its reason.
 
 #[path = "../harness/mod.rs"]
 mod harness;

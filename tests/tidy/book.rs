@@ -1,5 +1,6 @@
-//! Checks that the manual can be built as a book. The summary must list every page, no link may
-//! lead to a file outside the book, and every page that a message or an alert names must exist.
+//! Checks that the manual can be built as a book. Its table of contents must list every page, and
+//! no link may lead to a file outside the book. Every page named in a message or an alert must
+//! exist.
 
 use crate::{
     dead::{folder_of, join},

@@ -1,5 +1,5 @@
-//! Finds circular imports between the modules of the planner. If there are none, people can
-//! understand a module without the modules that import it.
+//! Finds circular imports between the modules of the planner. Without such cycles, a reader can
+//! understand a module without reading the modules that import it.
 //!
 //! An import of a re-exported name counts as an import from the module that defines the name.
 

@@ -97,9 +97,9 @@ const OF_THE_CHART: [&str; 14] = [
     "workdir",
 ];
 
-/// Compares the configuration keys of a node with the keys that the chart accepts in its value
-/// `config`. Returns a complaint for each key that is in only one of the two sets. The node's keys
-/// listed in [`OF_THE_CHART`] are left out.
+/// Compares the configuration keys of a node with the keys that the Helm chart accepts under
+/// `config` in its values. Returns a complaint for each key that is in only one of the two sets.
+/// The node's keys listed in [`OF_THE_CHART`] are left out.
 pub fn differing_chart_keys(source: &str, schema: &str) -> Vec<String> {
     let taken = schema
         .split_once("\"propertyNames\": {\"enum\": [")
@@ -126,9 +126,9 @@ fn keys(source: &str) -> BTreeSet<&str> {
     inside.split('"').skip(1).step_by(2).collect()
 }
 
-/// Returns complaints about metrics that exist only in the sources or only in the document. In the
-/// document, the name of a metric may end with a suffix that Prometheus adds, such as `_seconds` or
-/// `_total`.
+/// Returns a complaint for each metric that is in the source code but not in the document, or the
+/// other way round. In the document, the name of a metric may end with a suffix that Prometheus
+/// adds, such as `_seconds` or `_total`.
 pub fn differing_metrics(sources: &[&str], path: &str, text: &str) -> Vec<String> {
     let registered: Vec<String> = sources.iter().flat_map(|source| metrics(source)).collect();
     let told: Vec<&str> = text

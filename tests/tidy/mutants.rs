@@ -1,10 +1,10 @@
-//! Checks that the patches in `tests/mutants`, which plant bugs, still apply. Verifying that each
-//! bug is caught by a test is slow, and is left to `make mutants`.
+//! Checks that the patches in `tests/mutants` still apply. Each patch injects a bug on purpose.
+//! Verifying that each bug is caught by a test is slow, and is left to `make mutants`.
 
 use crate::source::root;
 use std::{fs, path::Path, process::Command};
 
-/// Returns complaints about patches that do not apply, or that do not say which bug they plant and
+/// Returns complaints about patches that do not apply, or that do not say which bug they inject and
 /// which test catches it.
 pub fn stale() -> Vec<String> {
     let folder = root().join("tests/mutants");

@@ -1,5 +1,5 @@
-//! Checks the documentation: each piece of inline code must end on its line, and every link must
-//! lead to an existing file and heading.
+//! Checks the documentation: inline code must not span a line break, and every link must lead to an
+//! existing file and heading.
 
 use crate::dead::{folder_of, join};
 use std::collections::{BTreeMap, BTreeSet};

@@ -86,8 +86,8 @@ pub fn incomplete(table: &str, paths: &BTreeSet<String>) -> Vec<String> {
         .collect()
 }
 
-/// Returns which test a row lacks, if any. The cells are: the failure, what this operator does
-/// instead, the tests of the planner, and the tests in the simulator.
+/// Returns which test a row lacks, if any. The row's cells are, in order: another operator's
+/// failure, how this operator avoids it, the planner tests, and the simulator tests.
 fn unshown(cells: &[&str]) -> Option<&'static str> {
     let [_, _, planner, simulator, ..] = cells else { return Some("lacks columns") };
     let is_simulated = named(simulator).chain(quoted(simulator)).next().is_some()

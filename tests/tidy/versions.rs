@@ -1,5 +1,5 @@
-//! Checks that the version in `Cargo.toml` also appears in the charts and in the client that tests
-//! the charts. The charts use the version in their image names.
+//! Checks that the version in `Cargo.toml` also appears in the Helm charts and in the client of the
+//! end-to-end tests. The charts use the version in their image names.
 
 /// The files that contain the version, each with the text before the version.
 pub const NAMED: [(&str, &str); 6] = [

@@ -66,9 +66,10 @@ impl World {
         }
     }
 
-    /// Changes a field of a StatefulSet, as a person or Helm would. Three special fields change
-    /// only what the operator observes: `older` shows an older version, `stale` shows data that is
-    /// `value` seconds old, and `unknown` makes the StatefulSet unreadable.
+    /// Changes a field of a StatefulSet, as a person or Helm would. Three special values of `field`
+    /// change only what the operator observes. With `older`, it sees an older resource version.
+    /// With `stale`, it sees data that is `value` seconds old. With `unknown`, it cannot read the
+    /// StatefulSet.
     pub fn change_set(&mut self, name: &str, field: &str, value: &str) {
         if field == "stale" {
             let rack =

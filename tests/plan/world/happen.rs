@@ -135,8 +135,8 @@ impl World {
         self.view(node).node = Part::Unknown(why);
     }
 
-    /// Makes a node unreachable and deletes its Kubernetes node. All nodes that still answer then
-    /// report the unreachable one as down.
+    /// Makes a database node unreachable, and deletes the Kubernetes node that it runs on. From
+    /// then on, the database nodes that still answer report it as down.
     fn cut_off(&mut self, name: &str) {
         let cut_off = host(&self.name(name));
         self.pod(name).kubernetes_node = KubernetesNode::Deleted;

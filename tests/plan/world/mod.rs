@@ -1,7 +1,7 @@
-//! Simulates a minimal cluster for the transcripts that test the planner. Nodes are plain values,
-//! which change only by the commands of a transcript. The module `edit` implements the commands for
-//! what people do, and `happen` the commands for events on a node. `recover` implements the effects
-//! of a recovery.
+//! Simulates a minimal cluster for the planner's test scripts, which are called transcripts. Nodes
+//! are plain values that only the commands of a transcript can change. The module `edit` implements
+//! the commands for what people do. `happen` implements the commands for events on a node.
+//! `recover` implements the effects of a recovery.
 
 mod edit;
 mod happen;
@@ -206,9 +206,9 @@ impl World {
         panic!("the planner still plans actions after 100 plans:\n{text}");
     }
 
-    /// Runs the planner and carries out its actions, until a certain action or blocker comes next.
-    /// `next` is the code of the blocker, or the name of the action. An action's name may be
-    /// followed by a node's name. Prints nothing.
+    /// Runs the planner and carries out its actions. Stops when the planner reports the given
+    /// blocker, or just before it would carry out the given action. `next` is the blocker's code,
+    /// or the action's name, optionally followed by a node's name. Prints nothing.
     fn until(&mut self, next: &str) {
         let is_next = |action: &Action| {
             let node = action.pod().map_or("", |pod| pod.name.as_str());

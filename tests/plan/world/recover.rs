@@ -19,9 +19,9 @@ use std::{
 pub const NEW_GROUP: GroupId = GroupId::of(0x601);
 
 impl World {
-    /// Sends a request for the next step of a recovery to a survivor. The survivor accepts or
-    /// refuses the request just as a real node would. Panics if the survivor refuses the request,
-    /// because the planner must not send such a request.
+    /// Asks a survivor to perform the next step of a recovery. The survivor accepts or refuses the
+    /// request just as a real node would. Panics if the survivor refuses the request, because the
+    /// planner must not send such a request.
     pub fn recover(&mut self, name: &str, number: u64, verb: RecoveryStep) {
         let plan = self.journal.recovery.as_ref().map(|recovery| recovery.plan.clone());
         let node = self.node(name);
@@ -168,8 +168,8 @@ impl World {
         }
     }
 
-    /// Removes a host from the cluster at the request of the node `by`. If `by` is in recovery,
-    /// only `by` forgets the host. Otherwise all nodes remove the host permanently.
+    /// Lets the named node remove a host from the cluster. If this node is in recovery mode, it is
+    /// the only one that forgets the host. Otherwise all nodes remove the host permanently.
     pub fn remove_host(&mut self, by: &str, host: HostId) {
         if self.node(by).evidence.in_recovery {
             self.node(by).peers.remove(&host);

@@ -58,8 +58,9 @@ fn read(text: &str) -> Surface {
     surface
 }
 
-/// Returns a complaint for each name that the release had and that no longer exists. Also complains
-/// if a command or field of the release now requires an additional argument or subfield.
+/// Returns a complaint for each name of the former release that no longer exists. Also complains if
+/// one of that release's commands now requires an additional argument, or one of its fields an
+/// additional subfield.
 fn broken(commit: &str, released: &Surface, today: &Surface) -> Vec<String> {
     let none = BTreeSet::new();
     let mut complaints = Vec::new();

@@ -1,4 +1,4 @@
-//! Checks that every node applies each command of group 0 once, and that all nodes apply the
+//! Checks that every node applies each command of group 0 only once, and that all nodes apply the
 //! commands in the same order. The command history of a slower node must therefore be a prefix of
 //! the history of a faster node.
 

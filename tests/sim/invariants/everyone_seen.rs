@@ -17,9 +17,9 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct EveryoneSeen {
     /// The greatest upgrade state that each host has reached in its present group.
     states: BTreeMap<HostId, UpgradeState>,
-    /// Hosts that were in recovery and are still in the same group. Such a host may have changed
-    /// its schema locally, and submits these changes to group 0 later. The check therefore ignores
-    /// its schema rows.
+    /// Hosts that have been in recovery mode, and still belong to the same group as before. Such a
+    /// host may have changed its schema locally, and submits these changes to group 0 later. The
+    /// check therefore ignores its schema rows.
     recovered: BTreeSet<HostId>,
     /// Hosts that have forgotten their group. In the next group, their upgrade state begins anew.
     forgetful: BTreeSet<HostId>,

@@ -21,8 +21,9 @@ use std::{
 
 #[derive(Default)]
 pub struct Linear {
-    /// The history of each group: the rows of `system.group0_history`, from the node that stored
-    /// them first. Another invariant checks that the other nodes store the same rows.
+    /// The history of each group, which consists of the rows of `system.group0_history`. Each row
+    /// is taken from the first node that stored it. Another invariant checks that the other nodes
+    /// store the same rows.
     orders: BTreeMap<GroupId, BTreeMap<Vec<u8>, Vec<u8>>>,
     /// The groups that have a history, and whether each of them began with an empty schema.
     groups: Vec<(GroupId, bool)>,
@@ -49,8 +50,8 @@ impl Linear {
     }
 
     /// Checks the replies to clients against the history of one group. A group that was founded by
-    /// a recovery begins with a schema that its history does not explain. For such a group, replies
-    /// that depend on this schema are not checked.
+    /// a recovery inherits a schema, and its history does not show how this schema was created. For
+    /// such a group, replies that depend on the inherited schema are not checked.
     fn judge(&self, group: GroupId, begins_with_nothing: bool) -> Verdict {
         let rows = self
             .orders

@@ -1,6 +1,6 @@
-//! The invariants of the simulated cluster, one in each file. An invariant can check three things:
-//! every durable transaction of a node, every action of an operator after it has taken effect, and
-//! the state at the end of the run.
+//! The invariants of the simulated cluster, one in each file. An invariant can run its check at
+//! three points: after a node's transaction is durable, after an operator's action has taken
+//! effect, and at the end of the run.
 
 mod act;
 mod applied_once;
@@ -177,7 +177,7 @@ pub trait Invariant: Send {
     /// Records an operation of a client.
     fn on_operation(&mut self, _operation: &Operation, _events: &mut Events) {}
     /// Checks the state at the end of a run, when all nodes have completed the upgrade and no
-    /// change is in progress. `schemas` has the name and the schema rows of each node.
+    /// change is in progress. `schemas` contains the name and the schema rows of each node.
     fn at_end(&mut self, _schemas: &[(String, Rows)], _events: &mut Events) -> Verdict {
         Ok(())
     }

@@ -1,8 +1,8 @@
 //! Checks that an operator restarts one node at a time. After restarting a node, the operator must
 //! wait for it to come back before restarting another node that serves clients.
 //!
-//! The operator may always evict a pod that serves no clients. What it may do until this pod is
-//! ready again depends on the pod:
+//! The operator may always evict a pod that serves no clients. Until this pod is ready again, one
+//! of two rules applies:
 //!
 //! * If the pod already matched the template of its StatefulSet, the check ignores the eviction,
 //!   and the operator may restart any other node.

@@ -2,9 +2,9 @@
 //! `synchronize`, and then to `use_post_raft_procedures`. A node that is alone in its group may
 //! pass through all states in one transaction, because no other node has to see them.
 //!
-//! A node enters `recovery` only if a person or a recovery plan orders it. Afterwards the node
-//! returns to its previous state. If it had already completed the upgrade, it returns to
-//! `synchronize` instead. A node that has deleted its group begins the upgrade again.
+//! A node enters `recovery` only at a person's request or as part of a recovery plan. Afterwards
+//! the node returns to its previous upgrade state. If it had already completed the upgrade, it
+//! returns to `synchronize` instead. A node that has deleted its group begins the upgrade again.
 
 use super::{Invariant, Turn, Verdict};
 use crate::events::Events;

@@ -5,8 +5,8 @@
 //! replace its lost members. A group still works if a majority of its voters have survived and have
 //! completed the upgrade.
 //!
-//! Manual recoveries are not checked. A joining node that leaves one group for another is not
-//! checked either, because no recovery plan orders that.
+//! Manual recoveries are not checked. The check also ignores a joining node that switches from one
+//! group to another, because this switch is not part of a recovery plan.
 
 use super::{Act, ClusterState, Invariant, Turn, Verdict};
 use crate::events::Events;

@@ -25,8 +25,8 @@ impl Invariant for Paused {
         let now =
             object.status.as_ref().map(|status| status.intents.as_slice()).unwrap_or_default();
         // If the operator finds no journal, it assumes that an action of an earlier operator may
-        // still take effect, and records an intent for this action. This intent does not begin an
-        // action, so it is allowed.
+        // still take effect, and records an intent for this action. The operator begins no action
+        // with this intent, so the intent is allowed even during a pause.
         let is_presumed = |intent: &IntentStatus| {
             intent.version == 0 && ["Recreate", "UnsetFlag"].contains(&intent.verb.as_str())
         };

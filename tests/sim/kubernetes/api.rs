@@ -1,6 +1,6 @@
 //! The requests to the simulated API server, and its answers. When an operator changes an object,
-//! the request includes a precondition: the version or the UID that the operator has read. The API
-//! server refuses the change if the object no longer matches. Changes by people have no
+//! the request includes a precondition: the resource version or the UID that the operator has read.
+//! The API server refuses the change if the object no longer matches. Changes by people have no
 //! precondition.
 
 use crate::process::Pid;

@@ -1,7 +1,7 @@
 //! Simulates the parts of Kubernetes on which the operator depends. The objects are the
 //! `Group0Upgrade`, StatefulSets (with the policies `OnDelete` and `Parallel`), their pods, a
 //! disruption budget and a lease. Caches may return old versions of objects. The simulated API
-//! server never fails, but the network to it may.
+//! server never fails, but the network connection to it can fail.
 //!
 //! [`api`] defines the requests. [`object`] stores the `Group0Upgrade`. [`past`] keeps the old
 //! versions that caches return. [`pods`] simulates the StatefulSet controller and the kubelets.

@@ -20,8 +20,8 @@ impl<T: Clone> Past<T> {
         &self.versions[self.versions.len() - 1].1
     }
 
-    /// Stores a new current value. Deletes the values that were replaced before the time
-    /// `forgotten`, because no cache returns values that old.
+    /// Stores a new current value. Deletes the values that were replaced before the cutoff time
+    /// (`forgotten`), because no cache returns values that old.
     pub fn put(&mut self, now: Duration, value: T, forgotten: Duration) {
         self.versions.push((now, value));
         let first = self.versions.iter().rposition(|(at, _)| *at <= forgotten).unwrap_or_default();

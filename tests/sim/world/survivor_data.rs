@@ -1,6 +1,6 @@
-//! Reads the data that a recovery must not lose. This is each survivor's schema rows, plus the
-//! committed commands in its log that it has not applied yet. The data is read from the survivors'
-//! disks, so it does not matter which nodes are running.
+//! Reads the data that a recovery must not lose. For each survivor, this data consists of its
+//! schema rows and of the committed log entries that it has not applied yet. The data is read from
+//! the survivors' disks, so it does not matter which nodes are running.
 
 use group0_core::{
     group0::{Command, History, HistoryRow},
