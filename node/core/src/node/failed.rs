@@ -17,7 +17,7 @@ impl Node {
     pub fn read(&self, input: &Input, failure: &str) -> Option<Reply> {
         let why = || {
             format!(
-                "the storage of this node has failed, so nothing can be changed here: {failure}"
+                "the storage of this node has failed, so the node accepts no changes: {failure}"
             )
         };
         match input {

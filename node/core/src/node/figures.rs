@@ -1,6 +1,6 @@
-//! Measures an upgrade. For each milestone, records when it was reached and the length of the
-//! longest causal chain that led to it. A causal chain consists of messages and transactions, each
-//! of which was caused by the one before.
+//! Measures an upgrade. For each milestone, records the time and the length of the longest causal
+//! chain that led to the milestone. A causal chain consists of messages and transactions, each of
+//! which was caused by the one before.
 
 use crate::{
     ids::Micros,

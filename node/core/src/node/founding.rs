@@ -23,15 +23,16 @@ impl Node {
         tracing::info!(target: "raft_group0", group = %id, %incarnation, "founding group 0");
         let stored = Group::founding(self.member());
         if self.start_group(id, incarnation, "founder", stored) {
-            // A founder that still has the log of a former group must be the configured
-            // `recovery_leader`. A person has chosen this host because of that log. So apply the
-            // whole log, just as a recovery that follows a recovery plan does.
+            // If this host still has the log of a former group, it is the configured
+            // `recovery_leader`. A person chose it so that the changes in that log are kept. So
+            // apply the whole log. The operator's recovery plans apply it too.
             self.apply_dormant_log();
             self.recovery.dormant = None;
             if self.upgrade_state() == UpgradeState::PostRaft {
                 // The node has already completed the upgrade, so its upgrade state does not change.
                 // Store it anyway: the write also records that the node has reached this state in
-                // the new group. The node relies on that record after a later recovery.
+                // the new group. After a later recovery, the node uses that record to decide where
+                // the upgrade resumes.
                 self.local.set_upgrade_state(&mut self.effects.persist, UpgradeState::PostRaft);
             }
             self.effects.persist.points.push(Point::Founded);

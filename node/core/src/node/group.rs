@@ -87,8 +87,8 @@ impl Node {
     }
 
     /// If this node leads group 0 and its stored upgrade state is `recovery`, transfers leadership
-    /// to a fully upgraded member. This node cannot serve as leader: until its restart, it refuses
-    /// membership changes, and other members refuse its snapshots.
+    /// to a fully upgraded member. This node stays in the group until it restarts, but cannot serve
+    /// as leader: it refuses membership changes, and other members refuse its snapshots.
     pub(super) fn step_down_in_recovery(&mut self) {
         if self.group0.is_leader() && self.upgrade_state() == UpgradeState::Recovery {
             self.hand_over_leadership(|endpoint| endpoint.is_final);

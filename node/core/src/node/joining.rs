@@ -53,9 +53,10 @@ impl Node {
             tracing::error!(
                 target: "raft_group0",
                 "this node has completed the upgrade, but its stored raft_group0_id was deleted, \
-                 so it cannot change the schema. Set recovery_leader to the id of the host that \
-                 founds the new group, or put this node into recovery (UPDATE system.scylla_local \
-                 SET value = 'recovery' WHERE key = 'group0_upgrade_state'). Then restart it"
+                 so it cannot change the schema. Either set recovery_leader to the id of the host \
+                 that should found a new group 0, or put this node into recovery (UPDATE \
+                 system.scylla_local SET value = 'recovery' WHERE key = 'group0_upgrade_state'). \
+                 Then restart this node"
             );
         }
     }
@@ -183,8 +184,8 @@ impl Node {
         }
     }
 
-    /// Whether the reply names a former group 0 of this node, whose Raft state the node has
-    /// discarded. The node no longer knows how it voted there, so it must never join that group
+    /// Whether the reply names a group 0 that this node once belonged to and whose Raft state it
+    /// has discarded. The node no longer knows how it voted there, so it must never join that group
     /// again. The node recognises the most recent former group by its stored id. It recognises
     /// earlier groups by their lower incarnation, a number that grows with each recovery.
     fn is_of_former_group(&self, reply: &ExchangeReply) -> bool {
@@ -194,8 +195,8 @@ impl Node {
             && (is_forgotten || *incarnation < self.local.incarnation())
     }
 
-    /// Completes the join to group 0 once the applied configuration contains this host. Other hosts
-    /// may have asked this node for a group in the meantime. These hosts now get their answer.
+    /// Completes this host's join to group 0 if the applied Raft configuration contains the host.
+    /// Then answers the discovery requests that this node delayed while it was joining.
     pub(super) fn note_membership(&mut self) {
         if self.group0.has_member(self.host) {
             self.joining_event(joining::Event::InConfiguration);

@@ -20,8 +20,8 @@ const LOG_EVERY: Duration = Duration::from_mins(1);
 /// The missing copies of the schema.
 #[derive(Debug, Default)]
 pub struct Lag {
-    /// Set when the leader of group 0 announces a snapshot to this node: the node's applied index
-    /// at that moment, and the time. The node counts as lagging until its applied index changes.
+    /// This node's applied index and the time, both recorded when the leader of group 0 announced a
+    /// snapshot. The node counts as lagging until its applied index changes.
     snapshot: Option<(u64, Duration)>,
     /// The hosts whose different schema could not be copied: since when, and the last error.
     failed: BTreeMap<HostId, (Duration, String)>,
@@ -89,17 +89,18 @@ impl Node {
             is_behind: true,
             why: format!(
                 "the schema of this node is out of date: the node needs a snapshot of group 0 and \
-                 has applied the log only up to index {applied}. {why}. Use other nodes until the \
-                 snapshot has arrived. If that does not happen, check the connection to the leader"
+                 has applied the log only up to index {applied} ({why}). Use other nodes until the \
+                 snapshot has arrived. If it does not arrive, check this node's connection to the \
+                 leader of group 0"
             ),
         })
     }
 
     /// Returns the lag caused by failed schema pulls. Nodes pull schemas only before the upgrade.
     ///
-    /// If two schemas differ, the nodes usually cannot tell which one is out of date. But a node
-    /// that has completed no exchange since its start may have missed changes while it was down.
-    /// Only such a node sets `is_behind`.
+    /// If two schemas differ, the nodes usually cannot tell which one is out of date. A node
+    /// therefore sets `is_behind` only if it has not exchanged schemas with any peer since it
+    /// started. Such a node may have missed changes while it was down.
     fn pulls_lag(&mut self) -> Option<Lagging> {
         if self.lag.failed.is_empty() {
             return None;
@@ -116,8 +117,8 @@ impl Node {
         Some(Lagging {
             is_behind: self.sync.pulled_from.is_empty(),
             why: format!(
-                "the schema of this node differs from that of host {host}, and copying it fails: \
-                 {error}. Check the connection between the two nodes"
+                "the schema of this node differs from that of host {host}, and this node cannot \
+                 copy that host's schema: {error}. Check the connection between the two nodes"
             ),
         })
     }

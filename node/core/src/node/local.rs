@@ -37,8 +37,8 @@ pub mod key {
     pub const INCARNATION: &str = "group0_incarnation";
     /// The permanently removed hosts, separated by commas. Nothing removes an entry.
     pub const REMOVED: &str = "removed_host_ids";
-    /// Set by the order `Proceed`. The setting `consistent_cluster_management_hold` then no longer
-    /// delays the upgrade.
+    /// Set by the operator's `Proceed` request. The setting `consistent_cluster_management_hold`
+    /// then no longer delays the upgrade.
     pub const PROCEED: &str = "proceed";
     /// The highest epoch that an operator has claimed. Nothing lowers or erases it.
     pub const OPERATOR_EPOCH: &str = "operator_epoch";
@@ -49,8 +49,8 @@ pub mod key {
 /// The progress of a host into and out of the ring, as `system.local` shows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BootstrapState {
-    /// The host has learned of an existing ring and asks to join it. From this moment on, it never
-    /// founds a ring itself, whatever other hosts answer.
+    /// The host has learned of an existing ring and is asking to join it. From now on, it never
+    /// founds a ring itself, regardless of what other hosts answer.
     InProgress,
     /// In the ring.
     Completed,
@@ -168,9 +168,10 @@ impl Local {
         )
     }
 
-    /// Returns the stored upgrade state. An unknown value counts as `recovery`. If no state is
-    /// stored, the result is normally `use_pre_raft_procedures`. But it is `synchronize` if the
-    /// node had already reached `synchronize` or a later state in its current group 0.
+    /// Returns the stored upgrade state. If the stored value is not a known state, returns
+    /// `recovery`. If no state is stored, the result is normally `use_pre_raft_procedures`. But it
+    /// is `synchronize` if the node had already reached `synchronize` or a later state in its
+    /// current group 0.
     pub fn upgrade_state(&self) -> UpgradeState {
         let stored = self.get(key::UPGRADE_STATE);
         match stored.map(UpgradeState::parse) {
@@ -179,8 +180,8 @@ impl Local {
                 let names = UpgradeState::ALL.map(UpgradeState::name).join(", ");
                 tracing::error!(
                     target: "raft_group0_upgrade", stored,
-                    "the stored group0_upgrade_state is unknown, so this node behaves as in \
-                     recovery. Known states: {names}"
+                    "the stored group0_upgrade_state has an unknown value, so this node treats it \
+                     as 'recovery'. Known values: {names}"
                 );
                 UpgradeState::Recovery
             }

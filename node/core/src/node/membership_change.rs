@@ -1,4 +1,4 @@
-//! Handles requests of other hosts to change the Raft configuration of group 0. A member that is
+//! Handles requests from other hosts to change the Raft configuration of group 0. A member that is
 //! not the leader forwards the request to the leader. The leader combines several requests into one
 //! change.
 
@@ -14,9 +14,9 @@ use std::{
     time::Duration,
 };
 
-/// The maximum time for which the founder of group 0 collects join requests before it proposes them
-/// as one change. Usually, all other hosts send their requests within this time. Waiting for them
-/// is faster than making a second membership change.
+/// How long, at most, the founder of group 0 collects join requests before it proposes them as one
+/// membership change. Usually, all other hosts send their requests within this time. Waiting for
+/// them is faster than making a second membership change.
 const GATHERING: Duration = Duration::from_millis(20);
 
 /// The maximum number of waiting requests: one for each of the 100 members.

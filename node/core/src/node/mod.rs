@@ -25,8 +25,8 @@
 //!   decides which steps need not wait for the disk.
 //!
 //! A node must not store the upgrade state `synchronize` while it is making a schema change through
-//! gossip. No lock is needed to ensure this: a single call of [`Node::step`] checks the upgrade
-//! state, validates the change and merges its rows.
+//! gossip. No lock is needed, because such a change is atomic. A single call of [`Node::step`]
+//! checks the upgrade state, validates the change and merges its rows.
 
 mod admin;
 mod agreement;
@@ -179,8 +179,8 @@ impl Node {
     }
 
     /// Returns the schema version that this node reports. After the upgrade, the version is the
-    /// state id of the last command that took effect in group 0. Until the upgrade is complete and
-    /// such a command exists, the version is a digest of the schema rows.
+    /// state id of the last command that took effect in group 0. If the upgrade is not complete, or
+    /// no command has taken effect yet, the version is a digest of the schema rows.
     fn schema_version(&self) -> Uuid {
         match (self.upgrade_state(), self.history.last()) {
             (UpgradeState::PostRaft, Some(state)) => state.0,

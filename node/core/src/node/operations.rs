@@ -215,8 +215,8 @@ impl Node {
     }
 
     /// Returns the write timestamp for a schema change. It is later than the last change in
-    /// group 0, than every write timestamp in the schema, and than `after`. So the new change
-    /// overrides all earlier ones, even if they come from a host whose clock is fast.
+    /// group 0, every write timestamp in the schema, and the given lower bound (`after`). So the
+    /// new change overrides all earlier ones, even if they come from a host whose clock is fast.
     pub(super) fn next_timestamp(&self, after: Option<Micros>) -> Micros {
         let last = self.history.last().map(TimeUuid::micros);
         let newest =
@@ -315,9 +315,8 @@ impl Node {
             return self.close_operation(id, ClientReply::Error(too_large(size)));
         }
         if submitted.is_none() && !self.operations.in_flight.is_empty() {
-            // Validate the statement again later, because a command in flight may make it valid: a
-            // client can send CREATE KEYSPACE and CREATE TABLE without waiting for the first
-            // answer.
+            // Validate the statement again later, because a command in flight may make it valid.
+            // For example, a client can send CREATE TABLE before its CREATE KEYSPACE is answered.
             self.operations.is_draining = true;
             return self.operations.queued.push_front(id);
         }
@@ -342,9 +341,10 @@ impl Node {
 
     /// Returns the group 0 command for a schema change, if one is needed, and the client's reply.
     ///
-    /// The command is based on the applied schema, never on a command in flight. If another command
-    /// takes effect first, this one can never take effect, because the history never returns to an
-    /// earlier state id.
+    /// The command is based on the applied schema, never on a command in flight. It carries the
+    /// current state id of group 0, and takes effect only if that id is still current. If another
+    /// command takes effect first, the id changes permanently, so this command can never take
+    /// effect.
     fn make_command(&mut self, work: Work) -> (Option<Submitted>, ClientReply) {
         let at = self.next_timestamp(None);
         let (state, creator) = (self.random.time_uuid(at), self.host);

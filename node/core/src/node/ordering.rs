@@ -36,7 +36,8 @@ const BATCH_BYTES: usize = 1 << 20;
 
 /// The number of recently applied commands whose [`Mark`] a node remembers, to detect resent
 /// proposals. This is enough for all commands that 100 nodes can have in flight. If a node lags
-/// behind by more than this many commands, the leader does not rebase its proposals.
+/// behind by more than this many commands, the leader cannot detect that node's resent proposals,
+/// so it does not rebase any of that node's proposals.
 const MARKS_KEPT: usize = 8_192;
 
 /// The proposals that wait at the leader, and the marks of recently applied commands.

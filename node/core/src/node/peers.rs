@@ -38,8 +38,8 @@ impl Peers {
         self.rows.insert(endpoint.host, endpoint);
     }
 
-    /// Updates the row of a host from its gossip state. The schema version and the gossip version
-    /// change often, so the row is not written to disk if nothing else has changed.
+    /// Updates the row of a host from its gossip state. Skips the write to disk if only the schema
+    /// version or the gossip version has changed, because these change often.
     pub fn update(&mut self, persist: &mut Persist, endpoint: &Endpoint) {
         let lasting =
             |e: &Endpoint| Endpoint { version: 0, schema_version: uuid::Uuid::nil(), ..e.clone() };

@@ -7,8 +7,8 @@
 //!
 //! After the upgrade, a purge does not change the schema version, and each node purges by itself.
 //! Before the upgrade, the version is a digest that includes the deletions. All nodes must
-//! therefore purge the same deletions. When a node sees that another node has the version that
-//! results from a purge, it does the same purge at once.
+//! therefore purge the same deletions. So if a peer's schema version shows that the peer has
+//! purged, this node does the same purge at once.
 
 use super::{Node, Timer};
 use crate::{
@@ -24,8 +24,9 @@ use std::{
 use uuid::Uuid;
 
 /// The interval between checks for deletions that can be purged. After the upgrade, a purge needs
-/// two successful checks in a row. Between the two checks, calls that still carry dropped rows have
-/// time to finish, and the members have time to make their applied state durable.
+/// two successful checks in a row. The interval gives calls between nodes time to finish, as they
+/// may still carry dropped rows. It also gives the members time to store the changes that they have
+/// applied.
 const PERIOD: Duration = Duration::from_secs(30);
 
 /// After the upgrade, a node purges this many deletions in one batch and then pauses, so that a
@@ -47,10 +48,10 @@ pub struct Purge {
     confirmed: Vec<(RowKey, Micros)>,
     /// Before the upgrade: a cutoff, and the digest of the deletions before it. May be outdated.
     expired: Option<(Micros, u128)>,
-    /// Before the upgrade: the cutoff of the last purge, which removed the deletions older than
-    /// this time. The cutoff advances daily, and the node purges at most once per cutoff. Otherwise
-    /// it would purge again and again: nodes of release 0.1.0 never purge, so this node pulls the
-    /// deletions back from them.
+    /// The cutoff time of the last purge: deletions older than this were purged. Used only before
+    /// the upgrade. The cutoff advances daily, and the node purges at most once per cutoff.
+    /// Otherwise it would purge again and again: nodes of release 0.1.0 never purge, so this node
+    /// pulls the deletions back from them.
     last_cutoff: Option<Micros>,
 }
 
@@ -122,7 +123,7 @@ impl Node {
     }
 
     /// Returns the gossip generation of every other member. Returns `None` unless all of them have
-    /// completed the upgrade in this group and have applied the log up to `state`.
+    /// completed the upgrade in this group and have applied the command with the given state id.
     fn all_at(&self, state: TimeUuid) -> Option<BTreeMap<HostId, Generation>> {
         let (members, group) = (self.all_members()?, self.group0.with_member(self.host)?);
         let mut versions: BTreeSet<Uuid> = members.iter().map(|it| it.schema_version).collect();

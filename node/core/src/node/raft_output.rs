@@ -28,7 +28,7 @@ const LOG_BYTES_MAX: usize = 16 << 20;
 const LOG_KEPT: u64 = 200;
 
 /// The error that ends the process if this node has lost log entries that it had acknowledged. The
-/// node must not vote in the group any more.
+/// process must end because such a node can no longer vote safely in group 0.
 const LOST_ACKNOWLEDGED: &str = "this node has lost entries of the log of group 0 that it had \
                               acknowledged: its workdir is an outdated copy, or was copied from \
                               another host. Nothing was changed. Remove this host from the cluster \
@@ -113,8 +113,9 @@ impl Node {
             self.watchers.touch();
             self.timers.set(Timer::BarrierRetry, self.now.elapsed);
             self.resubmit_commands();
-            // Call this even if no new configuration was applied. The founder of a group is already
-            // in the first configuration, which may never change.
+            // Check whether this host is a member even if no new Raft configuration was applied.
+            // The founder of a group is a member from the start, and may never see a configuration
+            // change.
             self.note_membership();
             self.step_down_in_recovery();
         }

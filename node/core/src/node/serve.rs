@@ -74,16 +74,16 @@ impl Node {
     }
 
     /// Checks a request to change schema rows or to remove a host. Refuses it if the sender is
-    /// still in a group 0 that a recovery has replaced. Accepts senders that were never in a group,
-    /// because they may be joining their first one.
+    /// still in a group 0 that a recovery has replaced. Accepts the request if the sender was never
+    /// in a group 0, because it may be joining its first group.
     fn check_change(&self, header: &Header) -> Result<(), Refusal> {
         let (ours, theirs) = (self.local.incarnation(), header.incarnation);
         let is_former =
             self.group0.raft.is_some() && theirs < ours && theirs != Incarnation::default();
         let why = || {
             format!(
-                "host {} belongs to an earlier group 0, which a recovery has replaced (incarnation \
-                 {theirs}, now incarnation {ours})",
+                "host {} belongs to an earlier group 0, which a recovery has replaced (that host's \
+                 group has incarnation {theirs}; the current group has incarnation {ours})",
                 header.from
             )
         };
@@ -265,7 +265,8 @@ impl Node {
     /// Handles a new host's request for approval to join the ring. If this node approves before the
     /// Raft feature is enabled, it also records the new host in `system.peers`. The upgrade then
     /// waits for the new host, just as it waits for every member. If the new host replaces a dead
-    /// one, this node refuses the request until it has removed the dead host.
+    /// one, this node first removes the dead host, and refuses the request until that removal is
+    /// complete.
     fn join_ring(
         &mut self,
         id: RequestId,

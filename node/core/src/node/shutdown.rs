@@ -46,14 +46,14 @@ impl Shutdown {
 
 impl Node {
     /// Whether this node still takes part in group 0. After announcing its shutdown, a node takes
-    /// part only to hand over leadership. That ends when the next leader has the whole log.
+    /// part only to hand over leadership. The handover ends when the next leader has the whole log.
     pub(super) fn takes_part(&self) -> bool {
         !self.shutdown.has_begun()
             || self.group0.raft.as_ref().is_some_and(|(_, group)| group.is_handing_over())
     }
 
-    /// Announces the shutdown of this node. `then` says whether the process exits or restarts
-    /// afterwards. If this is called more than once, the first `then` applies.
+    /// Announces the shutdown of this node. The argument (`then`) says whether the process exits or
+    /// restarts afterwards. If this function is called more than once, the first call decides.
     pub(super) fn shut_down(&mut self, then: Apply) {
         if self.shutdown.then.is_none() {
             let is_announced = self.shutdown.has_begun();

@@ -98,7 +98,7 @@ impl Node {
         }
     }
 
-    /// Returns the log position up to which this node has applied entries of group `of`. Another
+    /// Returns the position up to which this node has applied the log of the given group. Another
     /// member needs this position when it pulls a snapshot from this node. Returns `None` if this
     /// node is not in that group.
     pub(super) fn make_snapshot(&self, of: GroupId) -> Option<Snapshot> {

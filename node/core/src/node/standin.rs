@@ -3,7 +3,7 @@
 //! imitates ScyllaDB's move of the topology to Raft.
 //!
 //! The node records the move of the topology as a row in the history of group 0. A recovery deletes
-//! the history. Afterwards the topology counts as not moved, as in ScyllaDB.
+//! the history. The node then reports again that the topology has not moved, as ScyllaDB does.
 
 use super::{Node, tables::Named};
 use crate::{io::AdminReply, upgrade::UpgradeState, value::Value};
@@ -68,9 +68,9 @@ impl Node {
         has_moved.then_some(("auth_version", "2")).into_iter()
     }
 
-    /// Returns the cluster features to show in `system.scylla_local`: those in `enabled`. A node
-    /// that imitates ScyllaDB and has completed the upgrade also shows the feature that ScyllaDB
-    /// needs to move its topology to Raft.
+    /// Returns the cluster features to show in `system.scylla_local`. Normally, these are just the
+    /// enabled features. A node that imitates ScyllaDB adds one more after the upgrade: the feature
+    /// that ScyllaDB needs to move its topology to Raft.
     pub(super) fn scylla_features(&self, enabled: &str) -> String {
         let is_ready =
             self.scylla_release().is_some() && self.upgrade_state() == UpgradeState::PostRaft;

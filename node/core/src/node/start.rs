@@ -221,9 +221,9 @@ impl Node {
             )));
         }
         self.announce_state();
-        // The first gossip message must already contain the ring status of this host. Otherwise, if
-        // this host approved the join of a new node, that node would consider itself alone in the
-        // ring.
+        // The first gossip message must already contain the ring status of this host. This host may
+        // approve the join of a new node right away. Without that status, the new node would see no
+        // member of the ring and would consider itself alone in it.
         self.settle_endpoint();
         self.gossip_step(crate::gossip::GossipInput::Wake);
         self.resolve_seeds_again();
@@ -260,11 +260,11 @@ fn flag(settings: &Settings, local: &Local) -> Flag {
     }
 }
 
-/// Returns the id of this host's former group 0, after a person has deleted the stored group id.
-/// The caller loads the log of that group one last time. The host named in `recovery_leader`
-/// applies the rest of that log when it founds the new group. Every other host discards the log and
-/// reports the commands that it never applied. Returns `None` in recovery, or if `recovery_leader`
-/// is not set.
+/// Returns the id of this host's former group 0. The host still remembers this id separately after
+/// a person has deleted `raft_group0_id`. The caller loads the log of that group one last time. The
+/// host named in `recovery_leader` applies the rest of that log when it founds the new group. Every
+/// other host discards the log and reports the commands that it never applied. Returns `None` in
+/// recovery, or if `recovery_leader` is not set.
 fn previous_group(settings: &Settings, local: &Local) -> Option<GroupId> {
     let is_moving = local.upgrade_state() != UpgradeState::Recovery;
     settings.recovery_leader.filter(|_| is_moving).and(local.reached_group()?.parse().ok())

@@ -27,8 +27,8 @@ const PULL_DELAY: Duration = Duration::from_millis(500);
 pub struct Sync {
     /// The hosts with which this node has exchanged schemas since its process started. The value is
     /// the host's gossip generation at the time of the exchange. An exchange is a completed pull,
-    /// or a comparison that found equal schema versions. After the upgrade, the versions need not
-    /// be equal, because the log of group 0 delivers all changes.
+    /// or a comparison that found equal schema versions. After the upgrade, any comparison counts
+    /// as an exchange, because the log of group 0 delivers all changes.
     pub pulled_from: BTreeMap<HostId, Generation>,
     seen: BTreeMap<HostId, uuid::Uuid>,
 }
@@ -172,8 +172,8 @@ impl Node {
     }
 
     /// Handles another host's answer to a request for its schema version. This node sends that
-    /// request whenever either of the two has started a new process. If the versions differ, pulls
-    /// the host's schema, unless this node has completed the upgrade.
+    /// request after each of its own starts, and after each start of the other host. If this node
+    /// has not completed the upgrade and the versions differ, it pulls the host's schema.
     pub(super) fn exchange_compared(
         &mut self,
         host: HostId,
@@ -244,9 +244,10 @@ fn schema_events(schema: &Schema, merged: &Merged) -> Vec<SchemaEvent> {
     events
 }
 
-/// Returns the sort key that decides in which order drivers receive the events of one schema
-/// change. As in ScyllaDB, a keyspace is created before its tables and other elements, and dropped
-/// after them. So a driver never gets an event for an element of an unknown keyspace.
+/// Returns the sort key that decides in which order CQL drivers receive the events of one schema
+/// change. As in ScyllaDB, the creation of a keyspace comes before the events for its tables and
+/// other elements. The drop of a keyspace comes after them. So a driver never gets an event for an
+/// element of an unknown keyspace.
 const fn rank(event: &SchemaEvent) -> u8 {
     match (event.change, event.target) {
         (SchemaChange::Dropped, SchemaTarget::Table) => 3,

@@ -90,8 +90,8 @@ impl Node {
     }
 
     /// Handles a client's write to a table. Almost all writes are refused. User tables accept no
-    /// writes, because a metadata node stores no data. System tables accept only the writes by
-    /// which a person orders a recovery.
+    /// writes, because a metadata node stores no data. System tables accept only the writes that a
+    /// person needs for a manual recovery.
     pub(super) fn modify(
         &mut self,
         modify: &Modify,
@@ -130,8 +130,9 @@ impl Node {
     }
 
     /// Returns the time and the random bits for CQL functions such as `now()`. A read must not
-    /// advance the node's random generator, so the bits come from a clone of it. Two clones may
-    /// produce the same bits, so the bits are mixed with the time since the process started.
+    /// advance the node's random generator, so the bits come from a clone of it. Two reads could
+    /// then get the same bits. To prevent that, the bits are mixed with the time since the process
+    /// started.
     fn moment(&self) -> Moment {
         let elapsed = u64::try_from(self.now.elapsed.as_nanos()).unwrap_or(u64::MAX);
         Moment::new(self.now.wall, self.random.clone().next() ^ elapsed)

@@ -54,8 +54,8 @@ impl Node {
     /// The plan number matters because an earlier plan may have created a group that no surviving
     /// host knows of. That happens if the founder was lost before any other host learned of the
     /// group. Each new plan has a higher number, so its group gets a higher incarnation than that
-    /// unknown group. This does not hold if manual recoveries have raised the incarnation above the
-    /// plan numbers.
+    /// unknown group. That guarantee is lost if manual recoveries have raised the incarnation above
+    /// the plan numbers.
     pub(in crate::node) fn next_incarnation(&self) -> Incarnation {
         let by_plans = self
             .recovery

@@ -1,5 +1,5 @@
-//! Lets a person order a recovery by writing to system tables, using only `cqlsh`. All other writes
-//! to system tables are refused.
+//! Lets a person request a recovery by writing to system tables, using only `cqlsh`. All other
+//! writes to system tables are refused.
 
 use super::{super::Node, Mode};
 use crate::{
@@ -33,8 +33,8 @@ const ALLOWED: &str = "Only these statements can change system tables: UPDATE sy
                        FROM system.scylla_local WHERE key = 'group0_upgrade_state'; DELETE value \
                        FROM system.scylla_local WHERE key = 'raft_group0_id'; TRUNCATE \
                        system.discovery; TRUNCATE system.group0_history; DELETE FROM system.raft \
-                       WHERE group_id = <an earlier group 0>, and the same for raft_snapshots and \
-                       raft_snapshot_config";
+                       WHERE group_id = <id of an earlier group 0>. The last statement also works \
+                       on system.raft_snapshots and system.raft_snapshot_config";
 
 impl Node {
     /// Handles a write to a table of the keyspace `system`.
@@ -67,7 +67,7 @@ impl Node {
             Some(ManualWrite::EraseGroup(group)) => self.erase_group(group)?,
             None => {
                 return Err(CqlError::Unauthorized(format!(
-                    "system.{table} is written by the node itself. {ALLOWED}"
+                    "system.{table} does not accept this write. {ALLOWED}"
                 )));
             }
         }
@@ -83,9 +83,9 @@ impl Node {
         self.local.get(key_of(filter)?).map(str::to_owned)
     }
 
-    /// Clears the stored `recovery` state, as a person has requested. Returns an error if no
-    /// recovery was ordered on this node, because only the node itself may change any other upgrade
-    /// state. Also returns an error if the node could not continue in its group 0.
+    /// Clears the stored `recovery` state, as a person has requested. Returns an error if the node
+    /// is not in recovery and none was requested, because a person must not clear any other upgrade
+    /// state. Also returns an error if the node would be unable to return to its group 0.
     fn clear_recovery_manually(&mut self) -> Result<(), CqlError> {
         if let (Some(stored), Mode::No) = (self.local.get(key::UPGRADE_STATE), self.recovery.mode) {
             return Err(CqlError::Invalid(format!(
@@ -103,8 +103,8 @@ impl Node {
     /// forgets how it voted and can never return to that group. The request is refused in two
     /// cases:
     ///
-    /// * Recovery was not ordered, `recovery_leader` is not set, and a majority of the group is up.
-    /// * Recovery was ordered or has begun, and another live host takes part in the group.
+    /// * No recovery was requested, `recovery_leader` is not set, and a majority of voters is up.
+    /// * A recovery was requested or has begun, and another live host takes part in the group.
     fn forget_group_id_manually(&mut self) -> Result<(), CqlError> {
         let (alive, voters) = self.count_voters();
         let lives = alive * 2 > voters;
@@ -147,8 +147,8 @@ impl Node {
 
     /// Returns an error if another live host of the ring takes part in the group 0 whose id is
     /// stored on this node. Hosts that are still joining the ring do not count. They do not serve
-    /// CQL yet, so a person cannot put them into recovery. They will find the new group by
-    /// themselves.
+    /// CQL yet, so a person cannot put them into recovery. After the recovery, they find the new
+    /// group 0 by themselves.
     fn no_other_takes_part(&self) -> Result<(), CqlError> {
         let Some(ours) = self.local.get(key::GROUP_ID) else { return Ok(()) };
         let is_in = |it: &Endpoint| {
@@ -158,12 +158,12 @@ impl Node {
             self.cluster.live().find(|host| self.cluster.endpoints().get(host).is_some_and(is_in));
         other.map_or(Ok(()), |host| {
             Err(CqlError::Invalid(format!(
-                "host {host} still takes part in group 0. After this statement, this node would be \
-                 unable to return to the group. Nothing was changed. To found a new group 0, first \
-                 put every node that is up into recovery (UPDATE system.scylla_local SET value = \
-                 'recovery' WHERE key = 'group0_upgrade_state') and restart it. To keep the \
+                "host {host} still takes part in group 0, and this statement would prevent this \
+                 node from returning to that group. Nothing was changed. To found a new group 0, \
+                 first put every live node into recovery (UPDATE system.scylla_local SET value = \
+                 'recovery' WHERE key = 'group0_upgrade_state') and restart each one. To keep the \
                  present group, clear the stored recovery state of this node (DELETE value FROM \
-                 system.scylla_local WHERE key = 'group0_upgrade_state') and restart it"
+                 system.scylla_local WHERE key = 'group0_upgrade_state') and restart the node"
             )))
         })
     }

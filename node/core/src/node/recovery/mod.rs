@@ -1,20 +1,20 @@
 //! Puts this node into recovery and ends the recovery. During a recovery, the node changes its
 //! schema through gossip and takes no part in group 0.
 //!
-//! A person orders a recovery by writing to system tables ([`manual`]). The operator orders a
+//! A person requests a recovery by writing to system tables ([`manual`]). The operator requests a
 //! recovery by sending a recovery plan, whose steps the node carries out ([`plan`]). The operator
 //! bases the plan on the facts that [`evidence`] provides. In both cases, a recovery begins and
 //! ends with a restart of the node.
 //!
-//! When recovery is ordered, the node stores the upgrade state `recovery`. This ends a running
+//! When recovery is requested, the node stores the upgrade state `recovery`. This ends a running
 //! upgrade at once, and no step of the upgrade overwrites `recovery`. Until its restart, the node
 //! refuses schema changes, but still takes part in group 0, because the other members may need its
 //! vote.
 //!
 //! The node also remembers the upgrade state that it had reached in its group. After `recovery` is
-//! cleared and the node has restarted, it resumes the upgrade. If it had reached `synchronize` or a
-//! later state, it resumes at `synchronize`. Otherwise, or if its stored group id was deleted in
-//! the meantime, it starts again at `use_pre_raft_procedures`.
+//! cleared and the node has restarted, it resumes the upgrade. It resumes at `synchronize` if it
+//! had reached at least that state and still has its stored group id. Otherwise it starts again at
+//! `use_pre_raft_procedures`.
 
 mod evidence;
 mod manual;
@@ -49,28 +49,28 @@ pub struct Recovery {
     pub dormant: Option<(GroupId, Stored)>,
 }
 
-/// The answer to schema changes after recovery was ordered and before the node has restarted.
-pub(super) const RESTART_FIRST: &str = "recovery was requested on this node and begins with its \
-                                        next start. Restart it; until then it accepts no schema \
-                                        changes";
+/// The answer to schema changes after recovery was requested and before the node has restarted.
+pub(super) const RESTART_FIRST: &str = "recovery was requested on this node, so the node accepts \
+                                        no schema changes. Restart it to begin the recovery";
 
 impl Node {
     /// The next step that a person must take to continue a recovery of this node.
     pub(super) fn recovery_advice(&self) -> Option<&'static str> {
         match (self.recovery.mode, self.is_recovery_stored()) {
             (Mode::No, _) if self.is_group_id_deleted() => Some(
-                "the stored raft_group0_id was deleted, so this node is in no group 0. Set \
-                 recovery_leader to the id of the host that founds the new group, or put this node \
-                 into recovery (UPDATE system.scylla_local SET value = 'recovery' WHERE key = \
-                 'group0_upgrade_state'). Then restart it",
+                "the stored raft_group0_id was deleted, so this node is in no group 0. Either set \
+                 recovery_leader to the id of the host that should found a new group 0, or put \
+                 this node into recovery (UPDATE system.scylla_local SET value = 'recovery' WHERE \
+                 key = 'group0_upgrade_state'). Then restart this node",
             ),
             (Mode::No, _) => None,
             (Mode::Requested, true) => {
-                Some("requested: restart this node, because recovery begins with its next start")
+                Some("recovery was requested but has not begun: restart this node to begin it")
             }
             (Mode::Yes, true) => Some(
-                "in recovery: to end it, clear the stored recovery state (DELETE value FROM \
-                 system.scylla_local WHERE key = 'group0_upgrade_state') and restart this node",
+                "this node is in recovery. To end the recovery, clear the stored recovery state \
+                 (DELETE value FROM system.scylla_local WHERE key = 'group0_upgrade_state') and \
+                 restart this node",
             ),
             (_, false) => Some(
                 "the stored recovery state is cleared: restart this node to leave recovery and \
@@ -85,8 +85,8 @@ impl Node {
     }
 
     /// Whether this node has completed the upgrade, but a person has deleted its stored group id.
-    /// Such a node stays without a group 0 until `recovery_leader` is configured or recovery is
-    /// ordered.
+    /// Such a node stays without a group 0 until a person sets `recovery_leader` or requests a
+    /// recovery.
     fn is_group_id_deleted(&self) -> bool {
         self.group0.joining.group().is_none()
             && self.local.upgrade_state() == UpgradeState::PostRaft
@@ -104,9 +104,9 @@ impl Node {
             let last = self.last_position();
             tracing::warn!(
                 target: "raft_group0_upgrade", term = last.term, index = last.index,
-                "recovery requested: restart this node. To found a new group 0, begin with the \
-                 node whose last log entry has the highest term. If terms are equal, choose the \
-                 highest index"
+                "recovery requested: restart this node. If you need a new group 0, begin with the \
+                 node whose last log entry has the highest Raft term. If the terms are equal, \
+                 choose the node with the highest log index"
             );
             if self.upgrade.machine.step().is_some() {
                 self.upgrade_event(Event::StateConflict(UpgradeState::Recovery));
@@ -132,7 +132,8 @@ impl Node {
             return Err(format!(
                 "system.group0_history was truncated on this node, so the node cannot continue in \
                  group 0 {group}. To found a new group 0, {forget}. If other nodes still use the \
-                 present group, remove this host and let it join again with an empty workdir"
+                 present group, remove this host from the cluster instead, and start it again with \
+                 an empty workdir"
             ));
         }
         let missed = self.removed_from_its_group();
@@ -140,9 +141,10 @@ impl Node {
             let missed: Vec<_> = missed.iter().map(ToString::to_string).collect();
             return Err(format!(
                 "this node has permanently removed the hosts [{}] and ignores them. Without them, \
-                 group 0 {group} has no majority. No other live host takes part in that group. To \
-                 found a new group 0, {forget}. To keep the present group, start its other members \
-                 first",
+                 group 0 {group} has no majority, and no other live host takes part in it. This \
+                 node therefore cannot return to that group. To found a new group 0, {forget}. To \
+                 keep the present group, first start any of its members that are down and were not \
+                 removed",
                 missed.join(", ")
             ));
         }
@@ -151,8 +153,8 @@ impl Node {
 
     /// Returns the permanently removed members of this node's group 0, if the group cannot continue
     /// without them. The list is empty if the remaining voters form a majority. It is also empty if
-    /// a live host takes part in the group: that host may have a newer configuration, in which the
-    /// removed hosts are no longer voters.
+    /// another live host takes part in the group. That host may have a newer configuration, in
+    /// which the removed hosts are no longer voters.
     fn removed_from_its_group(&self) -> Vec<HostId> {
         let active = self.group0.raft.as_ref().map(|(id, group)| (*id, group.configuration()));
         let dormant =

@@ -33,8 +33,8 @@ impl Plans {
     }
 
     /// Whether it is too late to withdraw the recovery plan: this node has already deleted its
-    /// group 0, under this plan or an earlier one. Becomes `false` again after `CloseRecovery`, the
-    /// last step of the recovery.
+    /// stored group 0 data, under this plan or an earlier one. Becomes `false` again after
+    /// `CloseRecovery`, the last step of the recovery.
     pub(super) fn is_forward_only(&self) -> bool {
         self.0.as_ref().is_some_and(|record| record.is_reset)
     }
@@ -65,7 +65,8 @@ impl Node {
             // another group 0. It would then delete the log of its present group, which the
             // recovery may need.
             return Some(AdminReply::Refused(format!(
-                "this host is not in the ring: {why}. Nothing was changed"
+                "this host cannot accept a recovery plan, because it is not in the ring: {why}. \
+                 Nothing was changed"
             )));
         }
         let is_up = |host| self.cluster.is_up(host);
@@ -146,16 +147,16 @@ impl Node {
     }
 
     /// Discards the stored log of the former group 0, because this host joins a group that another
-    /// host has founded. Only the log of the founder counts. Reports an error for each discarded
-    /// command that this host has never applied.
+    /// host has founded. Only the founder applies the rest of its old log. Reports an error for
+    /// each discarded command that this host has never applied.
     pub(in crate::node) fn discard_dormant_log(&mut self) {
         let Some((group, stored)) = self.recovery.dormant.take() else { return };
         for command in unapplied(&stored) {
             tracing::error!(
                 target: "raft_group0", %group, state = %command.state, description = command.description,
                 "discarding an unapplied schema change from the log of the previous group 0. The \
-                 founder of the new group 0 may have the change. Check the schema: if the change \
-                 is missing but was acknowledged to a client, run its statement again"
+                 change is lost unless another survivor has applied it. If the change was \
+                 acknowledged to a client but is missing from the schema, run its statement again"
             );
         }
     }

@@ -107,9 +107,9 @@ fn with_joining_hosts(mut base: World) -> World {
     base
 }
 
-/// Returns a running copy of `base`, in which all hosts know each other. Each host that `changes`
-/// will remove is down, and the other hosts have noticed. But such a host stays up if the other
-/// change decommissions it.
+/// Returns a running copy of `base`, in which all hosts know each other. If one of the two changes
+/// removes a host, that host is down and the other hosts have noticed. The exception is a host that
+/// one change removes and the other decommissions: it stays up.
 fn beginning(base: &World, changes: [Change; 2]) -> World {
     let mut world = World::after(base);
     let there = 0..usize::from(HOSTS);

@@ -1,6 +1,6 @@
 //! Tests crashes during an upgrade, a join and a departure. Most tests repeat one scenario many
-//! times, and crash one or two hosts in different storage transactions each time. Clients change
-//! the schema throughout.
+//! times, and crash one or two hosts during a different storage transaction in each run. Clients
+//! change the schema throughout.
 //!
 //! In the end, all hosts of the cluster must have completed the upgrade. The ring and group 0 must
 //! have the same hosts, all schemas must be equal, and no acknowledged change may be lost.
@@ -86,9 +86,9 @@ impl Story {
 
     /// Schedules up to two crashes, one after the other. Each [`Crash`] names a host and the
     /// transaction in which it crashes. For the first crash, transactions are counted from now. For
-    /// the second, they are counted from the first crash. Tests crash two hosts in both orders, and
-    /// so cover all pairs of transactions, including transactions that happen only because of the
-    /// first crash.
+    /// the second, they are counted from the first crash. Each of the two hosts crashes first in
+    /// some runs, so the tests cover all pairs of transactions. This includes transactions that
+    /// happen only because of the first crash.
     fn plan(&mut self, crashes: &[Crash]) {
         self.crashes = crashes.to_vec();
         self.before = self.world.hosts.iter().map(|host| host.transactions).collect();
@@ -301,8 +301,9 @@ fn survives_each_two(one: usize, other: usize, run: impl Fn(&[Crash]) -> Outcome
     );
 }
 
-/// Calls `run` for each pair of transactions of two hosts: `first` crashes, and later `second`
-/// does. Returns the number of calls in which both crashes happened.
+/// Calls `run` for each pair of transactions, one on each of two hosts. The first host crashes in
+/// its transaction, and the second host crashes later in its own. Returns the number of calls in
+/// which both crashes happened.
 fn crashes_after(first: usize, second: usize, run: &impl Fn(&[Crash]) -> Outcome) -> usize {
     let mut pairs = 0;
     for (transaction, after) in
@@ -428,8 +429,9 @@ fn run_until_step(story: &mut Story, host: usize, step: UpgradeStep) {
             }
         }
         // A host performs the step `EarlyFinish` if another host has already completed the upgrade.
-        // So the test makes the upgrade of this host fail in `synchronize`. When the other hosts
-        // have completed the upgrade, this host crashes and starts again.
+        // To let the other hosts finish first, the test makes the upgrade of this host fail in
+        // `synchronize`. When the other hosts have completed the upgrade, this host crashes and
+        // starts again.
         UpgradeStep::EarlyFinish => {
             story.run_until(|world| are(world, &[host], UpgradeState::Synchronize));
             story.world.hosts[host]

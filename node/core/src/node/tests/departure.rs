@@ -247,8 +247,8 @@ fn a_refused_removal_by_gossip_has_no_effect_on_any_host() {
     assert_eq!(world.hosts[3].ready, Ok(()));
 }
 
-/// Before the upgrade, a request to remove host D names host B in `ignore`, as if B were down. B is
-/// up, so it must be asked for its agreement anyway. B sees D as up, so the removal must be
+/// Before the upgrade, a request to remove host D lists host B in `ignore`, as if B were down. In
+/// fact B is up, so the removal still needs B's agreement. B sees D as up, so the removal must be
 /// refused.
 #[test]
 fn a_live_host_must_agree_to_a_removal_although_the_request_ignores_it() {
@@ -412,8 +412,8 @@ fn a_removed_host_is_not_added_again_through_an_unaware_member() {
     assert_eq!(last_index(&world), before);
 }
 
-/// A host is recorded as removed, but is still a member of group 0. An earlier release could leave
-/// such a host behind. It must be possible to remove the host from the group.
+/// A host is recorded as removed, but is still a member of group 0. An earlier release of the node
+/// could cause this inconsistency. It must be possible to remove the host from the group.
 #[test]
 fn a_removed_host_that_is_still_a_member_can_be_removed_again() {
     let mut world = upgraded(3);
@@ -520,7 +520,7 @@ fn leadership_is_transferred_only_to_a_member_that_takes_part() {
 
 /// A host leaves the cluster, but crashes before it can tell any other host. It never starts again,
 /// and the upgrade of the other hosts waits for it. The other hosts must be able to remove it, and
-/// must then complete the upgrade (seed 84239 of the simulator).
+/// must then complete the upgrade (random seed 84239 of the simulator).
 #[test]
 fn a_host_that_crashed_while_leaving_can_be_removed_during_the_upgrade() {
     let mut world = with_keyspace(4);

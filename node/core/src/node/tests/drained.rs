@@ -1,5 +1,5 @@
 //! Tests drained nodes. The process of such a node keeps running, but the node takes no part in the
-//! cluster. Also tests the tokens of nodes.
+//! cluster. Also tests the ring tokens that nodes report.
 
 use super::{KEYSPACE, is_final, report, ring, upgrade, upgraded, world::World};
 use crate::{

@@ -1,6 +1,6 @@
 //! Tests operator epochs: a request must have no effect if another operator has taken over after
-//! the request was sent. Also tests restart requests: each names a gossip generation, and must end
-//! only the process with that generation.
+//! the request was sent. Also tests restart requests. Each one names a process of the node by its
+//! gossip generation, and must not end any other process.
 
 use super::world::{World, settings};
 use crate::{

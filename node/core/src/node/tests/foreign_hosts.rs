@@ -169,9 +169,9 @@ fn is_refused(
     }
 }
 
-/// Checks that host `to` refuses every request and message from a removed host, and that they
-/// change nothing. The refusal must say that the host was removed. This must hold even if the
-/// removed host claims to be in the present group 0 or in a newer one.
+/// Checks that the receiving host (`to`) refuses every request and message from a removed host, and
+/// that its data does not change. The refusal must say that the host was removed. This must hold
+/// even if the removed host claims to be in the present group 0 or in a newer one.
 fn is_refused_as_removed(world: &mut World, to: usize, sender: &Sender, messages: &[Message]) {
     let gone = sender.endpoint.host;
     let is_removal = |refusal: &Refusal| CallError::Refused(refusal.clone()).is_removal_of(gone);
@@ -307,8 +307,9 @@ const fn expected(request: &PeerRequest) -> Expected {
     }
 }
 
-/// Whether `sender` can tell from the reply that `node` is in a different group 0. As an exception,
-/// also returns true for a refusal to replace a live host, although that reply names no group.
+/// Whether the reply lets the requesting node (`sender`) see that the answering node (`node`) is in
+/// a different group 0. As an exception, also returns true for a refusal to replace a live host,
+/// although that reply names no group.
 fn names_the_group_of(node: &Node, sender: &Node, reply: &PeerReply) -> bool {
     let ours = (node.group0.joining.group(), node.local.incarnation());
     let why_foreign = |state: &StateReply| {
@@ -336,7 +337,7 @@ fn requests_from_a_host_of_an_earlier_group_change_nothing() {
     assert_ne!(Some(former), present);
     // A discovery request makes the receiver store any new information about the ring. Send such a
     // request now, before the receiver's data is copied to `before`. Otherwise, the first discovery
-    // request in the loop would change that data.
+    // request in the loop below would change that data, which the test expects to stay the same.
     world.ask(
         0,
         sender.header.clone(),

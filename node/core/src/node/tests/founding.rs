@@ -19,7 +19,7 @@ const LIMIT: Duration = Duration::from_secs(30);
 
 /// The first configured seed has lost its data. It starts empty and learns of the existing ring.
 /// Then it restarts while all other hosts are down. It must not found a second ring, although no
-/// host answers (seed 2230 of the simulator with `WITH=disaster`).
+/// host answers (random seed 2230 of the simulator with `WITH=disaster`).
 #[test]
 fn a_seed_that_has_learned_of_a_ring_founds_no_other_one() {
     let mut base = three_and_a_fourth();
@@ -36,8 +36,8 @@ fn a_seed_that_has_learned_of_a_ring_founds_no_other_one() {
 }
 
 /// The first configured seed starts without data while all members of the existing ring are
-/// restarting. It must wait for these unresponsive hosts and must not found a second ring (seed
-/// 7068 of the simulator with `WITH=disaster`).
+/// restarting. It must wait for these unresponsive hosts and must not found a second ring (random
+/// seed 7068 of the simulator with `WITH=disaster`).
 #[test]
 fn the_first_seed_founds_no_ring_while_hosts_are_restarting() {
     let mut base = three_and_a_fourth();
@@ -147,7 +147,7 @@ fn a_joining_host_with_the_smallest_id_founds_no_second_group() {
 
 /// A member of the ring approves the join of a new host, but no gossip arrives. The new host must
 /// wait until it learns by gossip that the approving member is in the ring. Otherwise, the new host
-/// would consider itself the only host of the ring (seed 71797 of the simulator).
+/// would consider itself the only host of the ring (random seed 71797 of the simulator).
 #[test]
 fn an_approved_host_waits_until_gossip_shows_another_host_in_the_ring() {
     let mut world = World::new(2);
@@ -173,7 +173,7 @@ fn an_approved_host_waits_until_gossip_shows_another_host_in_the_ring() {
 }
 
 /// A host of the ring restarts. Its first gossip message must already say that it is in the ring,
-/// because a new host may ask it for permission to join at that moment (seed 71797 of the
+/// because a new host may ask it for join approval at that moment (random seed 71797 of the
 /// simulator).
 #[test]
 fn the_first_gossip_message_after_a_restart_contains_the_ring_status() {

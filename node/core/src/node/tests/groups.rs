@@ -230,9 +230,9 @@ fn a_snapshot_can_arrive_twice() {
     }
 }
 
-/// The founder of group 0 goes down when just one other host knows of the group. The remaining
-/// hosts must not found a second group, and must refuse to remove the founder. When the founder
-/// returns, they must join its group.
+/// The founder of group 0 goes down at a time when only one other host knows of the group. The
+/// remaining hosts must not found a second group, and must refuse to remove the founder. When the
+/// founder returns, they must join its group.
 #[test]
 fn no_second_group_forms_if_the_founder_goes_down_early() {
     let mut world = ring(4);
@@ -281,8 +281,8 @@ fn no_second_group_forms_if_the_founder_goes_down_early() {
     assert!((0..4).all(|number| group(&world, number) == id));
 }
 
-/// A host that may still found group 0 is asked whether it knows a group. It must not answer until
-/// the group exists.
+/// A host receives a discovery request, which asks whether it knows a group 0. The host may yet
+/// become the founder, so it must not answer until the group exists.
 #[test]
 fn a_possible_founder_answers_discovery_only_once_the_group_exists() {
     let mut world = ring(2);

@@ -1,5 +1,5 @@
 //! Tests the first boot of new hosts: when they may join the cluster, and whether they get the
-//! whole schema. If a new host dies before it has joined, the upgrade may wait for it, so the other
+//! whole schema. A new host that dies before it has joined can block the upgrade, so the other
 //! hosts must be able to remove it.
 
 use super::{
@@ -186,8 +186,8 @@ fn a_waiting_host_does_not_become_a_member_by_a_shutdown() {
 
 /// A new host waits to join while another node pushes schema rows to it. After the new host has
 /// joined, its schema must not contain these rows, because the log of group 0 may lack them. For
-/// example, a node in recovery pushes its changes to all hosts that it knows (seed 218 of the
-/// simulator).
+/// example, a node in recovery pushes its changes to all hosts that it knows (random seed 218 of
+/// the simulator).
 #[test]
 fn a_joining_host_ignores_schema_rows_that_others_push() {
     for merges in [false, true] {
@@ -273,8 +273,8 @@ fn a_host_whose_flag_is_false_exits_in_an_upgraded_cluster() {
 }
 
 /// A new host restarts while it is joining a group 0. Another host then offers it a different
-/// group, which is not newer than the first. This can happen if all hosts that the new host sees
-/// have missed the last recovery. The new host must refuse the offer and join the first group.
+/// group, which is not newer than the first. This can happen if the new host reaches only hosts
+/// that missed the last recovery. The new host must refuse the offer and join the first group.
 #[test]
 fn a_joining_host_refuses_a_group_that_is_not_newer() {
     let mut world = three_final(&three_and_a_fourth());
@@ -633,9 +633,9 @@ fn a_joining_host_names_the_voters_that_are_down_without_quorum() {
 }
 
 /// A cluster has one host, which has completed the upgrade. A second host is joining and already
-/// has a snapshot of group 0. Then the first host is put into recovery, changes the schema and
-/// leaves recovery. Both hosts must complete the upgrade instead of waiting for each other forever
-/// (seed 4334 of the simulator).
+/// has a snapshot of group 0. Then a person puts the first host into recovery, changes the schema
+/// there, and ends the recovery. Both hosts must complete the upgrade instead of waiting for each
+/// other forever (random seed 4334 of the simulator).
 #[test]
 fn a_join_completes_although_the_only_upgraded_member_was_in_recovery() {
     for after in [false, true] {

@@ -7,8 +7,8 @@ use std::time::Duration;
 const TABLE: &str = "CREATE TABLE ks.t (a int PRIMARY KEY)";
 
 /// Starts host 2, which lacks a table, while the network drops all requests to copy a schema. Then
-/// lets the time `after` pass. Returns the `is_behind` flag of each host, or `None` for a host that
-/// reports no lag.
+/// runs the cluster for the given duration. Returns the `is_behind` flag of each host, or `None`
+/// for a host that reports no lag.
 fn returns_in_vain(world: &mut World, after: Duration) -> [Option<bool>; 3] {
     world.loses.insert("MigrationRequest");
     world.start(2);

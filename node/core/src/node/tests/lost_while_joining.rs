@@ -117,9 +117,9 @@ fn the_status_says_that_a_schema_does_not_arrive() {
 /// schema. After both hosts have completed the upgrade, the new host must have this change,
 /// although its snapshot of group 0 predates the change.
 ///
-/// In the first case, the new host has installed the snapshot, but its join requests get lost (seed
-/// 74164 of the simulator). In the second case, the new host crashes right after it has stored
-/// `synchronize` (seed 95294 of the simulator).
+/// In the first case, the new host has installed the snapshot, but its join requests get lost
+/// (random seed 74164 of the simulator). In the second case, the new host crashes right after it
+/// has stored `synchronize` (random seed 95294 of the simulator).
 #[test]
 fn a_joining_host_gets_changes_made_in_recovery_after_its_snapshot() {
     for upgrade_state in [UpgradeState::PreRaft, UpgradeState::Synchronize] {
@@ -194,8 +194,8 @@ fn known_to(node: &Node, host: HostId) -> Known {
 }
 
 /// Checks that the loss of the fourth host affects no other host. The others must be able to change
-/// the schema at once. If they know the lost host, host `by` must be able to remove it by its id.
-/// Returns what the others knew of the lost host before its removal.
+/// the schema at once. If they know of the lost host, the given host (`by`) must be able to remove
+/// it by its id. Returns what the others knew of the lost host before its removal.
 fn is_lost(world: &mut World, by: usize, at: &str) -> Known {
     let lost: Option<HostId> =
         world.hosts[3].stored(key::HOST_ID).map(|text| text.parse().unwrap());
@@ -244,9 +244,10 @@ fn started(base: &World) -> World {
 }
 
 /// Repeats the join of a fourth host, and permanently stops the host at a different point each
-/// time. The host is stopped right before each of its transactions becomes durable, right after
-/// that, and after each input that it processes. Each run then removes the lost host and calls
-/// `go_on`. Returns what the other hosts knew of the lost host right before each removal.
+/// time. There is one such point right before each of its transactions becomes durable, and one
+/// right after. There is also one after each input that the host processes. Each run then removes
+/// the lost host and calls `go_on`. Returns what the other hosts knew of the lost host right before
+/// each removal.
 fn is_lost_at_each_moment(
     base: &World,
     mut go_on: impl FnMut(&mut World, &str),
@@ -296,7 +297,8 @@ fn a_host_lost_while_joining_blocks_nobody_and_can_be_removed() {
 }
 
 /// Before the upgrade, a new host is permanently lost during its join. The test tries every moment
-/// of the join. After the other hosts have removed it, they must be able to complete the upgrade.
+/// of the join. After the other hosts have removed the lost host, they must be able to complete the
+/// upgrade.
 #[test]
 fn a_host_lost_while_joining_does_not_block_the_upgrade() {
     let mut base = three_and_a_fourth();

@@ -204,8 +204,8 @@ fn the_id_of_a_group_with_quorum_cannot_be_deleted() {
 }
 
 /// A person has deleted the stored group id of a host. The host must not rejoin its old group 0,
-/// because it has forgotten how it voted there. It must wait until a person names a
-/// `recovery_leader`, which founds a new group.
+/// because it has forgotten how it voted there. It must wait until a person sets `recovery_leader`.
+/// The host named there then founds a new group.
 #[test]
 fn a_host_whose_group_id_was_deleted_does_not_rejoin_that_group() {
     let mut world = upgraded(3);
@@ -227,8 +227,7 @@ fn a_host_whose_group_id_was_deleted_does_not_rejoin_that_group() {
 }
 
 /// A host has been in two successive groups, and a person has deleted its stored group id both
-/// times. The host must not rejoin the first group 0 either, even though it remembers only the id
-/// of the second group.
+/// times. The host must rejoin neither group, although it remembers only the id of the second one.
 #[test]
 fn a_host_rejoins_neither_of_two_groups_that_it_has_forgotten() {
     let mut world = upgraded(3);
@@ -255,9 +254,8 @@ fn a_host_rejoins_neither_of_two_groups_that_it_has_forgotten() {
 }
 
 /// A host has founded a new group 0 as `recovery_leader` and has completed the upgrade. Later it
-/// goes into recovery and leaves it again. It must then continue at the upgrade state
-/// `synchronize`, and not begin the upgrade anew. See scenario 74 in
-/// `docs/contributing/scenarios.md`.
+/// enters and leaves recovery. The host must then continue at the upgrade state `synchronize`, and
+/// not begin the upgrade anew. See scenario 74 in `docs/contributing/scenarios.md`.
 #[test]
 fn the_recovery_leader_keeps_its_upgrade_state_over_a_later_recovery() {
     let mut world = upgraded(5);
@@ -325,9 +323,9 @@ fn a_host_with_a_truncated_history_does_not_return_to_its_group() {
     agree(&mut world);
 }
 
-/// A node in recovery asks the other hosts to agree to the removal of a dead host. These hosts are
-/// members of group 0, so the removal must go through the group. They must refuse, and the refusal
-/// must name a member that can carry out the removal.
+/// A node in recovery asks the other hosts to agree to the removal of a dead host. The hosts that
+/// it asks are members of group 0, so the removal must go through the group. They must refuse, and
+/// the refusal must name a member that can carry out the removal.
 #[test]
 fn a_refused_removal_names_the_member_that_can_carry_it_out() {
     let mut world = upgraded(4);
@@ -414,8 +412,8 @@ fn a_host_that_forgot_its_group_during_the_upgrade_does_not_rejoin_it() {
     );
 }
 
-/// Each new group 0 gets a number, its incarnation. It must be higher than every earlier
-/// incarnation that any member of the new group remembers. In this test, the founder of the new
+/// Each new group 0 gets a number, its incarnation. This number must be higher than every earlier
+/// incarnation that the members of the new group remember. In this test, the founder of the new
 /// group was never in a group, so it remembers no incarnation.
 #[test]
 fn the_incarnation_grows_although_the_founder_was_in_no_group() {
@@ -423,8 +421,8 @@ fn the_incarnation_grows_although_the_founder_was_in_no_group() {
     world.execute(0, KEYSPACE);
     let mut numbers: Vec<usize> = vec![0, 1, 2];
     numbers.sort_by_key(|number| host(&world, *number));
-    // The host `outside` founds the new group, because it has the smallest id of the remaining
-    // hosts. It was in no group before.
+    // The host named `outside` never joins the first group. It later founds the new group, because
+    // it has the smallest id of the surviving hosts.
     let (founder, outside, member) = (numbers[0], numbers[1], numbers[2]);
     for number in [founder, member] {
         world.hosts[number].crash_at = Some((Point::Synchronize, true));
@@ -512,8 +510,8 @@ fn discovery_remembers(world: &World, number: usize, host: HostId) -> bool {
 }
 
 /// The column `term` of `system.raft` must show the term of the last log entry, because people
-/// compare the logs of nodes by this column. The current term would mislead them: a node may have
-/// voted in that term without receiving an entry.
+/// compare the logs of nodes by this column. The node's current Raft term would mislead them: a
+/// node may have voted in that term without receiving an entry.
 #[test]
 fn system_raft_shows_the_term_of_the_last_entry() {
     let mut world = upgraded(3);
@@ -636,8 +634,8 @@ fn the_recovery_leader_applies_its_log_to_the_end() {
     {
         let (mut world, plan) = with_an_entry_that_nobody_left_knows_to_be_committed();
         let (has_it, behind) = (plan.live[0], plan.live[1]);
-        // Test the survivors both in `synchronize` and after the upgrade, because a voter of the
-        // group may not have completed the upgrade yet.
+        // Set the stored upgrade state of the survivors. The test covers `synchronize` as well as
+        // the final state, because a host can be a voter before it has completed the upgrade.
         let row = (Table::Local, crate::node::local::key::UPGRADE_STATE.into());
         plan.live.iter().for_each(|number| {
             drop(world.hosts[*number].store.insert(row.clone(), upgrade_state.name().into()));

@@ -135,9 +135,9 @@ fn a_change_that_a_shutdown_ends_names_the_shutdown() {
     assert!(error.to_string().starts_with("the node is shutting down"), "{error}");
 }
 
-/// Recovery is ordered on the leader of group 0. At that moment, the only other live member is
-/// unreachable, so the leader fails to hand over leadership. The leader must try again when the
-/// third member has started again.
+/// A person requests recovery on the leader of a group 0 with three members. One other member is
+/// unreachable and the third is down, so the leader fails to hand over leadership. The leader must
+/// try again when the third member returns.
 #[test]
 fn a_leader_in_recovery_transfers_leadership_once_a_member_returns() {
     let mut world = upgraded(3);
@@ -289,8 +289,9 @@ fn a_returning_voter_ends_the_wait_for_a_quorum() {
 }
 
 /// Three hosts are so far apart that a round trip takes 300 ms. That is longer than the pause
-/// between two requests for a read index, and about a third of the shortest election timeout. The
-/// upgrade must succeed, and the leader of group 0 must not change afterwards.
+/// before a node repeats its request for a Raft read index. It is also about a third of the
+/// shortest election timeout. The upgrade must succeed, and the leader of group 0 must not change
+/// afterwards.
 #[test]
 fn the_leader_is_stable_with_a_round_trip_of_300_ms() {
     let mut world = World::new(3);

@@ -121,7 +121,7 @@ fn a_host_returns_from_recovery_while_another_member_is_down() {
 }
 
 /// Two hosts wait in the upgrade state `synchronize` for a third one, which is down. A person
-/// orders recovery on both, and then the third host returns. The upgrade must not overwrite the
+/// requests recovery on both, and then the third host returns. The upgrade must not overwrite the
 /// stored `recovery` state of the two hosts.
 ///
 /// Covers scenario 65 of `docs/contributing/scenarios.md`.
@@ -154,9 +154,9 @@ fn no_step_of_the_upgrade_overwrites_the_stored_recovery_state() {
     ends_final_with(&mut world, &["in_recovery_0", "in_recovery_1"]);
 }
 
-/// A person orders recovery, and the host crashes in the transaction that stores the `recovery`
-/// state. The client must not get an answer before this transaction is durable. After a restart,
-/// the host must be in recovery only if the transaction was durable.
+/// A person requests recovery on a host, and the host crashes in the transaction that stores the
+/// `recovery` state. The client must not get an answer before this transaction is durable. After a
+/// restart, the host must be in recovery only if the transaction was durable.
 #[test]
 fn the_recovery_state_is_durable_before_the_answer() {
     for after in [false, true] {
@@ -188,7 +188,7 @@ fn no_other_write_to_system_tables_is_accepted() {
 
 /// A host leaves recovery while the other two members are down. It must wait in the upgrade state
 /// `synchronize`. When one of the other members returns, the host must complete the upgrade soon,
-/// without waiting for the end of its back-off.
+/// without waiting for its retry back-off to expire.
 #[test]
 fn a_host_back_from_recovery_upgrades_once_another_member_returns() {
     let mut world = upgraded(3);

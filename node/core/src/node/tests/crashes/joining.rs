@@ -67,7 +67,8 @@ fn a_crash_in_any_transaction_of_a_join_is_survived() {
 }
 
 /// Starts three hosts, and then a fourth one, which joins. `before_start` runs before the fourth
-/// host starts. The planned crashes happen after that start and before `has_joined` holds.
+/// host starts. The planned crashes happen after the fourth host starts and before `has_joined`
+/// returns true.
 fn join_with(
     base: &World,
     before_start: fn(&mut Story),

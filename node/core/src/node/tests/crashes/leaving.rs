@@ -134,8 +134,8 @@ fn a_crash_in_any_transaction_of_a_decommission_by_gossip_is_survived() {
     }
 }
 
-/// Returns all ordered pairs of the first three hosts. Whichever host leads group 0, it is the
-/// first host of some pairs, the second host of others, and absent from the rest.
+/// Returns all ordered pairs of the first three hosts. If one of these hosts leads group 0, the
+/// pairs cover three cases: the leader comes first, comes second, or is not in the pair.
 fn each_two() -> impl Iterator<Item = (usize, usize)> {
     (0..3).flat_map(|one| (0..3).filter(move |other| *other != one).map(move |other| (one, other)))
 }
