@@ -17,8 +17,8 @@ const PEER_VERSIONS: &str = "SELECT schema_version FROM system.peers";
 type View = (SocketAddr, &'static str);
 
 /// Measures how long the nodes take to agree on the schema version after a change on the first
-/// node. The time is measured in two ways: by asking every node, and by asking only one node, as a
-/// driver does.
+/// node. The time is measured in two ways: by asking every node for its own version, and by asking
+/// one node for the versions of all nodes, as a CQL driver does.
 pub async fn measure(nodes: &[SocketAddr]) -> Result<(), Why> {
     let everywhere = nodes.iter().map(|node| (*node, LOCAL_VERSION)).collect();
     let of_driver = nodes.iter().take(1);

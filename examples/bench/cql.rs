@@ -56,7 +56,7 @@ impl Session {
     }
 
     /// Runs several SELECTs and reads all their rows in pages of `page_rows` rows. Requests the
-    /// first page of every statement at once, and then the remaining pages one by one.
+    /// first pages of all statements together, and then the remaining pages one by one.
     pub async fn read_pages(&mut self, statements: &[&str], page_rows: i32) -> Result<(), Why> {
         let mut socket = match self.socket.take() {
             Some(socket) => socket,

@@ -1,6 +1,6 @@
 //! Measures how long the Python driver needs to connect. For comparison, the driver also connects
-//! to a server that only replays the node's recorded answers. That shows the time spent in the
-//! driver itself.
+//! to a server that only replays the node's recorded answers. This second measurement shows the
+//! time spent in the driver itself.
 
 use crate::{Why, report};
 use futures::future::try_join_all;

@@ -94,8 +94,8 @@ pub fn errors(load: &Outcome) -> Result<(), Why> {
         .try_for_each(|(text, count)| note(&format!("  {count} errors: {text}")))
 }
 
-/// Prints the machine and the build that produced the figures. `load_average` is the system load
-/// before the first measurement.
+/// Prints a description of the machine and the build that produced the figures. `load_average` is
+/// the system load before the first measurement.
 pub fn end(load_average: &str) -> Result<(), Why> {
     let cores = thread::available_parallelism().map_or(0, usize::from);
     let build = if cfg!(debug_assertions) { "debug" } else { "release" };

@@ -57,8 +57,8 @@ impl Turns {
     }
 }
 
-/// Runs `clients` clients that change the schema, and the same number that write to etcd. Each
-/// system is measured for `time` in total. Both systems keep their data in `folder`.
+/// Runs the given number of clients against each system: group 0 gets schema changes, and etcd gets
+/// writes. Each system is measured for `time` in total. Both systems keep their data in `folder`.
 pub async fn measure(
     targets: &Targets,
     clients: usize,

@@ -49,7 +49,7 @@ pub async fn arm(cluster: &mut Cluster, index: usize) -> Result<(), Why> {
 }
 
 /// Simulates the destruction of a node's disk: moves the node's data to another folder. The node's
-/// process has its files open, so it continues until it crashes or the demo kills it.
+/// process can still use its open files, so it keeps running until it crashes or the demo kills it.
 pub async fn take_data(cluster: &Cluster, index: usize) -> Result<Lost, Why> {
     let address = cluster.addresses().get(index).ok_or("no such node")?;
     let host =

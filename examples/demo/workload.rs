@@ -86,9 +86,10 @@ impl Workload {
         self.phase.send_replace(Order::Completed);
     }
 
-    /// Waits until two counts are reached. Every node must have acknowledged `each` changes that
-    /// were sent after the upgrade. The cluster must have acknowledged `all` changes in total,
-    /// including those before the upgrade. Returns an error if a schema change has failed.
+    /// Waits until two numbers of acknowledged schema changes are reached. The first number
+    /// (`each`) applies to every single node, and only changes sent after the upgrade count. The
+    /// second (`all`) is the total for the whole cluster, including changes before the upgrade.
+    /// Returns an error if a schema change has failed.
     pub async fn enough(&mut self, each: usize, all: usize) -> Result<(), Why> {
         loop {
             let changes: Vec<_> =

@@ -56,7 +56,7 @@ impl Acceptor {
 
     /// Returns a stream of the accepted TCP connections. A connection appears in the stream as soon
     /// as its client has sent the first byte. A client that sends nothing for 5 s is disconnected,
-    /// and does not delay other clients. This holds for any number of idle clients.
+    /// and does not delay other clients. That is true however many clients are idle.
     pub fn connections(self) -> impl Stream<Item = TcpStream> {
         let all = stream::unfold(self, async |mut acceptor| {
             let (stream, _) = acceptor.accept().await;
@@ -67,7 +67,8 @@ impl Acceptor {
             if let Some(connections) = log_limit.count() {
                 tracing::warn!(
                     target: "rpc", connections,
-                    "connections were closed, because too many clients connect and send nothing"
+                    "closed the oldest idle connections, because too many clients have connected \
+                     without sending anything"
                 );
             }
         };

@@ -1,5 +1,5 @@
-//! gRPC calls that end early if the caller aborts them or if their deadline passes. The error says
-//! which of the two happened.
+//! Provides gRPC calls that end early if the caller aborts them or if their deadline passes. The
+//! error says which of the two happened.
 //!
 //! If a call is aborted before its request was sent, the request is never sent. If the request was
 //! sent already, its stream is reset, and a late reply is discarded. The receiver may still carry
@@ -136,8 +136,9 @@ impl<A> Answers<A> {
         self.call.run(self.answers.message()).await
     }
 
-    /// Sets the deadline to `time` from now. For a stream of unknown length, call this method
-    /// before reading each answer. Each answer then has its own time limit.
+    /// Sets a new deadline, which expires after the given time. To give each answer of a stream its
+    /// own time limit, call this method before reading each answer. This suits streams of unknown
+    /// length.
     pub fn extend(&mut self, time: Duration) {
         self.call.deadline = Some(Instant::now() + time);
     }

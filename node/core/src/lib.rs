@@ -2,8 +2,8 @@
 //!
 //! The function [`node::Node::step`] takes an input and the time, and returns effects. All other
 //! modules are parts of the node. Nothing in this crate reads a clock, a file, the network or the
-//! randomness of the operating system. Therefore, the same seed and inputs give the same effects,
-//! byte for byte, in a real node and in a simulator.
+//! randomness of the operating system. Therefore, the same random seed and inputs give the same
+//! effects, byte for byte, in a real node and in a simulator.
 
 pub mod cql;
 pub mod discovery;

@@ -1,9 +1,9 @@
-//! Conversions between messages of the Admin service and the types that node and operator share
-//! ([`group0_types`]).
+//! Conversions between messages of the Admin service and the types shared by the node and the
+//! operator ([`group0_types`]).
 //!
 //! `From` converts a type to a message. `TryFrom` converts a message to a type, and its error names
 //! the invalid field and the value. Ids are text in the Admin service: [`host`] and [`hosts`] parse
-//! them, [`texts`] writes them.
+//! them, and [`texts`] formats them.
 
 mod older;
 mod recovery;

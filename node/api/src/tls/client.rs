@@ -34,8 +34,8 @@ pub struct Client {
 }
 
 impl Client {
-    /// Creates a client that presents `identity`. It accepts a server only if the server's
-    /// certificate is issued for `name` and comes from an authority that `identity` trusts.
+    /// Creates a client that presents `identity`. The client accepts only a server certificate that
+    /// is issued for `name` by an authority that `identity` trusts.
     pub fn new(identity: Identity, name: ServerName<'static>) -> Self {
         Self { identity, name, failure_log: Arc::default() }
     }

@@ -21,8 +21,8 @@ pub struct FailureLog {
 }
 
 impl FailureLog {
-    /// Whether to log this message now. Returns `true` if it differs from the last message logged
-    /// about this address, or if that message is at least a minute old.
+    /// Whether to log this failure (`why`) now. Returns `true` if it differs from the last failure
+    /// logged for the given address, or if that last failure was logged at least a minute ago.
     pub fn is_due(&self, of: IpAddr, why: &str, now: Instant) -> bool {
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         let is_repeated = last.get(&of).is_some_and(|(logged, at)| {

@@ -48,8 +48,9 @@ enum Source {
 
 struct Held {
     material: Material,
-    /// Metadata of the files from which `material` was read. It is recorded before the files are
-    /// read, so the next check notices a file that changed during the read.
+    /// Metadata of the files from which `material` was read. The metadata is recorded before the
+    /// files are read. If a file changes during the read, the next check therefore notices the
+    /// change.
     stamps: Stamps,
     checked_at: Instant,
     logged_error: Option<String>,

@@ -78,8 +78,8 @@ fn certificates(part: Part, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, 
     }
 }
 
-/// Creates the configuration of a server. If `trusted` is given, clients must present a certificate
-/// from one of these authorities.
+/// Creates the configuration of a server. If trusted authorities are given, clients must present a
+/// certificate issued by one of them.
 fn server(
     provider: &Arc<CryptoProvider>,
     key: &Arc<SingleCertAndKey>,

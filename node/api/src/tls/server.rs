@@ -13,8 +13,8 @@ use tokio::{
 use tokio_rustls::{TlsAcceptor, server::TlsStream};
 
 /// The maximum number of concurrent TLS handshakes. At the limit, each new connection aborts the
-/// oldest handshake, so that stalled clients cannot delay other clients. A cluster has at most 100
-/// nodes, which need a few connections each.
+/// oldest handshake, so that stalled clients cannot delay other clients. Normal use stays below the
+/// limit: a cluster has at most 100 nodes, and each needs only a few connections.
 const HANDSHAKES_MAX: usize = 1024;
 
 /// Accepts TLS connections.
@@ -63,8 +63,8 @@ impl Server {
             if let Some(handshakes) = log_limit.count() {
                 tracing::warn!(
                     target: "tls", handshakes,
-                    "TLS handshakes were aborted, because too many clients start a handshake and \
-                     do not complete it"
+                    "aborted the oldest TLS handshakes, because too many clients have started a \
+                     handshake without completing it"
                 );
             }
         };

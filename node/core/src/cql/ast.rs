@@ -416,8 +416,8 @@ pub struct Relation {
     pub of_token: bool,
     /// The operator.
     pub operator: Operator,
-    /// The right-hand side of the relation. `IN (…)` has several terms. `m[key] = value` has a
-    /// single term, the call `element(key, value)`.
+    /// The right-hand side of the relation. For `IN (…)`, it holds one term per listed value. For
+    /// `m[key] = value`, it holds a single term: the function call `element(key, value)`.
     pub terms: Vec<Term>,
 }
 

@@ -14,14 +14,14 @@ use crate::{
     value::CqlType,
 };
 
-/// The bind marker in `(a, b, …) = ?` gets a tuple type for up to this many columns. With more
-/// columns, it gets the type blob. Each marker holds a copy of its type, so this limit bounds the
-/// memory used by a statement with many markers.
+/// The maximum number of columns for which the bind marker in `(a, b, …) = ?` gets a tuple type.
+/// With more columns, the marker gets the type `blob`. Each marker holds a copy of its type, so
+/// this limit bounds the memory used by a statement with many markers.
 const TUPLE_COLUMNS_MAX: usize = 32;
 
 /// Returns the statement with `values` in place of its bind markers. Unnamed values are bound by
-/// position. A value named `x` replaces the marker `:x`, or a marker `?` that stands for a value of
-/// the column `x`.
+/// position. A value named `x` replaces the named marker `:x`. It also replaces a `?` that belongs
+/// to the column `x`, as in `x = ?`.
 pub fn bind(
     prepared: &Prepared,
     values: &[(Option<String>, Bound)],
@@ -97,8 +97,8 @@ fn for_each_term(statement: &mut Statement, each: &mut impl FnMut(&mut Term)) {
 
 /// Returns the name and type of each bind marker of a statement. A client receives them when it
 /// prepares the statement. `text` is the text of the statement. `tables` describes the columns of
-/// the statement's table; for a batch, it has one entry per write. Returns an error if a table
-/// lacks a column that the statement sets, deletes or compares.
+/// the statement's table; for a batch, it has one entry per write. Returns an error if the
+/// statement sets, deletes or compares a column that does not exist.
 pub fn describe(
     prepared: &Prepared,
     text: &str,

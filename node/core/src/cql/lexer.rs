@@ -64,8 +64,9 @@ impl Token<'_> {
 pub(super) struct Tokens<'t> {
     /// Never empty.
     pub list: Vec<Token<'t>>,
-    /// The bind markers in the order of the statement. Each `?` is listed as `None`. A named marker
-    /// is listed by its name and only once, even if the statement uses it several times.
+    /// The bind markers, in the order in which they appear in the statement. Each `?` is listed as
+    /// `None`. A named marker is listed by its name and only once, even if the statement uses it
+    /// several times.
     pub markers: Vec<Option<String>>,
 }
 

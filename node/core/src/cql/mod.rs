@@ -22,9 +22,9 @@ pub mod wire;
 
 use sha2::{Digest, Sha256};
 
-/// Returns the id of a prepared statement. The id is the same on every node. CQL drivers rely on
-/// that. If a node does not know the id, the driver prepares the statement on that node and retries
-/// with the same id.
+/// Returns the id of a prepared statement. The id must be the same on every node, because CQL
+/// drivers reuse it. If a node does not know the id, the driver prepares the statement on that node
+/// and retries with the same id.
 pub fn prepared_id(keyspace: Option<&str>, text: &str) -> [u8; 16] {
     let mut digest = Sha256::new();
     digest.update(keyspace.unwrap_or_default());

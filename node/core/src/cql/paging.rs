@@ -1,9 +1,9 @@
 //! Splits results into pages. The client gets a paging state with each page. To request the next
 //! page, the client sends this paging state back, perhaps to another node.
 //!
-//! A paging state contains the key of the last row that was sent. Therefore, no row is missing or
-//! sent twice if rows are added or removed between two pages. The node stores nothing between
-//! pages.
+//! A paging state contains the key of the last row that was sent. The next page continues after
+//! that key. So no row is skipped or sent twice, even if other rows are added or removed between
+//! two pages. The node stores nothing between pages.
 
 use super::select::Row;
 use crate::io::ResultSet;

@@ -91,8 +91,8 @@ impl TableData {
     }
 }
 
-/// Returns the rows of `table` that currently match `select`. The caller must have resolved
-/// `select.from` to `table`.
+/// Runs a `SELECT` on the given table, and returns the matching rows. The caller must pass the
+/// table that the statement names in `FROM`.
 pub fn select(
     table: &TableData,
     select: &Select,
@@ -200,7 +200,7 @@ enum Source {
 fn outputs(table: &TableData, items: &[SelectItem]) -> Result<Vec<Output>, CqlError> {
     if items.len() > COLUMNS_MAX {
         return Err(CqlError::Invalid(format!(
-            "A SELECT of {} columns or functions is too long: at most {COLUMNS_MAX} are allowed",
+            "The SELECT lists {} columns or functions, but at most {COLUMNS_MAX} are allowed",
             items.len()
         )));
     }
@@ -336,8 +336,9 @@ fn limit(term: Option<&Term>) -> Result<usize, CqlError> {
 /// The order of the rows of a result.
 struct Order<'t> {
     table: &'t TableData,
-    /// The columns by which the result is sorted: the position of each column, and whether its
-    /// order is descending. The columns of `ORDER BY` come before those of the primary key.
+    /// The columns by which the result is sorted. Each entry holds the position of a column, and
+    /// `true` if the column is sorted in descending order. The columns of `ORDER BY` come before
+    /// those of the primary key.
     columns: Vec<(usize, bool)>,
 }
 
@@ -525,8 +526,9 @@ fn matches(operator: Operator, ordering: Ordering, pair: Option<(&Value, &Value)
     }
 }
 
-/// Returns the candidate values that a condition compares with its columns. Only `IN ?` can have
-/// several candidates, because its marker is bound to a list.
+/// Evaluates one term of a `WHERE` condition, and returns the values with which the condition's
+/// columns are compared. A term usually yields one such candidate. The marker in `IN ?` is bound to
+/// a list, so it can yield several.
 fn candidates(
     table: &TableData,
     relation: &Relation,

@@ -1,5 +1,6 @@
-//! The argument and result types of the native functions that this node cannot evaluate. Clients
-//! need the types to prepare statements, and to query user tables, which are always empty.
+//! The argument and result types of the native functions that this node cannot evaluate. The types
+//! are needed when a client prepares a statement or queries a user table. User tables are always
+//! empty, so such a query needs only the types, and no function is evaluated.
 
 use crate::value::CqlType;
 

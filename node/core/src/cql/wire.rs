@@ -1,7 +1,7 @@
 //! Converts types and values to the bytes of the native protocol, and back.
 //!
-//! [`Value`] has no variant for some types, such as date and decimal. Their values are blobs that
-//! contain the encoded bytes.
+//! [`Value`] has no variant for some types, such as date and decimal. A value of such a type is
+//! kept as a blob that contains its encoded bytes.
 
 use super::frame::{Malformed, Reader, Writer, ip};
 use crate::value::{CqlType, Real, Value};
@@ -243,7 +243,7 @@ fn write_element(writer: &mut Writer, element: &Value, kind: &CqlType) -> Result
 }
 
 /// Whether vectors with this element type can be written. Only elements of fixed size are
-/// supported, because the elements of a vector follow each other without lengths.
+/// supported, because the elements are written one after another, without a length prefix.
 fn has_fixed_size(kind: &CqlType) -> bool {
     matches!(
         kind.without_frozen(),

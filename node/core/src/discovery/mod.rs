@@ -1,12 +1,12 @@
 //! Discovery: finds the existing group 0, or decides which host founds it.
 //!
 //! The idea comes from persistent discovery in ScyllaDB's Raft. Hosts exchange the lists of peers
-//! that they know. The host with the smallest id founds the group, but only after every host that
-//! it knows has responded.
+//! that they know. The host with the smallest id founds the group, but only after all hosts known
+//! to it have responded.
 //!
 //! Discovery is a state machine without a clock, randomness or side effects: [`step`] returns
-//! actions for the caller to perform. [`Action::Persist`] always comes first, because the list of
-//! known peers must be durable before any message that depends on it is sent.
+//! actions for the caller to perform. [`Action::Persist`] always precedes the other actions,
+//! because the list of known peers must be durable before any message that depends on it is sent.
 
 use crate::{
     ids::{Generation, GroupId, HostId, Incarnation},

@@ -113,8 +113,8 @@ fn exactly_one_host_founds_the_group_in_any_order_of_messages() {
                 }
             }
         };
-        // At first, each host knows only itself or one host with a smaller number. Now each of them
-        // also learns of the first host.
+        // So far, each host knows at most one other host, which has a smaller number. Now every
+        // host also learns of the first host.
         for n in 1..usize::from(hosts) {
             run(n, Event::QueryReceived(vec![peer(1)]), &mut states, &mut asks, &mut leaders);
         }

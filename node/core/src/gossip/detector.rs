@@ -2,8 +2,8 @@
 //! module supplies the timers.
 //!
 //! A host that was declared down can never return with the same identity. If the host is in fact
-//! alive, it learns from other hosts that they consider it down. It then renews its identity and
-//! counts as alive again. The new identity replaces the former one on every host.
+//! alive, it learns from other hosts that they consider it down. It then takes a new identity (a
+//! *renewal*) and counts as alive again. The new identity replaces the former one on every host.
 
 use super::{Timing, identity::Identity};
 use crate::{
@@ -26,8 +26,8 @@ use std::{
 /// UDP do not apply, because the datagrams are sent over a stream.
 const FOCA_BYTES_MAX: NonZeroUsize = NonZeroUsize::MIN.saturating_add((16 << 10) - 1);
 
-/// When a member does not answer a probe, this host asks this many other members to probe it. This
-/// host also sends each rumour (a change of membership) to this many members at a time.
+/// The number of other members that this host asks to probe an unresponsive member. It is also the
+/// number of members to which a rumour (a change of membership) is sent at a time.
 const FANOUT: NonZeroUsize = NonZeroUsize::MIN.saturating_add(2);
 
 /// The number of times that each node passes a rumour on. The documentation of `foca` recommends 5
@@ -108,8 +108,9 @@ impl Detector {
         if self.is_defunct { timer.min(self.renew_after) } else { timer }
     }
 
-    /// Tells the host `to` that this host is alive. Only the host id and the address in `to` must
-    /// be correct. Once the host `to` has answered, this host counts it as alive, too.
+    /// Tells the given peer that this host is alive. In the peer's identity (`to`), only the host
+    /// id and the address need to be correct. When the peer answers, this host counts the peer as
+    /// alive.
     pub fn announce(&mut self, now: Duration, to: Identity) {
         let outcome = self.foca.announce(to, &mut self.runtime);
         self.settle(now, &outcome);

@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 /// The facts that a host publishes about itself. Only the host itself changes its endpoint, and all
 /// other hosts pass it on. If two copies of an endpoint differ, the copy with the higher generation
-/// wins. Within one generation, the higher version wins.
+/// wins. If the generations are equal, the copy with the higher `version` wins.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Endpoint {
     /// The host that publishes this endpoint.

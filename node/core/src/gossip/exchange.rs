@@ -8,7 +8,7 @@ use crate::ids::{Generation, HostId};
 use std::{collections::BTreeSet, net::SocketAddr, time::Duration};
 
 /// The maximum number of times that a process raises its own generation. It does so when a peer
-/// remembers a higher generation of this host, which happens once after a restore from a backup.
+/// remembers a higher generation of this host. After a restore from a backup, one raise is enough.
 /// Without this limit, two processes with the same host id would outbid each other forever.
 const GENERATION_RAISES_MAX: u32 = 3;
 
@@ -48,8 +48,8 @@ impl Gossip {
     }
 
     /// Forgets hosts that never joined the ring (status `WAITING`) and have been dead for
-    /// [`WAITING_KEPT`]. Peers may remember such a host for longer and keep reporting it, so
-    /// reports about it are ignored for another [`WAITING_KEPT`].
+    /// [`WAITING_KEPT`]. Peers may remember such a host for longer and keep reporting it. This node
+    /// therefore ignores those reports for a second period of the same length.
     fn forget_dead_joining_hosts(&mut self, now: Duration) {
         self.forgotten.retain(|_, (_, at)| now.saturating_sub(*at) < WAITING_KEPT);
         let waiting = self
@@ -121,8 +121,9 @@ impl Gossip {
 
     pub(super) fn send_digest(&mut self, to: SocketAddr) {
         let sees_you = self.detector.active().any(|identity| identity.address == to);
-        // Include hosts that are known only from the disk. If such a host was removed from the
-        // cluster while this node was down, the receiver of this digest reports the removal.
+        // Include hosts that this node knows only from its stored list of peers. If such a host was
+        // removed from the cluster while this node was down, the receiver of this digest reports
+        // the removal.
         let known = self.known.keys().filter(|host| !self.endpoints.contains_key(host));
         let without_endpoint =
             known.map(|host| Entry { host: *host, generation: Generation::default(), version: 0 });
@@ -196,7 +197,8 @@ impl Gossip {
         self.announce_if_unknown(now, from, address);
     }
 
-    /// Returns the answer to the digest `entries`, which `asker` has sent. The answer contains:
+    /// Returns the answer to a digest (`entries`) that a peer (`asker`) has sent. The answer
+    /// contains:
     /// - the endpoints that `asker` lacks;
     /// - the hosts whose endpoints this node lacks;
     /// - the permanently removed hosts that the digest still lists.

@@ -21,8 +21,8 @@ pub(super) struct Identity {
 }
 
 impl Identity {
-    /// An identity that wins over every other identity of the host. Declaring it down keeps the
-    /// host down permanently.
+    /// Returns an identity that counts as newer than every other identity of the host. Once this
+    /// identity is declared down, no later report can mark the host as alive.
     pub const fn tombstone(host: HostId, address: SocketAddr) -> Self {
         Self { host, generation: Generation(u64::MAX), renewals: u32::MAX, address }
     }

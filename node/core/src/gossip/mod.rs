@@ -3,13 +3,15 @@
 //!
 //! Two protocols share one stream of datagrams ([`packet`]):
 //! - Failure detection is SWIM, implemented by `foca` ([`detector`]). A host is identified by its
-//!   host id. To find the newest report about a host, nodes compare its [`identity`]: its
-//!   generation, how often it has renewed the identity after being declared down, and its address.
+//!   host id. To find the newest report about a host, nodes compare the [`identity`] in each
+//!   report. An identity holds the host's generation, its address, and a count that the host raises
+//!   whenever it is wrongly declared down.
 //! - Each host publishes one [`Endpoint`] about itself ([`exchange`]), and pushes each change to
 //!   every live peer at once. Such a push may get lost. Therefore, hosts also exchange digests of
 //!   all endpoints that they know. In each exchange period, a host sends its digest to one random
-//!   live peer. It also tries the seeds that seem dead, and at least one other dead host if there
-//!   is any. A host that comes up gets a digest immediately.
+//!   live peer. It also sends the digest to the seed addresses that seem dead. If other hosts seem
+//!   dead, at least one of them gets the digest too. A host that comes up gets a digest
+//!   immediately.
 //!
 //! This module does no I/O: [`Gossip::step`] takes the current time and an input. It returns
 //! datagrams, events, and the time at which to call it next. Datagrams may be lost, duplicated,
@@ -73,9 +75,9 @@ pub struct Gossip {
     changed: BTreeSet<HostId>,
     /// The hosts with status `WAITING` that are not alive, and since when.
     dead_since: BTreeMap<HostId, Duration>,
-    /// Dead hosts that were forgotten because they had not joined the ring (status `WAITING`). The
-    /// value holds the last known version of the host's endpoint, and the time at which the host
-    /// was forgotten.
+    /// Hosts whose endpoints were dropped, because they died before joining the ring (status
+    /// `WAITING`). The value holds the last known version of the host's endpoint, and the time at
+    /// which the endpoint was dropped.
     forgotten: BTreeMap<HostId, (Entry, Duration)>,
     /// Hosts that another host reports as removed.
     reported_removed: BTreeSet<HostId>,
@@ -150,8 +152,8 @@ pub struct Ignored {
 
 impl Gossip {
     /// Creates the gossip state of a node that knows no live peer yet. `known` holds the stored
-    /// addresses of peers, which are contacted like seeds. The first call of `step` is due at
-    /// `now`. It contacts the seeds and the known peers, at most `CONTACTS_MAX` of each.
+    /// addresses of peers, which are contacted like seeds. The first call of `step` is due
+    /// immediately. That call contacts up to `CONTACTS_MAX` seeds, and up to as many known peers.
     pub fn new(
         me: Endpoint,
         seeds: Vec<SocketAddr>,
@@ -243,8 +245,8 @@ impl Gossip {
         self.seen_by.intersection(&self.live).copied()
     }
 
-    /// Returns the live host at `address`, or `None` if no live host is known there. In the second
-    /// case, the caller sends its message without naming a receiver, and any host at the address
+    /// Returns the live host at `address`, or `None` if no live host is known there. After `None`,
+    /// the caller sends its message without a receiver's host id, so that any host at the address
     /// accepts the message.
     pub fn host_at(&self, address: SocketAddr) -> Option<HostId> {
         self.live().find(|host| {

@@ -19,8 +19,8 @@ pub(super) enum Packet {
     /// A message of the failure detector.
     Foca(Bytes),
     /// The sender's endpoint, and the versions of all endpoints that the sender knows. The receiver
-    /// answers with the endpoints that the sender lacks, and requests the endpoints that it lacks
-    /// itself.
+    /// answers with the endpoints that the sender lacks. It also requests the endpoints that are
+    /// missing on its own side.
     Digest(Digest),
     /// Endpoints that are new or were requested.
     Delta(Delta),

@@ -6,8 +6,8 @@ use std::time::Duration;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
     /// The time between two probes of the failure detector. One member is probed in each period.
-    /// This member must answer within the period, either directly or through an intermediary that
-    /// this host has asked to probe it.
+    /// That member must answer within the period, either directly or through another member that
+    /// probes it on behalf of this host.
     pub probe_period: Duration,
     /// After this time without an answer, other members are asked to probe, too. Less than
     /// `probe_period`.

@@ -12,7 +12,7 @@ use crate::{
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The maximum age of a history row in microseconds, relative to the timestamp of the row being
-/// appended. Each append removes the oldest rows that are past this age.
+/// appended. Each append removes the rows at the start of the history that exceed this age.
 const KEPT_MICROS: i64 = 7 * 24 * 3600 * 1_000_000;
 
 /// The maximum number of rows in the history. If a new row exceeds the limit, the oldest row is
@@ -20,8 +20,8 @@ const KEPT_MICROS: i64 = 7 * 24 * 3600 * 1_000_000;
 /// text that each row stores.
 const ROWS_MAX: usize = 100_000;
 
-/// The maximum size of the history in a snapshot, in bytes. A row has an id and a description,
-/// which contains up to 1 KiB of a statement.
+/// The maximum size of the history in a snapshot, in bytes. Each row consists of an id and a
+/// description. The description contains up to 1 KiB of the statement's text.
 pub const BYTES_MAX: usize = ROWS_MAX * 1_100;
 
 /// The history.
@@ -29,11 +29,11 @@ pub const BYTES_MAX: usize = ROWS_MAX * 1_100;
 pub struct History {
     rows: BTreeMap<u64, HistoryRow>,
     states: BTreeSet<TimeUuid>,
-    /// State ids up to this one may be missing from the history although their commands took
-    /// effect. This happens when this process removes rows to stay within [`ROWS_MAX`]. It also
-    /// happens when an installed snapshot has so many rows that its sender may have removed some.
-    /// Rows removed before the last restart do not matter, because a process searches only for the
-    /// ids of its own commands.
+    /// The highest state id whose row may have been dropped to stay within [`ROWS_MAX`]. A command
+    /// with this id or a lower one may have taken effect and still be missing from the history. The
+    /// field is set when this process drops rows. It is also set when an installed snapshot has so
+    /// many rows that its sender may have dropped some. Rows removed before the last restart do not
+    /// matter, because a process searches only for the ids of its own commands.
     dropped: Option<TimeUuid>,
 }
 
@@ -72,13 +72,13 @@ impl History {
     }
 
     /// Returns the state id with which a proposed command took effect, if it did. The id differs
-    /// from `proposed` if the leader has rebased the command.
+    /// from the proposed id if the leader has rebased the command onto a newer schema.
     pub fn outcome_of(&self, proposed: TimeUuid) -> Option<TimeUuid> {
         let mut later = self.states.range(proposed..).copied();
         later.rfind(|state| Mark::of(*state) == Mark::of(proposed))
     }
 
-    /// Whether the history goes back far enough to contain the state id `state`. If the history is
+    /// Whether the history goes back far enough to contain the given state id. If the history is
     /// too short, it is unknown whether the command with this id was applied. The answer is correct
     /// only for commands that this process created.
     pub fn reaches_back_to(&self, state: TimeUuid) -> bool {
@@ -87,9 +87,9 @@ impl History {
         is_in_time && self.dropped.is_none_or(|dropped| state > dropped)
     }
 
-    /// Whether the command would take effect if it were applied now. This is so if it has not been
-    /// applied before, and if it is based on the last state in the history. A command that only
-    /// merges schema rows need not be based on any state.
+    /// Whether the command would take effect if it were applied now. The command must not have been
+    /// applied before. It must also be based on the last state id in the history, unless it only
+    /// merges schema rows.
     pub fn admits(&self, command: &Command) -> bool {
         command.applies_to(self.last()) && !self.contains(command.state)
     }

@@ -1,5 +1,5 @@
-//! The state machine by which a node joins group 0. The node has joined once the applied Raft
-//! configuration of the group contains the node. Knowing the group id is not enough.
+//! The state machine by which a node joins group 0. The node has joined when it appears in the Raft
+//! configuration that it has applied. Knowing the group id is not enough.
 //!
 //! Every node begins with discovery. A node without a group id adopts the id of the group that it
 //! finds, or founds a group. A node that already has a group id looks for members of exactly that

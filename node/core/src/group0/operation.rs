@@ -1,8 +1,8 @@
-//! The state machine of one schema change through group 0. The change is validated against the
-//! schema of this node, and proposed to the group as a command that is based on this schema. If
+//! The state machine of one schema change through group 0. This node validates the change against
+//! its own schema. It then proposes the change to the group, as a command based on that schema. If
 //! another change comes first, the leader rebuilds the command on the newer schema. If the leader
-//! cannot do that, the command has no effect. The change is then retried from the start until its
-//! time limit has passed.
+//! cannot do that, the command has no effect. This node then retries the change from the start,
+//! until the time limit has passed.
 //!
 //! The schema of this node may lag behind the group. A command that is based on an outdated schema
 //! is harmless, because it has no effect. But an answer that needs no command, such as "the table

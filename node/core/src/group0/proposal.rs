@@ -51,8 +51,9 @@ impl Proposal {
     }
 }
 
-/// The random part of a state id. When the leader rebases a command, the state id gets a later
-/// timestamp but keeps its mark, so the proposing node can still recognize its command.
+/// The random part of a state id. When the leader rebases a command onto a newer schema, the state
+/// id gets a later timestamp, but this part stays the same. The proposing node uses it to recognize
+/// its command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Mark(u64);
 

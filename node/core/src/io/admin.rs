@@ -73,8 +73,8 @@ pub enum AdminRequest {
     Recover {
         /// The operator that orders the step.
         order: Order,
-        /// The number of the recovery plan to which the step belongs. Only the step `LiftFence` may
-        /// have the number 0. With 0, that step clears a stored `recovery` state that belongs to no
+        /// The number of the recovery plan to which the step belongs. The number 0 is allowed only
+        /// for the step `LiftFence`, which then clears a stored `recovery` state that belongs to no
         /// recovery plan.
         number: u64,
         /// The step.

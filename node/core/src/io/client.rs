@@ -110,7 +110,8 @@ pub enum CqlError {
     #[error("{0}")]
     Overloaded(String),
     /// The CQL error with code 0x1100: it is unknown whether the schema change will take effect.
-    /// CQL drivers retry automatically after the codes 0x0000 and 0x1000, but not after this one.
+    /// CQL drivers do not retry automatically after this code, as they do after 0x0000 (server
+    /// error) and 0x1000 (unavailable).
     #[error("{0}")]
     Unknown(String),
     /// 0x2000

@@ -47,9 +47,9 @@ pub struct CallId(pub u64);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RequestId(pub u64);
 
-/// The length of the longest chain of network messages and disk transactions that led to an event.
-/// Each link of the chain was caused by the link before. The chain begins when the last node
-/// advertises the Raft feature, which starts the upgrade.
+/// The length of the longest causal chain that led to an event. Each link of the chain is a network
+/// message or a disk transaction, and was caused by the previous link. The chain begins when the
+/// last node advertises the Raft feature, which starts the upgrade.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
@@ -136,7 +136,8 @@ pub enum Input {
 #[derive(Debug, Default)]
 pub struct Effects {
     /// Messages that may be sent before `persist` is durable. The leader of group 0 sends its log
-    /// entries this way. The followers and the leader then write them to disk in parallel.
+    /// entries this way. The followers can then write the entries to disk while the leader is still
+    /// writing them.
     pub ahead: Vec<Send>,
     /// Must be durable before any of the following effects is carried out.
     pub persist: Persist,
@@ -153,8 +154,8 @@ pub struct Effects {
 /// A message or a call to a peer, or an instruction about one.
 #[derive(Clone, Debug)]
 pub enum Send {
-    /// A message without an answer. It may get lost. Messages to the same destination arrive in
-    /// order while the connection lasts.
+    /// A one-way message, which expects no answer. It may get lost. Messages to the same
+    /// destination arrive in order while the connection lasts.
     Message {
         /// The receiver.
         to: Destination,
@@ -209,7 +210,7 @@ pub enum Reply {
         reply: ClientReply,
     },
     /// The reply to a CQL client's schema query. The reply is not computed yet: the I/O layer runs
-    /// `read` outside the driver loop, because the cost grows with the schema.
+    /// `read` outside the driver loop, because a large schema is slow to read.
     SchemaRead {
         /// The request.
         id: RequestId,

@@ -68,7 +68,7 @@ pub enum PeerRequest {
     MigrationRequest {
         /// The Raft group whose snapshot the caller needs. If set, the reply contains the history
         /// of group 0 in addition to the schema. It also contains the Raft index, term and
-        /// configuration of the snapshot. All parts describe the same moment.
+        /// configuration of the snapshot. All parts of the reply are read at the same moment.
         snapshot_of: Option<GroupId>,
         /// The digests of the caller's schema. If set, the reply may omit rows that the caller has.
         known: Option<Digests>,
@@ -88,8 +88,8 @@ pub enum PeerRequest {
         /// The host to remove.
         host: HostId,
         /// If false, the receiver only answers whether it agrees to the removal. If true, the
-        /// receiver permanently removes the host. The field is true after all live hosts have
-        /// agreed, or if the host is leaving and sends the request itself.
+        /// receiver permanently removes the host. The sender sets the field to true after all live
+        /// hosts have agreed, or if the sender is itself the host that leaves the cluster.
         agreed: bool,
     },
 }
@@ -276,8 +276,8 @@ impl CallError {
 pub enum Refusal {
     /// The message names another cluster.
     #[error(
-        "this node belongs to cluster '{ours}', the sender to cluster '{theirs}'. Correct \
-         cluster_name or the seeds of one of the two nodes"
+        "this node belongs to cluster '{ours}', the sender to cluster '{theirs}'. One of the two \
+         nodes has a wrong cluster_name or wrong seeds: correct its configuration"
     )]
     ForeignCluster {
         /// The cluster of the receiver.

@@ -29,8 +29,8 @@ pub struct Settings {
     pub replaces: Option<Replacement>,
     /// `recovery_leader`: the host that founds the new group after the old group was forgotten.
     pub recovery_leader: Option<HostId>,
-    /// The setting `consistent_cluster_management`. If it is absent, it counts as false until the
-    /// cluster feature `SUPPORTS_RAFT_CLUSTER_MANAGEMENT` is enabled, and as true afterwards.
+    /// The setting `consistent_cluster_management`. The default (`None`) is false until the cluster
+    /// feature `SUPPORTS_RAFT_CLUSTER_MANAGEMENT` is enabled, and true afterwards.
     pub flag: Option<bool>,
     /// `consistent_cluster_management_hold`
     pub hold: bool,

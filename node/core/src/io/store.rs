@@ -7,14 +7,14 @@ pub struct Persist {
     pub writes: Vec<Write>,
     /// The points that this transaction makes durable. Error injection refers to them by name.
     pub points: Vec<Point>,
-    /// Whether the transaction changes the entries, the term or the vote of the Raft log. If so, no
-    /// later Raft message may be sent until the transaction is durable: see
+    /// Whether the transaction changes the Raft log entries, the Raft term or this node's vote. If
+    /// so, no later Raft message may be sent until the transaction is durable: see
     /// [`super::Effects::ahead`].
     pub changes_log: bool,
     /// Whether messages and replies may be sent before this transaction is durable. This is allowed
-    /// if the transaction only applies log entries, which the node can apply again after a power
-    /// failure. The next transaction that is not deferred makes all earlier transactions durable,
-    /// even if it writes nothing itself.
+    /// if the transaction does nothing but apply Raft log entries, because the node can apply them
+    /// again after a power failure. The next transaction that is not deferred makes all earlier
+    /// transactions durable, even if it writes nothing itself.
     pub is_deferred: bool,
 }
 

@@ -1,7 +1,7 @@
 //! Answers the requests of the Admin service. Some requests only read, others change this node. An
-//! operator sends its epoch with each *order*, a request that changes the node. The epoch grows
-//! whenever another operator process takes over. The node refuses an order if its epoch is lower
-//! than the highest epoch that an operator has claimed.
+//! operator sends its epoch with each request that changes the node; the code calls such a request
+//! an *order*. The epoch grows whenever another operator process takes over. The node refuses the
+//! request if any operator has claimed a higher epoch.
 
 use super::{Node, barrier::Waiter, local::key};
 use crate::{
@@ -118,8 +118,8 @@ impl Node {
         if epoch.get() != self.operator_epoch() {
             tracing::info!(
                 target: "raft_group0_upgrade", epoch, before = self.operator_epoch(),
-                "an operator has taken over this node; orders with a lower epoch are refused from \
-                 now on"
+                "an operator has taken over this node; requests with a lower epoch are refused \
+                 from now on"
             );
             self.local.set(&mut self.effects.persist, key::OPERATOR_EPOCH, epoch.to_string());
             self.watchers.touch();
@@ -127,8 +127,9 @@ impl Node {
         AdminReply::Done
     }
 
-    /// Returns a refusal if an epoch higher than `epoch` was claimed. In that case another operator
-    /// has taken over, and the orders of the earlier operator must no longer have any effect.
+    /// Returns a refusal if an operator has claimed a higher epoch than the given one. That
+    /// operator has taken over, so the requests of the earlier operator must no longer have any
+    /// effect.
     fn check_epoch(&self, epoch: u64) -> Result<(), AdminReply> {
         let claimed = self.operator_epoch();
         if epoch >= claimed {
@@ -141,10 +142,10 @@ impl Node {
         )))
     }
 
-    /// Carries out a request that changes something, and logs it. `order` contains the name and the
-    /// epoch of the operator that sent the request. The request is refused if another operator has
-    /// claimed a higher epoch. `order` is `None` if a person sent the request, because people need
-    /// no epoch. Returns `None` if the answer follows later.
+    /// Carries out a request that changes something, and logs it. The parameter `order` contains
+    /// the run id and the epoch of the operator that sent the request. The request is refused if
+    /// another operator has claimed a higher epoch. `order` is `None` if a person sent the request,
+    /// because people need no epoch. Returns `None` if the answer follows later.
     fn carry_out_order(
         &mut self,
         verb: &str,
@@ -204,7 +205,7 @@ impl Node {
         if leads && !self.hand_over_leadership(|_| true) {
             return AdminReply::Refused(
                 "leadership of group 0 cannot be transferred, because no other voter is up and \
-                 takes part in the group. Start another voter first"
+                 active in the group. Start another voter first"
                     .into(),
             );
         }
@@ -230,8 +231,8 @@ impl Node {
         AdminReply::Done
     }
 
-    /// Restarts the process if it still has the given gossip generation, which grows with each
-    /// start. A repeated request therefore does not restart the node a second time.
+    /// Restarts the process if its gossip generation equals the given one. The generation grows
+    /// with each start, so a repeated request does not restart the node a second time.
     fn restart(&mut self, generation: Generation) -> AdminReply {
         let present = self.generation;
         match generation.cmp(&present) {
@@ -239,9 +240,9 @@ impl Node {
             Ordering::Equal => self.shut_down(Apply::Restart),
             Ordering::Greater => {
                 return AdminReply::Refused(format!(
-                    "the order is for generation {generation} of this node, but the node is still \
-                     in generation {present}. Nothing was changed. Send the generation that its \
-                     status shows"
+                    "the restart request is for generation {generation} of this node, but the node \
+                     is still in generation {present}. Nothing was changed. Repeat the request \
+                     with the generation shown in the node's status"
                 ));
             }
         }
@@ -250,7 +251,8 @@ impl Node {
         }
         AdminReply::Refused(
             "the node is already shutting down because of an earlier request or a signal, so this \
-             order does not restart it. Start it yourself unless it restarts automatically"
+             request does not restart it. If nothing starts the node again automatically, start it \
+             yourself"
                 .into(),
         )
     }

@@ -1,6 +1,7 @@
 //! Delays the answer to a schema change until all live nodes have the change, or until a short time
-//! limit has passed. The delay saves the client time overall: CQL drivers compare the schema
-//! versions of the nodes right after a change, and sleep if the versions differ.
+//! limit has passed. The delay saves the client time overall: right after a change, CQL drivers
+//! compare the schema versions of the nodes. If the versions differ, the drivers sleep before they
+//! check again.
 
 use super::{Node, Timer};
 use crate::{

@@ -2,9 +2,9 @@
 //! everything that was committed when the wait began.
 //!
 //! The node first requests the read index from Raft. This is the log index up to which the node
-//! must apply the log. Barriers that begin at the same time share one request. Raft may drop a
-//! request without notice, so the node repeats it after `RETRY`. The node accepts the answer to any
-//! of these attempts, not only to the latest. Otherwise the barrier would never pass if the leader
+//! must apply the log. Barriers that begin at the same time share one request. Raft may silently
+//! drop a request, so the node repeats it after `RETRY`. The node accepts the answer to any of
+//! these attempts, not only to the latest. Otherwise the barrier would never pass if the leader
 //! takes longer than `RETRY` to answer.
 
 use super::{Node, Timer};

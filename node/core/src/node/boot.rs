@@ -35,9 +35,9 @@ const FOUNDING_DELAY: u32 = 2;
 
 /// How long a new node listens for messages of an existing ring before it founds a new ring. The
 /// node may be a seed that belonged to an existing ring and has lost its data. The members of that
-/// ring then still contact its address once in each exchange period. If the node founded a second
-/// ring, each ring would later have its own group 0, and hosts could not find out which group is
-/// newer.
+/// ring still contact the node's address once in each gossip exchange period. If the node founded a
+/// second ring, each ring would later have its own group 0, and hosts could not find out which
+/// group is newer.
 const LISTENING: Duration = Timing::EXCHANGE_PERIOD.saturating_mul(3);
 
 /// The answer of a node that a person has drained.
@@ -62,9 +62,9 @@ pub enum Boot {
     /// The node's join through gossip was approved, and the node is pulling the schema of a member.
     /// Contains the error of the last pull, if it failed.
     PullingSchema(Option<String>),
-    /// The node joins this group 0 with the help of a member that has completed the upgrade. The
-    /// node becomes a non-voter, then completes its own upgrade, and then becomes a voter. Contains
-    /// the current step of the join, and the last error.
+    /// The node is joining the given group 0 with the help of a member that has completed the
+    /// upgrade. The node becomes a non-voter, then completes its own upgrade, and then becomes a
+    /// voter. Contains the current step of the join, and the last error.
     JoiningGroup0(GroupId, JoinStep, Option<String>),
     /// The node is ready to enter the ring, and waits until the hosts of the ring see it up.
     AwaitingPeers {
@@ -220,8 +220,8 @@ impl Node {
             return self.found_ring_or_wait(self.settings.broadcast_address);
         }
         for address in addresses {
-            // Do not repeat a request that is still open. Otherwise, many requests to a slow host
-            // would be open at the same time.
+            // Do not repeat a request that is still waiting for its answer. Otherwise, requests to
+            // a slow host would pile up.
             if self
                 .calls
                 .any(|purpose| matches!(purpose, Purpose::JoinRing(pending) if *pending == address))
@@ -338,9 +338,9 @@ impl Node {
     }
 
     /// Called when no host has reported an existing ring. Founds a ring or keeps waiting. Only the
-    /// first configured seed founds a ring. It first waits for `LISTENING`, or longer if a host is
-    /// unresponsive: that host may be the last member of a ring whose other members have lost their
-    /// data.
+    /// first configured seed founds a ring. Before it does, it waits for the time `LISTENING`. It
+    /// waits longer if a host is unresponsive, because that host may be the last member of an
+    /// existing ring whose other members have lost their data.
     fn found_ring_or_wait(&mut self, address: SocketAddr) {
         let Boot::RequestingApproval { contacts, unresolved, since, .. } = self.boot.clone() else {
             return;
@@ -406,8 +406,8 @@ impl Node {
         }
     }
 
-    /// Starts to wait until the other hosts see this host as up. If a host accepts connections, CQL
-    /// clients expect its peers to report it as up.
+    /// Starts waiting until the other hosts see this host as up. This host accepts CQL connections
+    /// only after the wait, because clients expect the peers of a serving host to report it as up.
     fn await_peers(&mut self, by: Option<HostId>) {
         let until = self.now.elapsed + self.settings.failure_detector_timeout;
         self.boot = Boot::AwaitingPeers { by, status: self.boot.ring_status(), until };
@@ -435,7 +435,8 @@ impl Node {
 
     /// Completes the first boot once the other hosts of the ring see this node as up, or after a
     /// time limit. If the host that approved the join is not in the ring by then, that host may
-    /// have left. In that case, this node asks for approval again instead.
+    /// have left the cluster. This node then does not complete the boot, but asks for approval
+    /// again.
     pub(super) fn settle_boot(&mut self) {
         let Boot::AwaitingPeers { until, by, .. } = self.boot else { return };
         if let Some(by) = by.filter(|by| !self.cluster.members().contains(by)) {
@@ -481,15 +482,16 @@ impl Node {
         self.try_enable_feature();
     }
 
-    /// Whether the join must stop, because a person has ordered recovery during the first boot. If
-    /// so, also shows this reason in the status. The stored group id and the stored `recovery`
-    /// state stay unchanged.
+    /// Whether the join must stop, because a person has put this node into recovery during its
+    /// first boot. If so, also shows this reason in the status. The stored group id and the stored
+    /// `recovery` state stay unchanged.
     fn is_stopped_by_recovery(&mut self) -> bool {
         let stays = self.upgrade_state() == UpgradeState::Recovery;
         if stays {
-            let why = "this host was put into recovery before it was in the ring. It does not \
-                       serve CQL yet, so clear its stored recovery state through its Admin \
-                       service: call LiftFence with plan 0. Then restart it";
+            let why = "this host was put into recovery before it was in the ring, so it cannot \
+                       join. Clear its stored recovery state, then restart it. It does not serve \
+                       CQL yet, so clear the state through its Admin service: call LiftFence with \
+                       plan 0";
             self.report_progress(why);
             self.join_step_failed(why.into());
         }
@@ -530,9 +532,9 @@ impl Node {
             .filter(|_| self.upgrade_state() == UpgradeState::Synchronize)
     }
 
-    /// Continues a join to group 0 after this node has installed the snapshot. The next step is a
-    /// read barrier. The barrier needs no help from a fully upgraded member. So it can pass even if
-    /// a person has put the only fully upgraded member into recovery.
+    /// Continues joining group 0 after this node has installed the group's snapshot. The next step
+    /// is a read barrier, which needs only Raft and no fully upgraded member. So the join continues
+    /// even if a person has put the only fully upgraded member into recovery.
     fn continue_in_group(&mut self, group: GroupId) {
         self.forget_calls(|purpose| matches!(purpose, Purpose::JoinRing(_)));
         self.boot = Boot::JoiningGroup0(group, JoinStep::Barrier, None);
@@ -541,8 +543,8 @@ impl Node {
     }
 
     /// Forgets the group 0 that this node was joining, because a recovery has replaced that group
-    /// with a newer one. The new group does not contain this host, which was never in the ring. So
-    /// the join starts again.
+    /// with a newer one. This host was never in the ring, so the recovery did not add it to the new
+    /// group. The host must therefore start its join again.
     fn forget_replaced_group(&mut self) {
         self.forget_barrier(super::barrier::Waiter::Boot);
         self.forget_calls(|purpose| matches!(purpose, Purpose::BootIntoGroup));

@@ -35,9 +35,9 @@ pub enum Purpose {
     },
     /// Asks the leader to remove a host from the group. Contains the host to remove.
     Departure(HostId),
-    /// Asks a peer to take part in a departure that does not go through group 0. The peer is asked
-    /// to merge the schema rows of the leaving host, to agree to the removal, or to record the
-    /// removal. Contains the id of the peer, not of the departing host.
+    /// Asks a peer to take part in a departure that does not go through group 0. Depending on the
+    /// round, the peer must merge the schema rows of the leaving host, agree to the removal, or
+    /// record the removal. Contains the id of the peer, not of the departing host.
     RemoveHost(HostId),
     /// Asks a host of the ring for its upgrade state, to learn whether this node was removed. If
     /// this node was removed, the host refuses the call and names the removal as the reason.
@@ -51,9 +51,9 @@ pub enum Purpose {
     /// The upgrade procedure pulls the schema of a member that has completed the upgrade.
     /// Contains the schema of this node at the time of the call.
     Reconcile(HostId, Schema),
-    /// Asks a peer for its schema version. This happens when this node or the peer starts, and when
-    /// the peer comes back up. Contains the peer's gossip generation at the time of the call, so
-    /// that a later restart of the peer can be detected.
+    /// Asks a peer for its schema version. This node asks after its own start, and whenever the
+    /// peer starts or comes back up. Contains the peer's gossip generation at the time of the call,
+    /// so that a later restart of the peer can be detected.
     Exchanged(HostId, Generation),
     /// Pulls the schema of a host whose schema version differs from that of this node. Contains the
     /// gossip generation of that host at the time of the call.

@@ -1,5 +1,6 @@
 //! Keeps what this node knows about the cluster: the gossip state of each host, and `system.peers`.
-//! Also enables the Raft feature, which starts the upgrade, once every member advertises it.
+//! Also enables the Raft feature when every member advertises it. Enabling the feature starts the
+//! upgrade.
 
 use super::{Node, Purpose, Timer, local::key, peers::Peers};
 use crate::{
@@ -120,8 +121,9 @@ impl Node {
     }
 
     /// Asks the hosts of the ring for their upgrade state, to find out whether this host was
-    /// removed. Gossip cannot reveal that, because other hosts ignore the gossip of a removed host.
-    /// But when they refuse its calls, they name the removal as the reason.
+    /// removed. A removed host cannot learn of its removal by gossip, because the other hosts
+    /// ignore its gossip. They do answer its calls, with a refusal that names the removal as the
+    /// reason.
     fn check_whether_removed(&mut self) {
         self.forget_calls(|purpose| matches!(purpose, Purpose::CheckRemoved));
         for host in self.cluster.hosts().clone() {
@@ -176,8 +178,8 @@ impl Node {
     fn member_changed(&mut self, endpoint: &Endpoint) {
         let former = self.cluster.peers.rows().get(&endpoint.host).map(|row| row.status);
         self.cluster.peers.update(&mut self.effects.persist, endpoint);
-        // Inform clients only of hosts that are new in the ring. Hosts that return after a
-        // shutdown, or whose departure has failed, were in the ring before.
+        // Announce a host to CQL clients only if it is new in the ring. A host is not new if it
+        // returns after a shutdown or after a failed departure.
         if endpoint.status == RingStatus::Normal
             && former.is_none_or(|status| status == RingStatus::Joining)
         {

@@ -2,9 +2,10 @@
 //! [`crate::io::Persist::is_deferred`].
 //!
 //! A committed command is durable in the logs of a majority, so its client need not wait until the
-//! applied rows are durable too. Only the steps that process a schema change skip the wait for the
-//! disk. Every read waits for the disk, so that no client sees a schema that a power failure could
-//! undo. Every Raft tick also waits, which limits how long a write can remain non-durable.
+//! applied rows are durable too. Only the steps that process a schema change skip this wait. A read
+//! is answered only after all earlier writes are durable, so that no client sees a schema that a
+//! power failure could undo. Every Raft tick also makes earlier writes durable, which limits how
+//! long a write can remain non-durable.
 
 use crate::io::{AdminReply, Apply, Effects, Input, Point, Reply, Send, Table, Write};
 
@@ -18,8 +19,8 @@ pub fn permits_input(input: &Input) -> bool {
 }
 
 /// Whether the effects do nothing but apply commands from the Raft log and report the results. The
-/// result is valid only after this node has completed the upgrade, because only then do all schema
-/// rows come from the log.
+/// return value is meaningful only after this node has completed the upgrade, because only then do
+/// all schema rows come from the log.
 pub fn permits_effects(Effects { persist, send, apply, reply, .. }: &Effects) -> bool {
     let follows_from_log = |write: &Write| {
         let (Write::Put(table, ..) | Write::Delete(table, _) | Write::DeleteRange(table, ..)) =

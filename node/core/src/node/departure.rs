@@ -3,7 +3,7 @@
 //!
 //! After the upgrade, a single change of the Raft configuration removes a host from both group 0
 //! and the ring. Each node that applies the new configuration permanently removes the host in the
-//! same transaction. If a request is repeated after that, it succeeds at once.
+//! same transaction. If the request for the departure is repeated after that, it succeeds at once.
 //!
 //! Before the upgrade and during a recovery, a departure does not go through group 0. Instead, each
 //! node records the departure locally. A recorded removal spreads by gossip and can never be
@@ -57,8 +57,8 @@ const ALIVE: &str = "the node being removed is alive, maybe you should use decom
 pub struct Departures {
     /// The current departure.
     current: Option<Departure>,
-    /// The departing host and the error, if the last departure failed while no request was waiting
-    /// for its outcome. The next request to replace that host returns the error.
+    /// The host and the error of the last failed departure. Set only if no request was waiting for
+    /// the outcome of that departure. The next request to replace that host returns the error.
     failed: Option<(HostId, String)>,
 }
 
@@ -101,16 +101,16 @@ enum Round {
     /// Each host agrees to the removal or refuses it, for example because it sees the departing
     /// host up.
     Agree,
-    /// Each live host records the departure. A host that leaves the cluster by itself stops taking
-    /// part in the cluster before this round. Otherwise it could join a group 0 while other hosts
-    /// consider it gone.
+    /// Each live host records the departure. A host that decommissions itself stops all cluster
+    /// activity before this round. Otherwise it could still join group 0 while other hosts consider
+    /// it gone.
     Record,
 }
 
 impl Node {
     /// Permanently removes a host that is down. If the removal does not use group 0, all live hosts
-    /// must agree to it. Any other host that is down must then be listed in `ignore`. Returns
-    /// `None` while the removal is in progress; the request is then answered later.
+    /// must agree to it. In that case, `ignore` must list all other hosts of the cluster that are
+    /// down. Returns `None` while the removal is in progress; the request is then answered later.
     pub(super) fn remove_node(
         &mut self,
         id: RequestId,
@@ -290,8 +290,8 @@ impl Node {
     }
 
     /// Whether the host went down after announcing its departure, and before any group 0 existed.
-    /// Such a host may have left although no peer has recorded its departure. It will then never
-    /// return, so its peers must be able to remove it.
+    /// Such a host may consider its departure complete, although no peer has recorded it. The host
+    /// will then never return, so its peers must be able to remove it.
     fn died_while_leaving(&self, host: HostId) -> bool {
         let known =
             self.cluster.endpoints().get(&host).or_else(|| self.cluster.peers.rows().get(&host));
@@ -303,8 +303,9 @@ impl Node {
     }
 
     /// Whether the host went down before it had completed its join. This includes hosts whose join
-    /// was not approved yet. The upgrade begins only when every known host is up, so a lost host
-    /// would block the upgrade indefinitely. Such a host can therefore be removed without group 0.
+    /// was not approved yet. The upgrade begins only when every known host is up, so such a host
+    /// could block the upgrade indefinitely. To unblock the upgrade, the host may be removed
+    /// without group 0.
     fn died_while_joining(&self, host: HostId) -> bool {
         let has_begun = match self.cluster.peers.rows().get(&host) {
             Some(row) => {
@@ -346,8 +347,8 @@ impl Node {
             return Ok(());
         }
         Err(format!(
-            "host {host} cannot leave the cluster, because no other host is up, fully joined and \
-             staying in the cluster. Start or add another host first"
+            "host {host} cannot leave the cluster, because no other host is up. Hosts that are \
+             still joining, upgrading or leaving do not count. Start or add another host first"
         ))
     }
 
@@ -428,8 +429,8 @@ impl Node {
 
     /// Handles a peer's answer during a departure that does not go through group 0. An error ends
     /// the departure, unless this host itself has already left. After such an error, a person or
-    /// the operator can order the departure again: peers that have already handled the request
-    /// confirm it at once.
+    /// the operator can request the departure again. Peers that have already handled the first
+    /// request confirm the new one at once.
     pub(super) fn removal_recorded(&mut self, peer: HostId, outcome: &Result<(), String>) {
         let Some(departure) = &mut self.departures.current else { return };
         let host = departure.host;
@@ -511,8 +512,8 @@ impl Node {
 
     /// Handles a peer's request for a removal that does not go through group 0. If `agreed` is
     /// `false`, only checks whether this node agrees to the removal. If `agreed` is `true`, records
-    /// the removal. `true` means that all live hosts have agreed, or that `host` is leaving and has
-    /// sent the request itself.
+    /// the removal. The peer sends `true` after all live hosts have agreed, or if the peer is
+    /// itself the departing host.
     pub(super) fn remove_host_as_requested(
         &mut self,
         host: HostId,
@@ -525,8 +526,8 @@ impl Node {
         if agreed { self.record_removal(host) } else { self.may_record_removal(host) }
     }
 
-    /// Records a removal that does not go through group 0, even if the host is up again. Other
-    /// hosts may have recorded the removal already, and it cannot be undone.
+    /// Records a removal that does not go through group 0, even if the host is up again. It is too
+    /// late to refuse: other hosts may have recorded the removal already, and they cannot undo it.
     fn record_removal(&mut self, host: HostId) -> Result<(), String> {
         self.may_record_removal(host)?;
         if !self.has_departed(host) {
@@ -605,7 +606,7 @@ impl Node {
         if self.now.elapsed >= departure.until {
             let why = self.departure_progress();
             return self.end_departure(&Err(format!(
-                "{why}. Repeat the request to continue the removal where it has stopped"
+                "{why}. Repeat the request to continue the removal from where it stopped"
             )));
         }
         self.timers

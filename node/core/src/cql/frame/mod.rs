@@ -20,8 +20,8 @@ use uuid::Uuid;
 /// The newest supported version of the protocol.
 pub const VERSION: u8 = 4;
 
-/// The supported versions of the protocol. Version 3 has no unset values, and does not report which
-/// bind markers set the partition key.
+/// The supported versions of the protocol. Version 3 cannot mark a bound value as unset, and does
+/// not report which bind markers supply the partition key.
 pub const VERSIONS: RangeInclusive<u8> = 3..=VERSION;
 
 /// The length of a header in bytes, from version 3 on.

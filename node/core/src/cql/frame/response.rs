@@ -68,9 +68,9 @@ pub struct PreparedBody {
     pub table: String,
     /// The name and type of each marker.
     pub markers: Vec<(String, CqlType)>,
-    /// The positions of the bind markers that set the partition key, one for each column of the
-    /// key. CQL drivers compute the partition of a statement from them. Empty unless every column
-    /// of the key has a marker.
+    /// The positions of the bind markers that supply the partition key, one for each column of the
+    /// key. CQL drivers use them to find the partition that a statement accesses. Empty unless
+    /// every column of the key has a marker.
     pub key_markers: Vec<u16>,
     /// The name and type of each column of the result. `None` if the statement returns no rows.
     pub columns: Option<Vec<(String, CqlType)>>,
@@ -336,7 +336,7 @@ impl RowsBody {
         let paging_state =
             if flags & has::MORE_PAGES != 0 { reader.bytes()?.map(<[u8]>::to_vec) } else { None };
         if flags & has::NO_METADATA != 0 {
-            return Err(Malformed("the rows have no metadata, although the client needs it"));
+            return Err(Malformed("the result lacks the column metadata that the client needs"));
         }
         let mut set = ResultSet::default();
         (set.keyspace, set.table, set.columns) = read_columns(reader, flags, count)?;

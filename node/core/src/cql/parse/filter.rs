@@ -28,8 +28,8 @@ fn text_of<'t>(tokens: impl Iterator<Item = (&'t Token<'t>, &'t str)>) -> String
     text
 }
 
-/// Returns the text of a stored `WHERE` clause after column `from` was renamed to `to`. A text that
-/// cannot be parsed stays the same.
+/// Renames a column in the text of a stored `WHERE` clause, and returns the new text. If the text
+/// cannot be parsed, returns it unchanged.
 pub fn rename_in_filter(text: &str, from: &str, to: &str) -> String {
     let renamed = || -> Parsed<String> {
         let tokens = lexer::tokens(text)?;

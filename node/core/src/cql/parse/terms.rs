@@ -1,5 +1,5 @@
-//! Parses terms (constants, collections, function calls and bind markers) and the options after
-//! `WITH`, whose values are terms.
+//! Parses CQL terms: constants, collections, function calls and bind markers. Also parses the
+//! options after `WITH`, because their values are terms.
 
 use super::{Failure, Input, Parsed, types, words};
 use crate::cql::{
@@ -130,8 +130,8 @@ fn parenthesis(input: &mut Input<'_>) -> Parsed<Term> {
 }
 
 /// Skips type casts such as `(int)` before a term. The function uses a loop, because recursion
-/// could exhaust the stack. The limit on nesting would not prevent that: it counts open brackets,
-/// and each cast closes its bracket before the next cast begins.
+/// could exhaust the stack. The lexer's nesting limit would not prevent that. It counts only open
+/// brackets, and each cast closes its bracket before the next cast begins.
 fn skip_casts(input: &mut Input<'_>) {
     loop {
         let mut after = *input;

@@ -99,8 +99,8 @@ fn vector(input: &mut Input<'_>, name: TypeName) -> Parsed<CqlType> {
     }
 }
 
-/// Parses the name of a user type as it appears in a type definition of the stored schema. Accepts
-/// reserved words without quotes, because earlier releases stored such names unquoted.
+/// Parses the name of a user type that was read from the stored schema. Accepts reserved words
+/// without quotes, because earlier releases stored such names unquoted.
 fn stored_name(input: &mut Input<'_>) -> Parsed<Name> {
     match words::peek(input) {
         Some(token) if token.kind == Kind::Word && !words::symbol_ahead(input, 1, ".") => {
