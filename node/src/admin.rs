@@ -84,10 +84,10 @@ impl Admin {
         verb: impl FnOnce(Q) -> Result<AdminRequest, Status>,
     ) -> Result<(), Status> {
         if !may_change(&request) {
-            let text = "requests that change the node are accepted only from a loopback address, \
-                        because this listener has no TLS; nothing was changed. Send them to \
-                        127.0.0.1 on the node's own machine or in its pod (admin_address must be \
-                        127.0.0.1 or 0.0.0.0), or set admin_encryption_options";
+            let text = "without TLS, requests that change the node are accepted only from a \
+                        loopback address; nothing was changed. Either enable TLS with \
+                        admin_encryption_options, or send the request to 127.0.0.1 from the node's \
+                        own machine or pod (this needs admin_address 127.0.0.1 or 0.0.0.0)";
             return Err(Status::permission_denied(text));
         }
         match self.ask(verb(request.into_inner())?).await? {
@@ -97,8 +97,9 @@ impl Admin {
     }
 }
 
-/// Whether the sender of this request may change the node. With TLS, every client may, because it
-/// has presented a trusted certificate. Without TLS, only clients on the node's own machine may.
+/// Whether the sender of this request is allowed to change the node. With TLS, every client is
+/// allowed, because it has presented a trusted certificate. Without TLS, only clients that connect
+/// from a loopback address are allowed.
 fn may_change<Q>(request: &Request<Q>) -> bool {
     let peer = request.remote_addr().map(|address| address.ip().to_canonical());
     request.peer_certs().is_some() || peer.is_some_and(|address| IpAddr::is_loopback(&address))
@@ -124,7 +125,8 @@ fn order(epoch: u64, run_id: String) -> Result<Order, Status> {
 fn generation(asked: u64) -> Result<Generation, Status> {
     let forgotten = || {
         Status::invalid_argument(
-            "generation is missing; nothing was changed. Copy it from the node's status",
+            "the field generation is missing; nothing was changed. Copy its value from the \
+             node's status",
         )
     };
     NonZeroU64::new(asked).map(|generation| Generation(generation.get())).ok_or_else(forgotten)
@@ -133,7 +135,7 @@ fn generation(asked: u64) -> Result<Generation, Status> {
 fn epoch(asked: u64) -> Result<NonZeroU64, Status> {
     NonZeroU64::new(asked).ok_or_else(|| {
         Status::invalid_argument(
-            "epoch 0 cannot be claimed; nothing was changed. Epochs begin at 1",
+            "the operator epoch is 0 or missing; nothing was changed. Use an epoch of 1 or higher",
         )
     })
 }

@@ -101,9 +101,9 @@ impl Record {
     }
 }
 
-/// Returns the actions to perform for `step` of recovery plan `number`, or the reason why the node
-/// refuses the step. Only `PrepareFence` needs the plan itself. `LiftFence` with number 0 clears a
-/// stored `recovery` state that belongs to no plan.
+/// Returns the actions for one step of a recovery plan, or the reason why the node refuses the
+/// step. The plan is identified by its number; only the step `PrepareFence` needs its content. The
+/// step `LiftFence` with plan number 0 clears a stored `recovery` state that belongs to no plan.
 pub fn step(
     record: Option<&Record>,
     view: &View<'_>,
@@ -223,14 +223,15 @@ fn fence(record: Record, view: &View<'_>) -> Result<Vec<Action>, Refused> {
     Ok(vec![record.advanced(PlanState::Fenced)])
 }
 
-/// Withdraws the recovery plan. Only its number stays in effect: the next plan needs a higher one.
+/// Withdraws the recovery plan. The node remembers the plan's number, so the next plan needs a
+/// higher one.
 ///
 /// Clears the stored `recovery` state only if this plan set it and the node can return to its Raft
 /// group. A node that cannot return stays in recovery, and the other survivors continue without it.
 fn lift_fence(record: Record, view: &View<'_>) -> Result<Vec<Action>, Refused> {
     if record.is_reset {
         return Err("this node has already deleted its group 0, so the recovery plan cannot be \
-                    withdrawn. Complete it, or replace it by a plan with a higher number"
+                    withdrawn. Complete the plan, or replace it with one that has a higher number"
             .into());
     }
     let leave = (record.ordered && view.cannot_continue.is_none()).then_some(Action::Leave);
@@ -247,8 +248,7 @@ fn clear_stray_recovery_state(
 ) -> Result<Vec<Action>, Refused> {
     match record.filter(|record| record.ordered || record.is_reset) {
         Some(record) => Err(format!(
-            "the recovery of this node belongs to plan {}. Repeat the request with this \
-             plan number",
+            "this node's recovery belongs to plan {}. Repeat the request with that plan's number",
             record.stored.plan.number
         )),
         None => {
@@ -316,9 +316,9 @@ fn roll_forward(record: Record, view: &View<'_>, donor: HostId) -> Result<Vec<Ac
     })
 }
 
-/// Returns the updated record of the recovery plan, which the caller stores when it merges the
-/// donor's schema. Returns an error if the donor was not in recovery when it sent the schema. In
-/// that case, the caller must not merge the schema.
+/// Returns the updated record of the recovery plan. The caller stores it when it merges the schema
+/// of the donor (the survivor whose schema the others copy). Returns an error if the donor was not
+/// in recovery when it sent the schema. In that case, the caller must not merge the schema.
 pub fn rolled_forward(
     record: Option<&Record>,
     number: u64,
@@ -328,8 +328,8 @@ pub fn rolled_forward(
     if donor == UpgradeState::Recovery {
         Ok(record.rolled_forward())
     } else {
-        Err("the host whose schema is copied is not in recovery. Send EnterRecovery to that host \
-             and restart it first"
+        Err("cannot copy the schema, because the source host is not in recovery. Send \
+             EnterRecovery to that host and restart it first"
             .into())
     }
 }
@@ -429,9 +429,9 @@ mod tests {
         step(record, view, number, verb).expect_err("it is done")
     }
 
-    /// The table shows the outcome of each step in each state of the recovery plan. The states are
-    /// in the order of [`PlanState::ALL`]. The step returns actions (`acts`), has nothing left to
-    /// do (`done`), or is refused (`-`).
+    /// The table in this test shows the outcome of each step in each state of the recovery plan.
+    /// The states are in the order of [`PlanState::ALL`]. A step either returns actions (`acts`),
+    /// has nothing left to do (`done`), or is refused (`-`).
     #[test]
     fn each_step_is_allowed_only_in_its_states() {
         let donor = HostId::of(1);

@@ -121,8 +121,8 @@ pub struct PeerStatus {
     /// start.
     pub schema_version: Option<Uuid>,
     /// The host's generation at the time of its last schema exchange with this node. A host's
-    /// generation grows with each restart. An exchange is a completed pull of the host's schema, or
-    /// a comparison that found no difference. `None` if there was no exchange since this node
+    /// generation grows with each restart. An exchange means that this node either pulled the
+    /// host's schema or found it equal to its own. `None` if there was no exchange since this node
     /// started.
     pub pulled_from_generation: Option<Generation>,
 }

@@ -2,7 +2,7 @@
 //! to peers, `admin_encryption_options` to the Admin service, and `client_encryption_options` to
 //! CQL clients.
 //!
-//! Peers must present a certificate to each other, and so must the operator and the Admin service.
+//! Connections between peers use mutual TLS, as do those from the operator to the Admin service.
 //! Incomplete options are an error: a node never listens without the encryption that its
 //! configuration asks for.
 
@@ -97,8 +97,8 @@ fn files(options: &Section) -> Result<Files, ConfigError> {
 }
 
 /// Returns the path of one file: the certificate, the private key or the truststore. If the option
-/// for that file is missing, returns an error that quotes `needs`, the list of all required
-/// options.
+/// for that file is missing, returns an error that lists all required options (the parameter
+/// `needs`).
 fn path(options: &Section, part: Part, needs: &str) -> Result<PathBuf, ConfigError> {
     let key = part.to_string();
     let missing = || options.bad(&key, format!("is missing; encryption needs {needs}"));

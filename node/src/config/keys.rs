@@ -1,5 +1,5 @@
 //! Reads the keys of the configuration one by one, and records their effective values. A key that
-//! is never read counts as unknown and has no effect. [`Keys::finish`] returns the unknown keys.
+//! the node never reads has no effect, and [`Keys::finish`] reports it as unknown.
 
 use super::value::Setting;
 use group0_core::{ids::HostId, io::Replacement};
@@ -109,8 +109,9 @@ impl Keys {
         }
     }
 
-    /// Reads a key whose value is a map. Inner keys that are not in `known` count as unknown.
-    /// Returns an empty map if the configuration lacks the key.
+    /// Reads a key whose value is a map. `known` lists the supported keys of that map. Any other
+    /// key in the map has no effect, and [`Self::finish`] reports it. Returns an empty map if the
+    /// configuration lacks the key.
     pub fn section(&mut self, key: &'static str, known: &[&str]) -> Result<Section, ConfigError> {
         let map = match self.left.remove(key) {
             None | Some(Value::Null) => Map::new(),
@@ -127,8 +128,9 @@ impl Keys {
         Ok(Section { key, map })
     }
 
-    /// Whether the seeds are set to a string that contains no address, as happens when a template
-    /// is not filled in. Must be called before [`Self::seeds`], which consumes the keys.
+    /// Whether the list of seed nodes is configured as a string without any address. This happens
+    /// when a template is not filled in. Must be called before [`Self::seeds`], which removes the
+    /// configuration keys that this method reads.
     pub fn has_blank_seeds(&self) -> bool {
         let provider = self.left.get("seed_provider");
         let nested = provider.and_then(|provider| provider.pointer("/0/parameters/0/seeds"));

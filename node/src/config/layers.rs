@@ -27,9 +27,9 @@ pub struct Layers {
 /// Returns the path of the configuration file: `conf/scylla.yaml` under the work directory or, if
 /// that does not exist, `/etc/group0/node.yaml`. Returns `None` if neither exists.
 ///
-/// If the node lacks permission to check a path, the file is assumed to exist, and reading it fails
-/// with an error. If the file were skipped instead, the node would start without its configuration
-/// and create a new cluster.
+/// If the node lacks permission to check a path, this function returns that path, so that reading
+/// the file fails with an error. If the file were skipped instead, the node would start without its
+/// configuration and create a new cluster.
 pub fn default_path(workdir: &Path) -> Option<PathBuf> {
     [workdir.join("conf/scylla.yaml"), PathBuf::from(SYSTEM_PATH)]
         .into_iter()
@@ -91,9 +91,9 @@ impl Layers {
 }
 
 /// Whether an environment variable with the prefix `GROUP0_` has a purpose other than setting a
-/// configuration key. Kubernetes sets such variables for each Service whose name begins with
-/// `group0`. The log settings `GROUP0_LOG` and `GROUP0_LOG_…` also count. Any other variable with
-/// an unknown key causes a warning.
+/// configuration key. This is true of the log settings `GROUP0_LOG` and `GROUP0_LOG_…`. It is also
+/// true of the variables that Kubernetes sets for each Service whose name begins with `group0`. Any
+/// other `GROUP0_` variable causes a warning unless it names a configuration key.
 fn is_of_others(key: &str, text: &str) -> bool {
     let is_of_service = key.starts_with("service_")
         || key.contains("_service_")

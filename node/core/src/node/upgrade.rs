@@ -17,8 +17,8 @@ use std::{
 };
 use uuid::Uuid;
 
-/// The first and the longest pause after a failed attempt of the upgrade procedure. The pause
-/// doubles with each further failure.
+/// The initial and the maximum delay before a failed upgrade attempt is retried. The delay doubles
+/// with each further failure.
 const BACKOFF_FIRST: Duration = Duration::from_secs(1);
 const BACKOFF_LAST: Duration = Duration::from_secs(16);
 
@@ -61,8 +61,8 @@ impl Upgrading {
 
 impl Node {
     /// Starts the upgrade procedure if the Raft feature is enabled. Does nothing if this node is in
-    /// recovery or has not joined the ring. If the node has completed the upgrade but its stored
-    /// group id was deleted, it needs a new group instead: see `start_without_group_id`.
+    /// recovery or has not joined the ring. A node that has completed the upgrade but lost its
+    /// stored group id needs a new group instead of the procedure: see `start_without_group_id`.
     pub(super) fn procedure_begin(&mut self) {
         if !self.flag().enabled
             || !self.boot.is_completed()
@@ -225,9 +225,9 @@ impl Node {
         self.notify_watching_peers();
     }
 
-    /// Merges the schema rows that arrived while the upgrade compared schemas. Does nothing while
-    /// the comparison still runs. If the node has completed the upgrade, proposes the rows to group
-    /// 0 instead of merging them.
+    /// Merges the schema rows that were set aside because they arrived during the upgrade's schema
+    /// comparison. Does nothing while the comparison still runs. If the node has completed the
+    /// upgrade, proposes the rows to group 0 instead of merging them.
     fn merge_deferred_rows(&mut self) {
         if self.upgrade.deferred_rows.is_empty() || self.upgrade.machine.defers_rows() {
             return;
@@ -305,8 +305,8 @@ impl Node {
                 reply.host
             )),
             (Some(_), Some(_)) if reply.incarnation < self.local.incarnation() => Some(format!(
-                "host {} is still in an earlier group 0, which a recovery has replaced \
-                 (incarnation {})",
+                "host {} is still in an earlier group 0 (incarnation {}), which a recovery has \
+                 replaced",
                 reply.host, reply.incarnation
             )),
             _ => None,
@@ -322,7 +322,8 @@ impl Node {
         if state.upgrade_state != UpgradeState::PostRaft || self.why_foreign(&state).is_some() {
             return self.upgrade_event(Event::Unresponsive(
                 host,
-                "it no longer reports a completed upgrade in the group 0 of this node".into(),
+                "the host no longer reports a completed upgrade, or it is in another group 0"
+                    .into(),
             ));
         }
         self.upgrade.missing_rows = match &migration.digests {
@@ -402,9 +403,9 @@ impl Node {
         changed
     }
 
-    /// Returns the upgrade state of this node. Usually, this is the stored state. After recovery is
-    /// ordered, the result is `recovery` until the restart that ends the recovery, even if the
-    /// stored state was already cleared.
+    /// Returns the upgrade state of this node. Usually, this is the stored state. The exception is
+    /// a recovery: once it has been requested, the result is `recovery` until the restart that ends
+    /// it. Clearing the stored state before that restart does not change the result.
     pub fn upgrade_state(&self) -> UpgradeState {
         if self.recovery.mode == Mode::No {
             self.local.upgrade_state()

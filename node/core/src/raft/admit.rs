@@ -17,8 +17,8 @@ use raft::eraftpb::MessageType;
 /// take 292 years.
 const MAX_COUNT: u64 = u64::MAX / 2;
 
-/// Returns the kind of the message, or `None` if the message must be dropped. A message is accepted
-/// only if it is of a kind that members send to each other, and if its content cannot make
+/// Returns the kind of the message, or `None` if the message must be dropped. Only the kinds that
+/// members send to each other are accepted. A message is also dropped if its content could make
 /// `raft-rs` panic.
 pub fn admitted(message: &RaftMessage, last_index: u64) -> Option<MessageType> {
     let kind = MessageType::from_i32(message.kind.0.into())?;
@@ -78,9 +78,9 @@ fn is_read(message: &RaftMessage) -> bool {
 }
 
 /// Whether the entries of an append message have consecutive indexes and valid terms. The message
-/// also gives the index and term of the preceding log entry, and its entries must directly follow
-/// that index. The preceding term may be 0 only at index 0, where the log begins, because `raft-rs`
-/// uses term 0 to mean "no such entry".
+/// names the index and term of the log entry that precedes them. The first new entry must have the
+/// next index. `raft-rs` uses term 0 to mean "no such entry", so the preceding entry may have term
+/// 0 only if its index is 0.
 fn is_contiguous(message: &RaftMessage) -> bool {
     let indexes = message.index.saturating_add(1)..MAX_COUNT;
     let mut follow = message.entries.iter().zip(indexes);

@@ -31,8 +31,8 @@ use std::{
 /// One member of one Raft group.
 ///
 /// The methods change the state of the member. [`Group::take`] then returns all resulting writes
-/// and messages. Before the caller passes a message to `step`, it must verify that the message
-/// really comes from the host named in `from`.
+/// and messages. Before the caller passes a message to `step`, it must verify that the sender named
+/// in the message really sent it.
 pub struct Group {
     pub(super) me: HostId,
     pub(super) node: RawNode<Log>,
@@ -223,9 +223,9 @@ impl Group {
     /// pending. The returned id appears in [`Output::changed`] when the requested change has taken
     /// effect. If this member loses leadership before that, the change may be lost.
     ///
-    /// If the change removes the vote of this leader and another member can lead, this leader
-    /// transfers leadership instead, and returns [`Dropped::Transferring`]. The caller must then
-    /// request the change from the new leader.
+    /// A change may take away this leader's status as a voter. If another member can lead, this
+    /// leader then transfers leadership instead, and returns [`Dropped::Transferring`]. The caller
+    /// must then request the change from the new leader.
     pub fn change(
         &mut self,
         add: &[(Member, bool)],
@@ -298,10 +298,10 @@ impl Group {
         self.with_node(|node| node.report_unreachable(id));
     }
 
-    /// Removes log entries up to the index `through`, or up to the applied index if that is lower.
-    /// [`Group::take`] then returns the write that removes them from the disk. Does nothing if an
-    /// entry after `through` has changed the configuration, because a compacted log must start with
-    /// the configuration that was valid at its first index.
+    /// Removes log entries up to the given index, or up to the applied index if that is lower.
+    /// [`Group::take`] then returns the write that removes them from the disk. Does nothing if the
+    /// group's configuration has changed after that index. The compacted log would then start with
+    /// the current configuration, which was not yet valid at that index.
     pub fn compact(&mut self, through: u64) {
         let log = self.node.store();
         let through = through.min(log.applied());

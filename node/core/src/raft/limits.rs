@@ -15,8 +15,8 @@ const ELECTION_TICKS: usize = 10;
 const HEARTBEAT_TICKS: usize = 1;
 
 /// The maximum number of missed ticks that a member replays after its process was paused. The limit
-/// is below the election timeout, so that the member reads its queued messages before it can start
-/// an election.
+/// is below the election timeout, so that the replay alone cannot start an election. The member
+/// first gets to read its queued messages.
 pub const MAX_TICKS_AT_ONCE: u32 = 5;
 
 /// The maximum size of the entries that are read from the log for one message.
@@ -41,8 +41,9 @@ pub const MAX_WAITING_CHANGES: usize = super::MAX_MEMBERS;
 pub const MAX_EARLY_READS: usize = 1_000;
 
 /// The number of ticks that a leader waits for the confirmation of a snapshot offer. It then
-/// repeats the offer, assuming that the offer or the confirmation was lost. The value is twice the
-/// longest election timeout, and far longer than it takes to pull a schema of 10,000 tables.
+/// repeats the offer, assuming that the offer or the confirmation was lost. The wait is twice the
+/// longest election timeout. The receiver needs far less time to fetch a snapshot, even one with
+/// 10,000 tables.
 pub const SNAPSHOT_TICKS: u32 = 40;
 
 /// The size of a read context: the Raft id, the session and the request, 8 bytes each.

@@ -165,9 +165,9 @@ impl Storage for Log {
         Ok(self.last())
     }
 
-    /// Returns a snapshot for the host `to`. It contains only the log position up to which entries
-    /// are applied. Fails if `to` is not in the configuration yet, because that host would drop the
-    /// snapshot without an answer.
+    /// Returns a snapshot for the given receiver. The snapshot contains no application data, only
+    /// the position of the last applied entry. Fails if the receiver is not in the configuration
+    /// yet, because the receiver would drop the snapshot without an answer.
     fn snapshot(&self, request: u64, to: u64) -> Result<eraftpb::Snapshot> {
         let receiver = self.configuration.members().into_iter().any(|host| raft_id(host) == to);
         let snapshot =

@@ -104,9 +104,9 @@ impl Change {
         now.members().into_iter().chain(self.add.iter().map(|(member, _)| member.host)).collect()
     }
 
-    /// Converts the change for `raft-rs`. If several members change, `raft-rs` enters a joint
-    /// configuration and leaves it automatically. A change without any members makes `raft-rs`
-    /// leave the joint configuration explicitly.
+    /// Converts the change for `raft-rs`. If the change affects several members, `raft-rs` enters a
+    /// joint configuration and later ends it automatically. An empty change is an explicit request
+    /// to end the joint configuration.
     fn inner(&self) -> ConfChangeV2 {
         let single = |host, change_type| {
             let node_id = raft_id(host);
@@ -172,8 +172,8 @@ impl Group {
         self.step_down_if_out();
     }
 
-    /// Makes this leader a follower if it is no longer a voter. `raft-rs` would let it continue to
-    /// answer reads, whose results may be outdated.
+    /// Makes this leader a follower if it is no longer a voter. Otherwise, `raft-rs` would let it
+    /// go on answering reads, possibly with outdated results.
     fn step_down_if_out(&mut self) {
         let configuration = self.node.store().configuration();
         let votes =
@@ -185,9 +185,9 @@ impl Group {
     }
 
     /// Proposes all waiting changes as one log entry, and returns whether it proposed anything.
-    /// Does nothing while another change is pending or leadership is being transferred. In a joint
-    /// configuration, proposes to leave that configuration instead; the changes keep waiting. If
-    /// this member is not the leader, drops the waiting changes.
+    /// Does nothing while another change is pending or leadership is being transferred. If the
+    /// group is in a joint configuration, proposes to end it instead, and the changes keep waiting.
+    /// If this member is not the leader, drops the waiting changes.
     pub(super) fn propose_changes(&mut self) -> bool {
         if self.node.raft.state != StateRole::Leader {
             self.waiting.clear();
@@ -223,9 +223,9 @@ impl Group {
         proposed
     }
 
-    /// Starts to transfer leadership if the change removes the vote of this leader. Returns whether
-    /// a transfer has begun. The leader tries this once per term. If the transfer fails, this
-    /// leader carries out the change itself.
+    /// Starts to transfer leadership if this leader would no longer be a voter after the change.
+    /// Returns whether a transfer has begun. The leader makes at most one such attempt per Raft
+    /// term. If the transfer fails, this leader carries out the change itself.
     pub(super) fn transfers_leadership(&mut self, change: &Change) -> bool {
         let now = self.configuration();
         let (voters, _) = change.outcome(now);

@@ -5,8 +5,8 @@ use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The maximum number of hosts in the map of Raft ids: ten times the maximum number of members. The
-/// map includes non-members only so that this node can answer them. When the map exceeds this
-/// limit, the non-members are dropped.
+/// map also holds non-members, so that this node can answer their messages. When the map exceeds
+/// this limit, the non-members are dropped.
 const MAX_NAMES: usize = 1_000;
 
 /// The Raft id of a host: the first eight bytes of its digest. Never 0, which means "nobody" in

@@ -16,8 +16,8 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Output {
     /// Messages that may be sent to peers before `persist` is durable. The writes of all earlier
-    /// outputs must be durable first. The leader sends its log entries and its commit index this
-    /// way.
+    /// outputs must be durable first. The leader uses these messages to send its log entries and
+    /// its commit index early.
     pub ahead: Vec<RaftMessage>,
     /// The writes to the disk, in order. They must be durable before any message in `send` leaves.
     /// The caller must store the results of applying `committed` in the same transaction.
@@ -100,7 +100,7 @@ pub enum Dropped {
     #[error("this member does not lead the Raft group; ask the leader")]
     NotLeader,
     /// A limit is reached: for uncommitted entries, or for waiting changes.
-    #[error("the Raft group has too many uncommitted entries or waiting changes; try again later")]
+    #[error("too many Raft log entries or membership changes are pending; try again later")]
     Busy,
     /// The command is larger than [`super::MAX_COMMAND_BYTES`].
     #[error("the command is too large for the Raft log; make it smaller")]
@@ -111,8 +111,8 @@ pub enum Dropped {
     /// The new configuration would have no voter, too many members, or two hosts with the same Raft
     /// id.
     #[error(
-        "the Raft group would have no voter, too many members, or two members with the same Raft \
-         id; add another voter or remove a member first"
+        "the membership change would leave the Raft group with no voter, too many members, or a \
+         duplicate Raft id. Add a voter first if none would remain; otherwise remove a member first"
     )]
     Impossible,
 }

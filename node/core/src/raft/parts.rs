@@ -1,6 +1,6 @@
 //! Splits an append message into parts that are small enough for the network. This is needed
-//! because `raft-rs` may combine all in-flight appends, each of full size, into one message (see
-//! [`super::limits`]).
+//! because `raft-rs` may combine all in-flight appends into one message, even if each already has
+//! the maximum size (see [`super::limits`]).
 
 use super::{limits::MAX_PART_BYTES, types::RaftMessage};
 use std::mem;

@@ -1,9 +1,10 @@
 //! Processes the `Ready` batches of `raft-rs`: writes, messages and committed entries.
 //!
-//! This module treats every write as durable at once. That is safe because the driver loop makes
-//! the writes of an [`Output`] durable before it sends the messages, except for those in
-//! [`Output::ahead`]. So one [`Group::take`] makes all possible progress: for example, a single
-//! voter elects itself and commits within one call.
+//! This module does not wait for the disk: it treats every write as if it were already durable. One
+//! call of [`Group::take`] can therefore make all possible progress. For example, a single voter
+//! elects itself and commits within one call. This is safe because the caller makes the writes of
+//! an [`Output`] durable before it sends the messages. Only the messages in [`Output::ahead`] may
+//! be sent earlier.
 
 use super::{
     convert::{entry_out, message_out, snapshot_out},
@@ -95,10 +96,9 @@ impl Group {
         }
     }
 
-    /// Adds the member's own messages to the output, and drops messages of other members. In
-    /// `raft-rs`, a follower passes on messages that were meant for the leader. If each of two
-    /// followers believed the other to be the leader, they would pass such a message back and forth
-    /// forever.
+    /// Adds this member's own messages to the output. Drops the messages that `raft-rs` wants to
+    /// forward to the leader on behalf of other members. Otherwise, two followers that each believe
+    /// the other to be the leader would forward such a message back and forth forever.
     fn send(&mut self, messages: Vec<eraftpb::Message>) {
         let me = self.node.raft.id;
         for message in messages.into_iter().filter(|message| message.from == me) {
@@ -111,7 +111,8 @@ impl Group {
     /// Whether a message may be sent before the writes of this output are durable. This is allowed
     /// only for a leader's appends and heartbeats, and only after the leader's term and vote are
     /// durable. Also, the commit index in the message must not cover an entry that is not durable
-    /// yet: if the leader is the only voter, no other member has that entry.
+    /// on the leader yet. If the leader is the only voter, a crash would lose such an entry after
+    /// it was announced as committed.
     fn may_precede_writes(&self, message: &eraftpb::Message) -> bool {
         let is_of_leader =
             matches!(message.get_msg_type(), MessageType::MsgAppend | MessageType::MsgHeartbeat);
@@ -133,9 +134,10 @@ impl Group {
         }
     }
 
-    /// Applies log entries. The applied index advances only after each entry is applied, because
-    /// `raft-rs` may take a snapshot in the middle of a configuration change. That snapshot is then
-    /// consistent: it has both the old configuration and the old index.
+    /// Applies log entries. Each entry is applied first, and the applied index advances afterwards.
+    /// The order matters because `raft-rs` may take a snapshot while a configuration change is
+    /// being applied. That snapshot still has the old configuration, so it must also have the old
+    /// index.
     fn apply(&mut self, entries: Vec<Entry>) {
         for entry in entries {
             let (index, term) = (entry.index, entry.term);

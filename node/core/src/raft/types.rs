@@ -67,7 +67,7 @@ impl Configuration {
         self.sets().into_iter().any(|set| set.contains(host))
     }
 
-    /// Whether the hosts for which `holds` returns true are a majority of the voters. In a joint
+    /// Whether the hosts that satisfy the given predicate are a majority of the voters. In a joint
     /// configuration, they must be a majority of both the old and the new voters.
     pub fn is_majority(&self, holds: impl Fn(&HostId) -> bool) -> bool {
         let in_half = |voters: &BTreeSet<HostId>| {

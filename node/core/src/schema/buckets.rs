@@ -8,9 +8,9 @@ use super::{RowKey, Rows, Schema};
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
-/// The number of buckets. It is chosen so that, with 10,000 tables, all digests together are about
-/// as large as the rows of one bucket. This number and [`bucket`] are part of the protocol between
-/// nodes.
+/// The number of buckets. It balances the two costs of a comparison: with 10,000 tables, all
+/// digests together take about as many bytes as the rows of one bucket. This number and [`bucket`]
+/// are part of the protocol between nodes.
 const BUCKETS: u16 = 1_024;
 
 /// The digest of each bucket that has rows: see [`Rows::digest`].
@@ -39,9 +39,9 @@ impl Schema {
         &self.digests
     }
 
-    /// Returns the rows of each bucket in which this schema differs from another one. `other` holds
-    /// the digests of that schema. Merging the returned rows into that schema has the same effect
-    /// as merging all rows.
+    /// Compares this schema with the digests of a peer's schema (`other`). Returns this schema's
+    /// rows from the buckets that differ. For the peer, merging these rows has the same effect as
+    /// merging this whole schema.
     pub fn rows_differing_from(&self, other: &Digests) -> Rows {
         self.rows_in(|bucket| self.digests.differs(other, bucket))
     }

@@ -163,8 +163,8 @@ impl Schema {
         dropped.retain(|dropped| {
             table.column(&dropped.name).is_none_or(|column| !column.role.is_key())
         });
-        // A column that was dropped and added again is first created with its former type. Then it
-        // is dropped, and added with its present type.
+        // If a column was dropped and added again, the statements repeat that history. They create
+        // the column with its former type, drop it, and add it with its present type.
         let is_back = |column: &&Column| dropped.iter().any(|dropped| dropped.name == column.name);
         let columns = table.columns.iter().filter(|column| !is_back(column));
         let mut lines: Vec<_> =
@@ -281,8 +281,9 @@ fn column_text(column: &Column) -> String {
     format!("{} {}{suffix}", quote_name(&column.name), column.kind)
 }
 
-/// Returns the name and type of a dropped column. A user type is written as frozen. After the
-/// column was dropped, the type may have gained fields that only a frozen type can have.
+/// Returns the name and type of a dropped column. A user type is always written as `frozen<…>`,
+/// because it may have changed after the column was dropped. It may now have fields that are
+/// allowed only in a frozen type.
 fn dropped_text(column: &DroppedColumn) -> String {
     let name = quote_name(&column.name);
     match &column.kind {

@@ -82,9 +82,9 @@ impl Schema {
         merged
     }
 
-    /// Returns the deletions (tombstones) that may be purged because they are older than `before`.
-    /// Never returns a deletion that has the newest timestamp in the schema. That timestamp must
-    /// survive a purge and a restart, so that later changes get higher timestamps.
+    /// Returns the deletions (tombstones) that may be purged because they are older than the given
+    /// time. Never returns a deletion that has the newest timestamp in the schema. That timestamp
+    /// must survive a purge and a restart, so that later changes get higher timestamps.
     pub fn deletions_before(
         &self,
         before: Micros,

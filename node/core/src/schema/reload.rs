@@ -15,10 +15,9 @@ const TYPES: [&str; 3] = ["address", "phone", "\"count\""];
 #[derive(Clone, Debug)]
 enum Step {
     Statement(String),
-    /// Creates a view of table number `table`. The view's key contains the table's key columns. If
-    /// the table has regular columns, the key also contains the one with index `other`. If `all` is
-    /// set, the view selects every column of the table. Otherwise it selects only its own key
-    /// columns.
+    /// Creates a view of the table with the given number. The view's key consists of the table's
+    /// key columns, plus one regular column if the table has any. The field `other` chooses that
+    /// column. The field `all` says whether the view selects every column or only its key columns.
     View {
         name: &'static str,
         table: usize,

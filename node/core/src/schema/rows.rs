@@ -3,9 +3,9 @@
 //! [`Rows`] represents a whole schema as well as a change to one. It is a join-semilattice under
 //! [`Rows::merge`], which is associative, commutative and idempotent. In each cell, the last write
 //! wins. Among writes with the same timestamp, a tombstone wins over any value, and the larger
-//! value wins over the smaller one. The deletion of a key covers every cell at or below this key,
-//! unless the cell is newer than the deletion. Covered cells are dropped, so that equal schemas
-//! have equal rows and equal [`Rows::digest`]s.
+//! value wins over the smaller one. Deleting a key deletes the cells of every row whose key starts
+//! with it, except cells that are newer than the deletion. Deleted cells are not kept, so that
+//! equal schemas have equal rows and equal [`Rows::digest`]s.
 //!
 //! This module does not interpret the rows. [`super::Schema`] keeps the digest of a whole schema up
 //! to date.

@@ -3,10 +3,10 @@
 use super::{Rows, Schema};
 use crate::io::CqlError;
 
-/// The maximum size of a schema in bytes, as [`Rows::bytes`] counts it. Deletions count, too.
-/// 10,000 tables with eight columns take less than half of it. A joining or returning node must
-/// copy the whole schema and the history of group 0. The limit exists because that transfer has a
-/// maximum size.
+/// The maximum size of a schema in bytes, as [`Rows::bytes`] counts it. Deletions count, too. A
+/// schema of 10,000 tables with eight columns each needs less than half of this limit. The limit
+/// exists because a joining or returning node must copy the whole schema and the history of group
+/// 0. That transfer has a maximum size.
 ///
 /// The limit applies only to schema changes from clients. Rows from other nodes are always merged,
 /// because the nodes would otherwise have different schemas.
@@ -24,7 +24,7 @@ impl Schema {
     pub fn check_size(&self, change: &Rows, accepted: usize) -> Result<(), CqlError> {
         self.size_after(change, accepted, BYTES_MAX).map_or(Ok(()), |bytes| {
             Err(CqlError::Invalid(format!(
-                "Cannot change the schema: it would take {bytes} bytes, and the limit is \
+                "Cannot change the schema: it would grow to {bytes} bytes, and the limit is \
                  {BYTES_MAX}. Other nodes might be unable to copy a larger schema. Nothing was \
                  changed. Drop tables or types that you do not need, or shorten their comments"
             )))

@@ -1,8 +1,8 @@
 //! The tables of the system keyspaces, defined by `CREATE TABLE` statements.
 //!
-//! Drivers and cqlsh expect the columns and types of ScyllaDB and Cassandra 3. Drivers query
-//! `system.peers_v2` and `system_virtual_schema` first, but do not need them: after an error, they
-//! use the older tables. So `system.peers_v2` and `system_virtual_schema` are omitted on purpose.
+//! Drivers and cqlsh expect the columns and types of ScyllaDB and Cassandra 3. `system.peers_v2`
+//! and `system_virtual_schema` are omitted on purpose. Drivers query them first, but fall back to
+//! the older tables when that query fails.
 
 use crate::{
     cql::{ast::Statement, parse::parse},

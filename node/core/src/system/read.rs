@@ -45,8 +45,8 @@ pub enum SchemaQuery {
 }
 
 impl SchemaRead {
-    /// The size in bytes of the encoded rows that the answer is made of. In memory, the answer
-    /// takes several times this size.
+    /// The encoded size in bytes of the schema rows from which the answer is built. In memory, the
+    /// answer takes several times this size.
     pub fn size(&self) -> usize {
         let rows = self.schema.rows();
         let select = match &self.query {

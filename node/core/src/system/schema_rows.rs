@@ -79,9 +79,9 @@ fn text(value: Option<&Value>) -> Option<String> {
     if let Some(Value::Text(text)) = value { Some(text.clone()) } else { None }
 }
 
-/// Returns the rows in the range `part` of a `system_schema` table, sorted by primary key. Each row
-/// has the columns of the table's definition, which [`find_table`] returns. The tables of
-/// functions, aggregates and triggers are always empty.
+/// Returns the given range of rows of a `system_schema` table, sorted by primary key. Each row has
+/// the columns of the table's definition, which [`find_table`] returns. The tables of functions,
+/// aggregates and triggers are always empty.
 pub fn schema_table_rows(schema: &Schema, table: &str, part: &Part) -> Vec<Row> {
     let Some(definition) = find_table(schema, "system_schema", table) else { return Vec::new() };
     let mut rows = Vec::new();

@@ -30,8 +30,8 @@ pub struct Flag {
 #[error(
     "Feature '{SUPPORTS_RAFT_CLUSTER_MANAGEMENT}' was previously enabled in the cluster, but this \
      node is configured with consistent_cluster_management: false. The upgrade to group 0 cannot \
-     be undone: remove that line (or the variable GROUP0_CONSISTENT_CLUSTER_MANAGEMENT) or set it \
-     to true, and start the node again"
+     be undone. Remove the setting or set it to true, then start the node again. The setting is \
+     in the configuration file or in the variable GROUP0_CONSISTENT_CLUSTER_MANAGEMENT"
 )]
 pub struct FeatureWithdrawn;
 
@@ -67,9 +67,9 @@ impl Flag {
         self.is_on() && !self.is_held()
     }
 
-    /// Whether a starting node must forget that it received `Proceed`, the operator's request to
-    /// release the hold on the upgrade. The node must do so if `consistent_cluster_management` was
-    /// switched off again before the Raft feature was enabled.
+    /// Whether the node must erase its stored `Proceed` at startup. `Proceed` is the operator's
+    /// request to release the hold on the upgrade. The node must do so if
+    /// `consistent_cluster_management` was switched off again before the Raft feature was enabled.
     pub const fn erases_proceed(self) -> bool {
         self.proceed && !self.is_on() && !self.enabled
     }
@@ -101,8 +101,8 @@ pub enum JoinDecision {
 
 /// Decides whether and how a host may join the ring, based on the upgrade state of this node. While
 /// the upgrade runs, a host may join only if this node had recorded it as a peer before the Raft
-/// feature was enabled. The first step of the upgrade waits for all recorded peers, so such a host
-/// must be able to join.
+/// feature was enabled. Refusing such a host would block the upgrade, whose first step waits for
+/// all recorded peers.
 pub const fn decide_join(
     is_enabled: bool,
     state: UpgradeState,

@@ -2,9 +2,9 @@
 //! [`UpgradeStep`].
 //!
 //! [`step`] takes the state of the procedure, an event, and a [`View`] of the node. It returns the
-//! next state of the procedure and the actions for the caller. The caller must never report an
-//! answer to a request from an earlier step or attempt. It therefore drops all pending requests on
-//! [`Action::Abort`].
+//! next state of the procedure and the actions for the caller. On [`Action::Abort`], the caller
+//! must drop all pending requests. Otherwise, the state machine could receive late answers that
+//! belong to an earlier step or attempt.
 
 use super::{UpgradeState, UpgradeStep, View, WaitingOn};
 use crate::ids::HostId;
@@ -52,7 +52,7 @@ pub enum Phase {
     /// now does two things concurrently: it runs a read barrier, and it compares its schema with
     /// that of every member.
     Confirm(Confirm),
-    /// The early finish: another member has already completed the upgrade. This node compares its
+    /// A shortcut for when another member has already completed the upgrade. This node compares its
     /// schema only with that member, and then completes its own upgrade.
     Early(Early),
     /// The upgrade of this node is complete.
@@ -79,10 +79,10 @@ pub struct Confirm {
     logged: Logged,
 }
 
-/// Whether the Raft log contains all schema rows that the members have compared. If a member
-/// created rows in recovery mode, the log lacks them until this node submits them. The missing rows
-/// matter only to a host that is joining the group. Such a host takes no part in the schema
-/// comparison, and receives only a snapshot and the log entries after it.
+/// Whether the Raft log contains all schema rows that the members have compared. Rows that any
+/// member created in recovery mode bypassed the log, so this node may have to submit them. The
+/// missing rows matter only to a host that is joining the group. Such a host takes no part in the
+/// schema comparison, and receives only a snapshot and the log entries after it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Logged {
     /// Not submitted: no joining node needs it so far.
@@ -175,9 +175,9 @@ pub enum Action {
     SubmitMissingRows,
     /// Submit all rows. [`Event::MissingRowsCommitted`] or [`Event::MissingRowsFailed`] follows.
     SubmitSchema,
-    /// Store the upgrade state `to`, but only if the stored state is `from`. In the same turn of
-    /// the driver loop, the caller reports the outcome: [`Event::Entered`] on success, or
-    /// [`Event::StateConflict`] if the stored state is not `from`.
+    /// Store the new upgrade state (`to`), but only if the stored state is the expected one
+    /// (`from`). In the same turn of the driver loop, the caller reports the outcome:
+    /// [`Event::Entered`] on success, or [`Event::StateConflict`] if another state is stored.
     Enter {
         /// The state that must be stored.
         from: UpgradeState,
@@ -209,9 +209,9 @@ impl Upgrade {
         })
     }
 
-    /// Whether schema rows from other nodes must be kept aside for now instead of being merged.
-    /// After this node has compared its schema with other members, the schema must not change until
-    /// the upgrade ends.
+    /// Whether this node must postpone merging the schema rows that other nodes send. Once it has
+    /// compared its schema with those of other members, its schema must not change until its
+    /// upgrade is complete.
     pub const fn defers_rows(&self) -> bool {
         matches!(self.phase, Phase::Confirm(_) | Phase::Early(_))
     }
@@ -355,8 +355,8 @@ impl Upgrade {
     }
 
     /// Returns the members that must reach the state `synchronize` before this node can continue.
-    /// Excludes hosts that are still joining: they wait until a member has completed the upgrade,
-    /// so waiting for them could deadlock.
+    /// Excludes hosts that are still joining. They cannot finish joining until some member has
+    /// completed the upgrade, so waiting for them could cause a deadlock.
     fn awaited(&self, view: &View<'_>) -> BTreeSet<HostId> {
         let mut members = view.others();
         members.retain(|host| !(self.joining.contains(host) && view.is_joining(*host)));
@@ -390,8 +390,8 @@ impl Upgrade {
     }
 
     /// Handles a failed call to `host`. If the current step needs the answer, the attempt has
-    /// failed, and is repeated after a back-off. Step 3 (pulling schemas) continues without the
-    /// schema of `host`, because that step only speeds up the schema comparison in step 7.
+    /// failed, and is repeated after a back-off. Step 3 (pulling schemas) does not need the answer
+    /// and continues. Its only purpose is to speed up the schema comparison in step 7.
     fn unresponsive(&mut self, host: HostId, cause: &str, actions: &mut Actions) {
         match &mut self.phase {
             Phase::Pull(round) => {
@@ -435,10 +435,10 @@ impl Upgrade {
     fn compared(&mut self, host: HostId, comparison: Comparison, actions: &mut Actions) {
         if comparison == Comparison::Behind(UpgradeState::PostRaft) {
             // `host` has completed the upgrade, so it no longer pulls the rows that it lacks. This
-            // node must submit them to group 0 in `Phase::Early`, which begins only if `upgraded`
-            // is not empty. An earlier failure of that phase may have removed `host` from
-            // `upgraded`. Add it again here, because a host does not report an unchanged upgrade
-            // state a second time.
+            // node must submit those rows to group 0 in `Phase::Early`. That phase begins only if
+            // the set `upgraded` contains a host, and a failed attempt may have removed `host` from
+            // the set. Add it again here, because it will not report the same upgrade state a
+            // second time.
             self.upgraded.insert(host);
         }
         match (&mut self.phase, comparison) {
@@ -524,9 +524,9 @@ impl Upgrade {
         }
     }
 
-    /// Records that group 0 has committed the schema rows that this node submitted. The upgrade is
-    /// then complete if it is waiting for nothing else. Does nothing if another part of the same
-    /// attempt has failed: the next attempt checks everything again.
+    /// Records that group 0 has committed the schema rows that this node submitted. Completes the
+    /// upgrade if nothing else is pending. Does nothing if another part of the same attempt has
+    /// failed: the next attempt checks everything again.
     fn missing_rows_committed(&mut self, view: &View<'_>, actions: &mut Actions) {
         if let Phase::Confirm(confirm) = &mut self.phase
             && confirm.logged == Logged::InProgress
@@ -613,9 +613,9 @@ impl Upgrade {
                 actions.extend(round.ask(&view.others(), Action::Compare));
                 if round.is_complete(&view.others()) {
                     actions.extend([Action::Abort, Action::ResetBackoff]);
-                    // A member that reports an equal schema also reports its upgrade state. So if
-                    // all schemas were equal in this attempt, step 4 (asking each member for its
-                    // upgrade state) is already complete.
+                    // Each answer to a schema comparison includes the member's upgrade state if the
+                    // schemas are equal. So if all schemas were equal in this attempt, step 4
+                    // (asking each member for its upgrade state) is already complete.
                     let round = if view.others().is_subset(&round.equal) {
                         std::mem::take(round)
                     } else {

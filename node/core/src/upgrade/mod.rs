@@ -1,5 +1,5 @@
 //! The upgrade procedure. Before it, schema changes spread by gossip. After it, they go through
-//! group 0. The procedure runs once, and again after a recovery.
+//! group 0. The procedure normally runs only once, but each recovery repeats it.
 //!
 //! [`machine`] is the procedure as a state machine without time, random ids or side effects.
 //! [`crate::node`] carries out its actions. The model checker explores the same state machine with
@@ -77,7 +77,7 @@ impl fmt::Display for WaitingOn {
         match self {
             Self::Answer { host, verb } => write!(f, "answer of {host} to {verb}"),
             Self::UnknownToPeersTable(host) => {
-                write!(f, "system.peers to list {host}, which gossip already knows")
+                write!(f, "host {host}, known from gossip, to appear in system.peers")
             }
             Self::Membership(host) => write!(f, "{host} to join group 0"),
             Self::JointConfiguration => f.write_str("group 0 to leave its joint configuration"),
@@ -86,7 +86,7 @@ impl fmt::Display for WaitingOn {
             Self::SchemaAgreement(host) => {
                 write!(f, "the schema of {host} to become equal to that of this node")
             }
-            Self::Discovery => f.write_str("discovery to find either group 0 or its founder"),
+            Self::Discovery => f.write_str("the search for group 0, or for a host to create it"),
             Self::GroupMembership(group) => {
                 write!(f, "group 0 {group} to add this host and send it a snapshot")
             }

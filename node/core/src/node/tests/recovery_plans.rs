@@ -176,8 +176,8 @@ impl Plan {
 }
 
 /// Returns a cluster that has lost three of its five hosts, and the plan to recover the other two.
-/// Before the loss, a client's schema change was acknowledged. Only one survivor has the log entry
-/// of that change, and this survivor does not know that the entry is committed.
+/// Before the loss, the cluster acknowledged a client's schema change. Only one survivor has the
+/// log entry of that change, and this survivor has not learned that the entry is committed.
 ///
 /// Covers scenario 62 of `docs/contributing/scenarios.md`.
 pub(super) fn with_an_entry_that_nobody_left_knows_to_be_committed() -> (World, Plan) {
@@ -458,9 +458,9 @@ fn a_recovery_plan_completes_a_stalled_upgrade() {
     }
 }
 
-/// A host is lost after it has enabled the Raft feature, and no other host is in a group 0 yet. The
-/// others must refuse to remove the lost host, because it may have founded the group without
-/// telling any of them. A recovery plan must then succeed.
+/// A host is lost after it has enabled the Raft feature, but before any other host has joined group
+/// 0. The survivors must refuse an ordinary removal of the lost host, because it may have founded
+/// the group without their knowledge. Removing it with a recovery plan must succeed.
 #[test]
 fn a_host_lost_before_the_group_exists_needs_a_recovery_plan() {
     let mut world = with_keyspace(3);
@@ -549,9 +549,9 @@ fn recovery_steps_out_of_order_are_refused() {
     world.execute(1, "CREATE TABLE ks.t (a int PRIMARY KEY)");
 }
 
-/// A recovery plan is interrupted after one of the two survivors has performed the step `Fence`.
-/// When the lost hosts return, that survivor ignores them, but the other survivor does not. After
-/// the step `LiftFence`, all hosts must have the same schema again.
+/// A recovery plan is interrupted after one of the two survivors has begun to ignore the lost hosts
+/// (step `Fence`). When the lost hosts return, only the other survivor talks to them. After the
+/// plan is withdrawn (step `LiftFence`), all hosts must have the same schema again.
 ///
 /// Covers scenario 63 of `docs/contributing/scenarios.md`.
 #[test]
@@ -602,8 +602,8 @@ fn a_plan_can_be_withdrawn_although_one_survivor_must_stay_in_recovery() {
     assert!(refused.contains("group0_history was truncated"), "{refused}");
 }
 
-/// Following a recovery plan, the survivors have deleted their old group 0 and have no new one yet.
-/// Then the lost hosts return and report the old group. The survivors must not join it again.
+/// As part of a recovery plan, the survivors have deleted their old group 0 and have no new one
+/// yet. Then the lost hosts return and report the old group. The survivors must not join it again.
 ///
 /// Covers scenario 64 of `docs/contributing/scenarios.md`.
 #[test]
@@ -660,9 +660,9 @@ fn a_change_committed_after_the_plan_was_made_is_kept() {
     assert!(plan.live.iter().all(|number| has_table(&world, *number, "meanwhile")));
 }
 
-/// A person has put a host into recovery and has not ended the recovery. The step `LiftFence` with
-/// plan number 0 must clear the stored `recovery` state. After the next start of the host, the
-/// schema changes that it made in recovery must reach group 0.
+/// A person has put a host into recovery mode by hand, without a recovery plan. The request
+/// `LiftFence` with plan number 0 (no plan) must clear the stored `recovery` state. After the host
+/// restarts, it must submit to group 0 the schema changes that it made in recovery mode.
 #[test]
 fn a_recovery_state_without_a_plan_can_be_cleared() {
     let mut world = upgraded(3);
@@ -678,8 +678,8 @@ fn a_recovery_state_without_a_plan_can_be_cleared() {
     assert!(has_table(&world, 0, "alone"));
 }
 
-/// A new host waits to join a group 0 that has lost its majority. Then a recovery plan leads to a
-/// new group. The waiting host must join the new group.
+/// A new host waits to join a group 0 that has lost its majority. A recovery then creates a new
+/// group. The waiting host must join the new group.
 #[test]
 fn a_host_that_waits_to_join_joins_the_new_group_after_a_recovery() {
     for restarts in [false, true] {
@@ -709,9 +709,9 @@ fn a_host_that_waits_to_join_joins_the_new_group_after_a_recovery() {
     }
 }
 
-/// Group 0 loses its majority while a new host is joining it, at any moment before the new host
-/// becomes a voter. Then a recovery plan leads to a new group. The new host must join the new group
-/// (seed 1000065 of the simulator with `WITH=disaster`).
+/// Group 0 loses its majority while a host is joining it and is not a voter yet. A recovery then
+/// creates a new group. The joining host must join that group, however far its first join had
+/// progressed. (Found by the simulator with random seed 1000065 and `WITH=disaster`.)
 #[test]
 fn a_host_that_is_joining_joins_the_new_group_after_a_recovery() {
     let base = three_final(&three_and_a_fourth());

@@ -1,5 +1,5 @@
-//! Tests requests that a node must refuse, and requests that come only from a person. A refusal
-//! must name its reason and change nothing.
+//! Tests the requests that a node must refuse, and the requests that are only sent by hand. A
+//! refusal must name its reason and change nothing.
 
 use super::{report, ring, upgraded, world::World};
 use crate::{

@@ -227,9 +227,9 @@ fn an_upgraded_member_accepts_snapshots_only_from_upgraded_ones() {
     }
 }
 
-/// Builds a snapshot that `leader` sends to the host `to`. Returns the group id, the message that
-/// announces the snapshot, and the snapshot's content. The snapshot is newer than the log of the
-/// receiver. It contains schema rows that no host of the tested cluster has.
+/// Builds a snapshot for the leader to send to the given host. Returns the group id, the message
+/// that announces the snapshot, and the snapshot's content. The snapshot is newer than the log of
+/// the receiver. It contains schema rows that no host of the tested cluster has.
 fn snapshot_of(
     leader: &Node,
     to: &Node,
@@ -321,8 +321,9 @@ fn restart_in(world: &mut World, upgrade_state: Option<UpgradeState>) {
     world.run(Duration::from_millis(1));
 }
 
-/// Returns three hosts. The first one is the first configured seed and has not started yet. Host
-/// `member` is in a ring, and the remaining host has not joined any ring.
+/// Returns three hosts. Host 0 is the first configured seed and has not started yet. Hosts 1 and 2
+/// are running. The one whose number is given (`member`) has founded a ring. The other is not in
+/// any ring.
 fn ring_beside_the_first_seed(member: usize) -> World {
     let mut world = World::new(3);
     let addresses: Vec<_> =

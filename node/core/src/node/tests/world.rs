@@ -32,8 +32,8 @@ pub struct Host {
     pub node: Option<Node>,
     pub store: BTreeMap<(Table, Vec<u8>), Vec<u8>>,
     life: u32,
-    /// The calls that peers have made to this host since its last crash, as (caller, call id). When
-    /// this host crashes, all of them fail. A caller that already has its answer ignores the
+    /// The calls that this host has received since its last crash, as (caller, call id). When this
+    /// host crashes, all these calls fail. A caller that already has its answer ignores the
     /// failure.
     asked_by: Vec<(usize, CallId)>,
     wake_at: Duration,
@@ -64,9 +64,8 @@ pub struct Host {
 
 pub struct World {
     pub hosts: Vec<Host>,
-    /// The second of two planned crashes, as (host number, value for its `crash_in`). When the
-    /// first crash happens, the value is copied to that host's `crash_in`. So the transactions are
-    /// counted from the first crash.
+    /// Schedules a second crash, as (host number, crash point). The crash point has the same form
+    /// as `crash_in`, but its transaction count starts only when the first crash happens.
     pub crash_next: Option<(usize, (usize, bool))>,
     pub now: Duration,
     queue: BTreeMap<(Duration, u64), (usize, u32, Input)>,
@@ -82,8 +81,8 @@ pub struct World {
     pub loses: BTreeSet<&'static str>,
     /// Whether the network loses gossip.
     pub loses_gossip: bool,
-    /// Whether the seed's DNS name resolves. The seed is usually the first host. If `false`, a host
-    /// that looks up the name gets only its own address.
+    /// Whether the DNS name of the seed node resolves. The seed node is usually the first host. If
+    /// the name does not resolve, each host gets its own address as its only seed address.
     pub has_names: bool,
     /// Pairs of hosts that cannot reach each other, the smaller number first.
     pub cuts: BTreeSet<(usize, usize)>,
@@ -142,8 +141,8 @@ impl Host {
         }
     }
 
-    /// Returns `None` if the host survives this transaction. Otherwise, returns whether the host
-    /// crashes after the transaction is durable.
+    /// Returns `None` if the host does not crash in this transaction. Returns `Some(true)` if it
+    /// crashes after the transaction is durable, and `Some(false)` if it crashes before.
     fn crashes(&mut self, persist: &Persist) -> Option<bool> {
         let at = self
             .crash_at

@@ -331,8 +331,8 @@ fn retype(draft: &mut Draft, table: &Table, name: &str, kind: &CqlType) -> Resul
     Ok(())
 }
 
-/// Checks whether `column` of `table` can be changed to the type `kind`. Every stored value must be
-/// a valid value of the new type. In a clustering column, the values must also keep their order.
+/// Checks whether the given column can be changed to a new type (`kind`). Every stored value must
+/// be a valid value of the new type. In a clustering column, the values must also keep their order.
 /// `table` may be a view, in which the column can have a different role than in the base table.
 fn check_retyped(
     draft: &Draft,

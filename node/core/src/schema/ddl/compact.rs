@@ -66,8 +66,8 @@ pub(super) fn stored(table: &Table) -> Vec<Column> {
     columns
 }
 
-/// Returns the first name that is not taken. The candidates are `base` followed by a number,
-/// counted from `first`. For the number 0, the candidate is `base` alone.
+/// Returns the first name that is not taken. Each candidate is the base name with a numeric suffix,
+/// which counts up from `first`. The suffix 0 is omitted.
 fn free_name(base: &str, first: usize, is_taken: impl Fn(&str) -> bool) -> String {
     (first..usize::MAX)
         .map(|number| if number == 0 { base.to_owned() } else { format!("{base}{number}") })

@@ -96,7 +96,9 @@ pub(super) fn check(given: &BTreeMap<String, String>) -> Result<(), CqlError> {
     };
     let low = bound("bucket_low", 0.5);
     if low <= 0.0 || low >= 1.0 || bound("bucket_high", 1.5) <= 1.0 {
-        return misconfigured("bucket_low must be above 0 and below 1, and bucket_high above 1");
+        return misconfigured(
+            "bucket_low must be above 0 and below 1, and bucket_high must be above 1",
+        );
     }
     Ok(())
 }

@@ -52,7 +52,7 @@ fn check_cdc(draft: &Draft, table: &Table) -> Result<(), CqlError> {
     } else if draft.schema.rows().value(&key, "initial_tablets").is_some() {
         "its keyspace uses tablets"
     } else if draft.schema.table(keyspace, &format!("{name}{LOG_SUFFIX}")).is_some() {
-        "another table already has the name of the CDC log table"
+        "the name that the log table needs is taken by another table"
     } else {
         return Ok(());
     };

@@ -122,8 +122,8 @@ impl Keyspace {
         }
     }
 
-    /// Checks the new replication of a keyspace with tablets. In ScyllaDB, one statement can change
-    /// a replication factor of such a keyspace by 1 at most.
+    /// Checks the new replication of a keyspace with tablets. In ScyllaDB, one statement can raise
+    /// or lower a replication factor of such a keyspace by at most 1.
     fn check_altered(&self, given: &Given) -> Result<(), CqlError> {
         if !self.has_tablets {
             return Ok(());
@@ -196,8 +196,8 @@ fn replication(
 }
 
 /// Expands `replication_factor` into a factor for each data center that the statement does not
-/// list. A data center that already has a factor keeps it. If the statement gives no factor at all,
-/// uses the keyspace's existing `replication_factor`.
+/// list. If the keyspace already has a factor for such a data center, that factor stays. If the
+/// statement gives no factor at all, uses the keyspace's existing `replication_factor`.
 fn expand(given: &mut Given, former: &Keyspace, data_centers: &[String]) -> Result<(), CqlError> {
     given.values().try_for_each(|factor| check_factor(factor))?;
     if data_centers.is_empty() {

@@ -40,9 +40,9 @@ pub struct DdlContext<'a> {
     pub at: Micros,
     /// A new timeuuid, for a table or view that the statement creates.
     pub table_id: Uuid,
-    /// The new version of the tables that the statement changes. After the upgrade to group 0, it
-    /// is the id of the schema change in `system.group0_history`. Before the upgrade it is `None`,
-    /// and the version of a table is a digest of its rows.
+    /// The schema version to store for each table that the statement changes. After the upgrade to
+    /// group 0, it is the id of the change in `system.group0_history`. Before the upgrade it is
+    /// `None`, and a table's schema version is computed as a digest of its schema rows.
     pub version: Option<Uuid>,
     /// The known data centers, to which a `replication_factor` applies. May be empty.
     pub data_centers: &'a [String],
@@ -219,8 +219,8 @@ impl Draft<'_> {
         self.rows.deletions.insert(RowKey::new(table, parts), self.context.at);
     }
 
-    /// Sets the version of a changed table. If the schema change carries no version, removes the
-    /// table's stored version, which is now outdated.
+    /// Stores the new schema version of a changed table. If the change has no version, as is the
+    /// case without group 0, removes the table's outdated version instead.
     fn touch(&mut self, keyspace: &str, table: &str) {
         let key = RowKey::new(SchemaTable::ScyllaTables, [keyspace, table]);
         match self.context.version {

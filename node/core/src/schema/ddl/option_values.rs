@@ -48,8 +48,8 @@ fn caching(mut given: Given) -> Result<Given, CqlError> {
     Ok(given)
 }
 
-/// The options of `compression`. Those after `crc_check_chance` exist only in Cassandra, except for
-/// `compression_level`, which both databases have.
+/// The sub-options of the table option `compression`. Those listed after `crc_check_chance` exist
+/// only in Cassandra, except for `compression_level`, which ScyllaDB also has.
 const COMPRESSION: [&str; 11] = [
     "sstable_compression",
     "class",

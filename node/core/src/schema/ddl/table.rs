@@ -16,9 +16,9 @@ use uuid::Uuid;
 /// Cassandra and ScyllaDB also do not work properly with more tables than this.
 pub const TABLES_MAX: usize = 10_000;
 
-/// The maximum number of columns in a table, of fields in a type, and of columns or fields that a
-/// statement lists. Some checks compare each item with every other one, so longer lists would take
-/// too long to check.
+/// The maximum number of columns in a table or fields in a user type. It also limits each list of
+/// columns or fields in a statement. Some checks compare each item with every other one, so longer
+/// lists would take too long to check.
 pub const COLUMNS_MAX: usize = 1_500;
 
 /// Checks the number of columns or fields. Must run before all checks whose duration grows with

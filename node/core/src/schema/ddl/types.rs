@@ -133,8 +133,8 @@ pub(super) fn drop(mut draft: Draft, drop: &Drop) -> Outcome {
 /// which accepts every value.
 const DROPPED_TYPE_MAX: usize = 10_000;
 
-/// Replaces the user type `name` by a tuple wherever the type of a dropped column mentions it. The
-/// schema keeps the types of dropped columns, and they must stay readable after `name` is dropped.
+/// Replaces the given user type with a tuple in the types of all dropped columns. The schema keeps
+/// a record of each dropped column, which must stay readable after the user type is dropped.
 fn replace_in_dropped_columns(draft: &mut Draft, keyspace: &str, name: &str) {
     let tables = draft.schema.names(SchemaTable::Tables, keyspace);
     for table in tables {
@@ -199,9 +199,9 @@ fn check_keys(
     Ok(())
 }
 
-/// Refuses to add a non-frozen collection field (of type `kind`) to the user type `name` if a
-/// column uses that user type without `frozen`. `CREATE TABLE` refuses such a column, so the output
-/// of `DESCRIBE` could no longer recreate the table.
+/// Refuses to add a non-frozen collection field to a user type that some column uses without
+/// `frozen`. With that field, `CREATE TABLE` would refuse the column, so the output of `DESCRIBE`
+/// could no longer recreate the table. `kind` is the type of the new field.
 fn check_unfrozen(
     draft: &Draft,
     keyspace: &str,
@@ -331,9 +331,9 @@ pub(super) fn parts(draft: &Draft, keyspace: &str, kind: &CqlType) -> BTreeSet<C
     parts
 }
 
-/// Converts a type to the form in which the schema stores it. Tuples become frozen. So do all
-/// collections and user types inside a tuple, a vector or a frozen type. Fails if the type is
-/// invalid, for example because a user type does not exist.
+/// Converts a type to the form in which the schema stores it. All tuples become frozen. Collections
+/// and user types become frozen if they are inside a tuple, a vector or a frozen type. Fails if the
+/// type is invalid, for example because a user type does not exist.
 pub(super) fn resolve(draft: &Draft, keyspace: &str, kind: &CqlType) -> Result<CqlType, CqlError> {
     let resolve = |kind: &CqlType| resolve(draft, keyspace, kind);
     match kind {

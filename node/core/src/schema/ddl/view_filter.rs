@@ -52,7 +52,7 @@ fn check_key_column(draft: &Draft, base: &Table, column: &Column) -> Result<(), 
 }
 
 /// Refuses restrictions on columns that are neither in the key of the base table nor in the key of
-/// the view. For these columns, only `IS NOT NULL` is allowed, and has no effect.
+/// the view. The exception is `IS NOT NULL`, which is allowed on these columns but has no effect.
 fn check_others(base: &Table, create: &CreateView, key: &[&String]) -> Result<(), CqlError> {
     let restricts = |relation: &&Relation| relation.operator != Operator::IsNotNull;
     let columns = create.filter.iter().filter(restricts).flat_map(|relation| &relation.columns);

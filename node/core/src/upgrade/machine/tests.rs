@@ -356,10 +356,10 @@ fn a_restart_in_synchronize_continues_at_step_6() {
     assert_eq!(world.state.phase, Phase::AwaitMembers);
 }
 
-/// The upgrade must not wait for a host that is still joining, because that host waits until a
-/// member has completed the upgrade. Once the host is in the ring, the upgrade waits for it as
-/// well. (Found by seed 910499 of the simulator: the only upgraded member went into recovery while
-/// it was adding a host.)
+/// The upgrade must not wait for a host that is still joining, because that host itself waits for
+/// some member to complete the upgrade. Once the host is in the ring, the upgrade waits for it as
+/// well. (The simulator found this case with random seed 910499: the only upgraded member entered
+/// recovery mode while it was adding a host.)
 #[test]
 fn the_upgrade_does_not_wait_for_a_joining_host() {
     let joining_host = id(9);
@@ -387,10 +387,10 @@ fn the_upgrade_does_not_wait_for_a_joining_host() {
     );
 }
 
-/// While another host is joining, a member must submit all compared schema rows to the log before
-/// it completes the upgrade. The joining host receives only a snapshot and the log entries after
-/// it. That snapshot lacks any rows that were created later in recovery mode. (Found by seed 74164
-/// of the simulator.)
+/// While another host is joining, a member must submit its whole schema to the Raft log before it
+/// completes the upgrade. The joining host receives only a snapshot and the log entries after it.
+/// It would otherwise miss rows that were created in recovery mode after the snapshot. (Found by
+/// the simulator with random seed 74164.)
 #[test]
 fn compared_rows_are_logged_for_a_joining_host() {
     let joining_host = id(9);
