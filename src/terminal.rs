@@ -12,7 +12,7 @@ pub const WIDTH: usize = 96;
 const WIDTH_MIN: usize = 40;
 
 /// Breaks a text into lines of at most `width` columns, unless a word is longer. The first line
-/// begins with `first`, and the others with `rest`.
+/// gets the prefix `first`, and all other lines get the prefix `rest`.
 pub fn wrapped(text: &str, first: &str, rest: &str, width: usize) -> String {
     let (mut lines, mut line) = (String::new(), first.to_owned());
     let mut is_empty = true;
@@ -116,8 +116,8 @@ pub fn write(text: &str) {
 }
 
 /// Cuts each line to the width of the terminal, because the next redraw would not clear the extra
-/// rows of a wrapped line. Drops the lines that do not fit, and leaves one row free for the cursor.
-/// Colour codes do not count towards the width.
+/// rows of a wrapped line. Drops the lines that exceed the terminal's height, and leaves one row
+/// free for the cursor. Colour codes do not count towards the width.
 fn fitted(text: &str, columns: usize, rows: usize) -> String {
     text.lines().take(rows.saturating_sub(1).max(1)).map(|line| cut(line, columns) + "\n").collect()
 }

@@ -129,7 +129,8 @@ async fn a_lost_node_can_be_replaced_at_its_address() {
 }
 
 /// A person uses CQL statements and restarts to put a node into recovery mode and take it out
-/// again. The schema changes that the node acknowledged in recovery must reach all nodes.
+/// again. The schema changes that the node acknowledged while in recovery mode must reach all
+/// nodes.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_enters_and_leaves_recovery_by_cql() {
     let (mut cluster, workload) = upgraded(3).await;

@@ -43,9 +43,12 @@ impl Release {
         let before = |verdict| Some(Rule::Move { topology: false, views: false, verdict });
         let during = |verdict| Some(Rule::Move { topology: true, views: false, verdict });
         match (self.major, self.minor) {
-            (5, 4) => before("Upgrade to 6.0, where the topology can move to Raft. Check again."),
+            (5, 4) => {
+                before("Upgrade to 6.0, where the topology can move to Raft. Then check again.")
+            }
             (2024, 1) => before(
-                "Upgrade to 2024.2 or 2025.1, where the topology can move to Raft. Check again.",
+                "Upgrade to 2024.2 or 2025.1, where the topology can move to Raft. Then check \
+                 again.",
             ),
             (6, 0) => during("Nothing to do on this release. The next one is 6.1."),
             (6, 1) => during("Nothing to do on this release. The next one is 6.2."),

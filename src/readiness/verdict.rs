@@ -250,8 +250,9 @@ impl Scene<'_> {
         let each =
             by_release.iter().map(|(release, names)| format!("{release} on {}", names.join(", ")));
         let each = each.collect::<Vec<_>>().join("; ");
-        let message =
-            format!("The nodes run different releases: {each}. Finish that upgrade first.");
+        let message = format!(
+            "The nodes run different releases: {each}. First upgrade all nodes to the same release."
+        );
         Err(todo(Code::MixedReleases, vec![], message))
     }
 
@@ -265,9 +266,10 @@ impl Scene<'_> {
                       false in scylla.yaml. Check again in a minute.";
         let no_group = "The node says that its schema is on Raft, but it has no group 0 and will \
                         not get one by itself. Recover group 0 by ScyllaDB's manual procedure.";
-        let unfinished = "The node's roles are on Raft, but its schema is not. This means that a \
-                          manual recovery of group 0 was begun and not finished. Finish it: \
-                          `group0-operator recovery-plan` shows the steps that are left.";
+        let unfinished = "The node's roles and permissions are on Raft, but its schema is not. \
+                          This means that a manual recovery of group 0 was begun and not finished. \
+                          Finish it: `group0-operator recovery-plan` shows the steps that are \
+                          left.";
         let in_recovery = self.answered.iter().any(|(_, node)| node.schema == Progress::Recovery);
         let lost = quorum.filter(|quorum| quorum.up * 2 <= quorum.voters && !in_recovery);
         let lost = lost.map(|Quorum { up, voters }| {
@@ -285,8 +287,8 @@ impl Scene<'_> {
                 todo(
                     Code::QuorumLost,
                     vec![],
-                    "No node knows a leader of group 0: schema and topology cannot change. Check \
-                     again in a minute.",
+                    "No node knows a leader of group 0, so schema and topology cannot change. \
+                     Check again in a minute.",
                 )
             })
         };
@@ -317,15 +319,15 @@ impl Scene<'_> {
     }
 
     /// Returns a finding if the nodes are not all in the same group 0. The finding names the nodes
-    /// outside the newest group. The id of a group contains its creation time.
+    /// outside the newest group. Groups are compared by the creation time that their ids contain.
     fn other_group(&self) -> Option<Finding> {
         let created = |group: Uuid| group.get_timestamp().map(|time| time.to_unix());
         let groups = || self.answered.iter().filter_map(|(_, facts)| facts.group);
         let newest = groups().max_by_key(|group| created(*group))?;
-        let message = "The node belongs to an older group 0 than other nodes. If group 0 was \
-                       recovered, or the node was removed, the node's data is old: stop the node. \
-                       If neither has happened, stop nothing, and ask ScyllaDB's support why there \
-                       are two groups.";
+        let message = "The node belongs to an older group 0 than other nodes do. If somebody has \
+                       recovered group 0 or removed this node, the node's data is outdated: stop \
+                       the node. Otherwise, do not stop any node, and ask ScyllaDB's support why \
+                       there are two groups.";
         self.if_any(
             Code::OtherGroup0,
             |node| node.group.is_some_and(|group| group != newest),
@@ -357,8 +359,8 @@ impl Scene<'_> {
         let moving = self.if_any(
             Code::TopologyMoving,
             |node| has_begun && is_behind(node),
-            "The topology is moving to Raft. That takes seconds and needs every node: start those \
-             that are down, remove none, and check again.",
+            "The topology is moving to Raft. The move takes seconds and needs every node. Do not \
+             remove any node. Start the nodes that are down, and check again.",
         );
         let hangs = moving.as_ref().and_then(|_| self.auth_copies());
         let not_yet = self.those(|node| {
@@ -386,7 +388,7 @@ impl Scene<'_> {
             .collect();
         let left_out = "The node is missing from system.topology: the topology moved to Raft \
                         without it. Do not restart the node, because it would not start again. \
-                        First copy its data to another place, and ask ScyllaDB's support.";
+                        Copy its data to a safe place, and then ask ScyllaDB's support.";
         let auth = "The topology is on Raft, but roles and permissions are not yet. Check again \
                     in a minute.";
         let findings = [
@@ -404,8 +406,8 @@ impl Scene<'_> {
         findings.into_iter().flatten().collect()
     }
 
-    /// Returns the reasons why the topology must not be moved to Raft now. At the wrong moment, the
-    /// request for this move can crash a server or permanently leave a node out of the topology.
+    /// Returns the reasons why the topology must not be moved to Raft now. If the move is requested
+    /// at the wrong moment, a node can crash or be permanently left out of the topology.
     fn before_the_topology(&self) -> Vec<Finding> {
         let starting = self
             .nodes
@@ -423,8 +425,8 @@ impl Scene<'_> {
             todo(Code::NotSeenUp, unseen, message)
         });
         let feature = "The cluster has not enabled the feature \
-                       SUPPORTS_CONSISTENT_TOPOLOGY_CHANGES. It does so once every node runs this \
-                       release and is up.";
+                       SUPPORTS_CONSISTENT_TOPOLOGY_CHANGES. It enables the feature automatically \
+                       when every node is up and runs this release.";
         [
             starting,
             unseen,
@@ -441,16 +443,16 @@ impl Scene<'_> {
     /// Raft.
     fn gossip_forced(&self) -> Option<Finding> {
         let message = "force_gossip_topology_changes is set. With this setting, a node refuses to \
-                       start once the topology is on Raft. Remove it from scylla.yaml on every \
-                       node, and restart the nodes one after the other.";
+                       start once the topology is on Raft. Remove the setting from scylla.yaml on \
+                       every node, and restart the nodes one after the other.";
         self.if_any(Code::GossipForced, |node| node.forces_gossip, message)
     }
 
     /// Returns a finding about the nodes that answer, but that no other node sees as up.
     fn alone(&self) -> Option<Finding> {
-        let message = "No other node sees this node up. Check again in a minute. If nothing has \
-                       changed by then, check the network between the nodes, and whether this node \
-                       was removed from the cluster.";
+        let message = "No other node sees this node as up. Check again in a minute. If nothing has \
+                       changed by then, check the network between the nodes. Also check whether \
+                       this node was removed from the cluster.";
         let sees = |by: &Facts, host| by.members.iter().any(|member| is_up(member, host));
         let others = |host| self.answered.iter().filter(move |(_, by)| by.host_id != host);
         let is_alone = |node: &Facts| {

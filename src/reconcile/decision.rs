@@ -17,8 +17,8 @@ use k8s_openapi::{
 /// changed.
 const REFRESH_EVERY: SignedDuration = SignedDuration::from_secs(1);
 /// The interval between status writes after the upgrade is complete. It applies if nothing has
-/// changed except measurements, such as times and log indexes. Every schema change by a client
-/// alters these values, so they are written less often than during a run.
+/// changed except measurements, such as times and log indexes. The interval is longer than during
+/// the upgrade, because clients keep changing the schema, and each change alters these values.
 const REFRESH_AFTER_COMPLETION: SignedDuration = SignedDuration::from_mins(1);
 
 /// The pause after an action, until its effect can be observed.
@@ -69,8 +69,8 @@ pub struct Decision {
 pub enum StatusChange {
     /// The two are equal.
     Nothing,
-    /// Nothing has changed except measurements, such as times and log indexes. They are written
-    /// when this duration has passed since the last write.
+    /// Nothing has changed except measurements, such as times and log indexes. The status is
+    /// written only after this duration has passed since the last write.
     Measurements(SignedDuration),
     /// Other values have changed, too.
     Decisions,
@@ -152,8 +152,8 @@ pub fn start(
     }
 }
 
-/// Returns the highest epoch that the object or any node knows. Neither is enough alone: the object
-/// may have been recreated, and a node may have lost its data.
+/// Returns the highest epoch stored in the `Group0Upgrade` or on any node. Neither source is enough
+/// alone: the object may have been recreated, and a node may have lost its data.
 fn highest_epoch(journal: &Journal, observed: &Observation) -> u64 {
     let epoch_of = |view: &NodeView| view.node.known().map_or(0, |node| node.epoch);
     observed.nodes.values().map(epoch_of).max().unwrap_or_default().max(journal.epoch)
@@ -257,8 +257,8 @@ impl Decision {
     /// Records the outcomes of the actions in the journal. When the outcome of an action is known,
     /// its intent is deleted from the journal.
     ///
-    /// The next reconcile follows after a short pause. Effects of the actions need time to become
-    /// visible, and a failed action would fail again at once.
+    /// Schedules the next reconcile after a short pause. The effects of the actions need time to
+    /// become visible, and an immediate retry of a failed action would fail again.
     pub fn settle(&mut self, outcomes: &[Result<(), Failure>]) {
         let journal = &mut self.plan.journal;
         let mut again_after = RETRY_AFTER;
@@ -268,13 +268,13 @@ impl Decision {
             }
             match outcome {
                 Ok(()) => record_success(journal, action),
-                // Before this action was sent, it overwrote the journal's record of the previous
-                // restart. If a disruption budget refused the eviction, no pod was restarted. So
-                // restore that record, because the outcome of the previous restart may still be
-                // unknown.
+                // If a disruption budget refused an eviction, no pod was restarted. But the journal
+                // already records this eviction as the last restart. Restore the record of the
+                // previous restart, whose outcome may still be unknown.
                 //
-                // If a node refuses a restart in place, the refused restart stays recorded.
-                // Otherwise it would be repeated at once, and refused again.
+                // If a node refuses to restart its process, the refused restart stays recorded.
+                // Otherwise the planner would repeat the request at once, and the node would refuse
+                // again.
                 Err(Failure::Refused(_)) => match action {
                     Action::Recreate { .. } => self.before.restore(journal),
                     // Nothing has begun, so the upgrade can still be cancelled.
@@ -305,8 +305,8 @@ impl Decision {
 }
 
 /// Records the effects of an action that took place. After the eviction of a pod, the journal
-/// stores a version higher than that of the evicted pod. The planner can then ignore a stale cache
-/// entry that still shows this pod.
+/// stores a minimum resource version, just above that of the evicted pod. The planner can then
+/// ignore a stale cache entry that still shows the evicted pod.
 fn record_success(journal: &mut Journal, action: &Action) {
     match action {
         Action::Backup { node } => journal.nodes.entry(node.clone()).or_default().backed_up = true,

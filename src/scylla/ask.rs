@@ -127,8 +127,8 @@ impl Session {
     }
 
     /// Reads facts from the REST API of the node. Asks for the leader of group 0 only if the node
-    /// has started and is not in recovery mode. In any other state, the node would write an error
-    /// into its log.
+    /// has started and is not in recovery mode. Otherwise, this request would make the node log an
+    /// error.
     pub async fn api(&mut self, facts: &Facts) -> Api {
         let Ok(rest) = &mut self.rest else { return Api::default() };
         let mode = match rest.get("/storage_service/operation_mode").await {

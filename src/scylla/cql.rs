@@ -176,8 +176,8 @@ impl Connection {
             .fold(0, |length, &byte| length << 8 | usize::from(byte));
         if length > BODY_BYTES_MAX {
             return Err(Failure::Foreign(format!(
-                "it announces an answer of {length} bytes, and at most {BODY_BYTES_MAX} bytes are \
-                 accepted"
+                "the server announces an answer of {length} bytes, but this client accepts at most \
+                 {BODY_BYTES_MAX} bytes"
             )));
         }
         frame.resize(HEADER_BYTES + length, 0);
@@ -193,7 +193,7 @@ impl Connection {
 
 fn unexpected(body: &ResponseBody) -> Failure {
     Failure::Foreign(format!(
-        "its answer does not fit the request: {}",
+        "the server's answer does not fit the request: {}",
         format!("{body:?}").chars().take(80).collect::<String>()
     ))
 }

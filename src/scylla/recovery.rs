@@ -1,5 +1,5 @@
 //! Carries out the tasks of a recovery on one ScyllaDB node. Each task first reads the state of the
-//! node again, and refuses to run if it would do harm there.
+//! node again, and refuses to run if the task is unsafe in that state.
 
 use super::{
     ask::{Access, Session},

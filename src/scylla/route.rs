@@ -101,7 +101,7 @@ impl fmt::Display for Route {
     }
 }
 
-/// Returns the name, the DNS names and the address of a pod. The DNS names come from two Services:
+/// Returns a pod's name, its DNS names and its IP address. The DNS names come from two Services:
 /// the headless Service of the StatefulSet, and a Service named after the pod.
 pub(super) fn names_of(pod: &Pod) -> Vec<String> {
     let (name, namespace) = (pod.name_any(), pod.namespace().unwrap_or_default());

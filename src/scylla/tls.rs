@@ -161,7 +161,7 @@ fn describe(error: &io::Error) -> String {
                 .into()
         }
         Some(TlsError::InvalidCertificate(CertificateError::UnknownIssuer)) => {
-            "the server's certificate is not issued by the given CA; give the CA that issued it"
+            "the server's certificate is not issued by the given CA; specify the CA that issued it"
                 .into()
         }
         Some(TlsError::InvalidCertificate(CertificateError::NotValidForNameContext {
@@ -170,7 +170,7 @@ fn describe(error: &io::Error) -> String {
         })) => {
             format!(
                 "the server's certificate is valid only for {}; give one of these names with \
-                 --server-name, or in the key serverName of the Secret of \
+                 --server-name, or as the key serverName in the Secret named by \
                  spec.clusterRef.tlsSecretRef",
                 presented.join(", ")
             )
@@ -179,7 +179,7 @@ fn describe(error: &io::Error) -> String {
             if why.to_string().contains("UnsupportedCertVersion") =>
         {
             "the server's certificate uses X.509 version 1, which cannot be verified; issue a \
-             version 3 certificate (with openssl: give -extfile)"
+             version 3 certificate (with openssl, use the option -extfile)"
                 .into()
         }
         Some(TlsError::InvalidCertificate(CertificateError::Other(why)))
@@ -191,7 +191,7 @@ fn describe(error: &io::Error) -> String {
         }
         Some(TlsError::AlertReceived(AlertDescription::CertificateRequired)) => {
             "the server asks for a client certificate; give --cert and --key, or add tls.crt and \
-             tls.key to the Secret of spec.clusterRef.tlsSecretRef"
+             tls.key to the Secret named by spec.clusterRef.tlsSecretRef"
                 .into()
         }
         Some(TlsError::AlertReceived(alert)) => {

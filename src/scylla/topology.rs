@@ -18,7 +18,8 @@ use tokio::time::timeout;
 /// The number of `HOST_ID` among the application states that nodes spread by gossip.
 const HOST_ID: u8 = 12;
 /// The time limit for the final checks before a node is asked to move the topology to Raft. The
-/// limit is short, because the proof that all members are alive soon becomes outdated.
+/// operator has just verified that all members are alive. The limit is short because that result
+/// quickly becomes outdated.
 const CHECK_MAX: Duration = Duration::from_secs(2);
 const UPGRADE: &str = "/storage_service/raft_topology/upgrade";
 /// The lists that must be empty before the move. Each has a text for people that describes its
@@ -68,8 +69,8 @@ impl Session {
 impl Access {
     /// Asks this node to move the topology of its cluster to Raft.
     ///
-    /// First checks that the node is up, because a node that is still starting may crash on this
-    /// request. Such a node also reports that the topology has not moved, even if it has.
+    /// First checks that the node has finished starting. A node that is still starting may crash on
+    /// this request. It also always reports the topology as not moved, even after the move.
     pub async fn upgrade_topology(&self, route: &Route) -> Result<(), Failure> {
         let waiting = timeout(CHECK_MAX, self.still_waiting(route)).await;
         let slow = |_| Err(format!("{route} did not answer within {} s", CHECK_MAX.as_secs()));
@@ -82,7 +83,7 @@ impl Access {
     }
 
     /// Connects to the REST API, if possible at the node's loopback address. Some nodes accept
-    /// changes only from their own machine.
+    /// modifying requests only from their own machine.
     pub(super) async fn loopback(&self, route: &Route) -> Result<rest::Connection, String> {
         let stream = match route.to_loopback().connect(self.api_port, self.limit).await {
             Ok(stream) => stream,

@@ -60,10 +60,10 @@ pub(super) fn all(
     conditions
 }
 
-/// Returns the status, the reason and the message of the condition `RecoveryPossible`. It is true
-/// if a ScyllaDB cluster could be recovered after it lost its majority. If it is false, the message
-/// says what is missing. Returns `None` for a cluster of `group0-node`, whose recovery needs no
-/// preparation.
+/// Returns the status, the reason and the message of the condition `RecoveryPossible`. The
+/// condition is true if the operator would be able to recover the ScyllaDB cluster from a quorum
+/// loss. If the condition is false, the message says what is missing. Returns `None` for a cluster
+/// of `group0-node`, whose recovery needs no preparation.
 fn recovery_possible(
     plan: &Plan,
     observed: &Observation,
@@ -86,8 +86,8 @@ fn recovery_possible(
         _ if !is_database => None,
         Some(text) => Some((ConditionStatus::False, "NotPrepared", text)),
         None if are_all_checked && !databases.is_empty() => {
-            let text = "on every node, the login, the permissions and the ScyllaDB release allow a \
-                        recovery";
+            let text = "a recovery is possible: every node accepts the operator's login, grants \
+                        the required permissions and runs a suitable ScyllaDB release";
             Some((ConditionStatus::True, "Prepared", text.into()))
         }
         None => {

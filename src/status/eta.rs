@@ -12,8 +12,8 @@ use k8s_openapi::jiff::Timestamp;
 /// estimate changes only when a pod is restarted.
 ///
 /// Returns `None` before the second restart, after the point of no return, and once the estimated
-/// time has passed. Also returns `None` while the operator waits on purpose, unless `spec.pacing`
-/// causes the wait.
+/// time has passed. Also returns `None` during an intentional wait, such as a pause. Waits caused
+/// by `spec.pacing` do not suppress the estimate.
 pub(super) fn eta(plan: &Plan, observed: &Observation, now: Timestamp) -> Option<Timestamp> {
     let journal = &plan.journal;
     let (began, last) = (journal.preflight_passed_at?, journal.last_restart_at?);

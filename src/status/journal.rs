@@ -2,7 +2,8 @@
 //! whole journal. Values that people and scripts read are also copied into separate fields of the
 //! status.
 //!
-//! After a downgrade, release 0.1.0 can finish the run with these separate fields alone.
+//! If the operator is downgraded to release 0.1.0, it can finish the run from these separate fields
+//! alone.
 
 use super::{bounded, release_0_1};
 use crate::{

@@ -20,8 +20,8 @@ use k8s_openapi::{apimachinery::pkg::apis::meta::v1::Time, jiff::Timestamp};
 
 /// The maximum number of characters of a message. The CRD allows slightly more.
 const MAX_MESSAGE_CHARS: usize = 1000;
-/// The maximum number of lines in `status.plan`, as in the CRD. The plan has a line for each safety
-/// check, rack and node, and a few more.
+/// The maximum number of lines in `status.plan`, as in the CRD. That field has one line for each
+/// safety check, rack and node, plus a few other lines.
 const MAX_LINES: usize = 160;
 /// The maximum length of a line in `status.plan`, as in the CRD.
 const MAX_LINE_CHARS: usize = 256;
@@ -137,9 +137,9 @@ fn run(plan: &Plan, now: Timestamp) -> Option<Run> {
     })
 }
 
-/// Returns how many nodes are done, such as `2/3`. Before the point of no return, a node counts as
-/// done if its pod has the Raft flag. After that point, a node counts as done if it has completed
-/// the upgrade. ScyllaDB nodes need no flag, so only the second rule applies to them.
+/// Returns how many of the nodes are done, as text such as `2/3`. Before the point of no return, a
+/// node counts as done if its pod has the Raft flag. After that point, a node counts as done if it
+/// has completed the upgrade. ScyllaDB nodes need no flag, so only the second rule applies to them.
 fn progress(plan: &Plan, observed: &Observation) -> String {
     let is_final = |node: &ObservedNode| node.state == Ok(UpgradeState::PostRaft);
     let on_request = observed

@@ -14,8 +14,9 @@ const MAX_NOT_SEEN: usize = 10;
 /// message each, and the API server limits the size of the object. `status.message` shows the most
 /// important message in full.
 const MAX_NODE_MESSAGE_CHARS: usize = 256;
-/// The maximum number of characters of a node's upgrade state, as in the CRD. If a node reported a
-/// longer text, the API server would refuse the whole status, and the operator could not continue.
+/// The maximum number of characters of a node's upgrade state, as in the CRD. Longer text from a
+/// node is truncated. Otherwise the API server would refuse the whole status, and the operator
+/// could not continue.
 const MAX_STATE_CHARS: usize = 64;
 /// The maximum number of characters of a schema version, as in the CRD.
 const MAX_VERSION_CHARS: usize = 36;

@@ -49,7 +49,7 @@ fn of_database(report: &DatabaseRecoveryReport) -> RecoveryStatus {
     let mut plan: Vec<_> = report.lines.iter().map(|line| cut(line, MAX_LINE_CHARS)).collect();
     if plan.len() > MAX_LINES {
         plan.truncate(MAX_LINES - 1);
-        plan.push("the plan is truncated: group0-operator recovery-plan prints all of it".into());
+        plan.push("the plan is truncated; run group0-operator recovery-plan to see it all".into());
     }
     RecoveryStatus {
         step: cut(&report.step, MAX_STEP_CHARS),

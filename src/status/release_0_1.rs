@@ -19,8 +19,8 @@ use std::collections::BTreeSet;
 type Member<'a> = &'a dyn Fn(&str) -> Option<PodName>;
 
 /// Returns the journal that a status of release 0.1.0 contains. Entries about pods that are no
-/// longer members are dropped. The last failed action is dropped as well. It was stored as text
-/// only, and the next attempt replaces it.
+/// longer members are dropped. The record of the last failed action is dropped as well: release
+/// 0.1.0 stored it only as text, and the next action overwrites it anyway.
 pub(super) fn journal<'a>(
     status: &Group0UpgradeStatus,
     members: impl IntoIterator<Item = &'a PodName>,

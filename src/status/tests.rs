@@ -1,6 +1,6 @@
 //! Tests the parts of the status that are read by users' scripts and by the next operator process.
-//! All conditions must be present, each with the generation of the spec. Storing the journal in the
-//! status and reading it back must not change it.
+//! All conditions must be present, each with the generation of the spec. A journal that is stored
+//! in the status must be read back unchanged.
 
 use super::*;
 use crate::{

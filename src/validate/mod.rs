@@ -1,9 +1,9 @@
 //! Parses the text of a file into a `Group0Upgrade`. If the text is invalid, returns what is wrong,
 //! where, and what to do.
 //!
-//! The text is checked against the schema of the CRD, as the API server would do it ([`schema`]).
-//! These errors name the line and the column in the file ([`tree`]). This module also checks most
-//! CEL rules of the CRD.
+//! The text is checked against the schema of the CRD, as the API server would check it
+//! ([`schema`]). Errors from this check name the line and the column in the file ([`tree`]). This
+//! module also checks most CEL rules of the CRD.
 
 mod formats;
 mod schema;
@@ -93,9 +93,9 @@ fn is_an_upgrade(tree: &TreeWithLocation) -> Result<(), InvalidInput> {
     Ok(())
 }
 
-/// Checks the time zone and the CEL rules of the CRD. Leaves out the rules that compare the object
-/// with an earlier version. Also leaves out the rule for ScyllaDB clusters, because such clusters
-/// can be upgraded only in Kubernetes.
+/// Checks the time zone and the CEL rules of the CRD. Skips the rules that compare an updated
+/// object with the stored one. Also skips the rule for ScyllaDB clusters: they can be upgraded only
+/// in Kubernetes, where the API server checks that rule.
 fn rules(spec: &Group0UpgradeSpec) -> Result<(), InvalidInput> {
     let names = &spec.cluster_ref.stateful_sets;
     if names.iter().collect::<BTreeSet<_>>().len() < names.len() {

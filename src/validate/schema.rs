@@ -64,7 +64,7 @@ fn bad_name(metadata: &TreeWithLocation, name: &Tree) -> InvalidInput {
     let location = metadata.value.get("name").map_or(metadata.referenced, |name| name.referenced);
     let rule = "at most 253 lowercase letters, digits, '-' and '.' (with a letter or digit at each \
                 end)";
-    InvalidInput::at(location, format!("metadata.name: must be made of {rule}, is {name}"))
+    InvalidInput::at(location, format!("metadata.name: must consist of {rule}, but is {name}"))
 }
 
 fn missing(location: Location, path: &str) -> InvalidInput {

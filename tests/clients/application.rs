@@ -3,8 +3,9 @@
 //!
 //! Each application is a program with the arguments `NAME ADDRESS…`. It connects to all addresses
 //! and uses the driver's default retry policy. In a loop it creates the tables `w.NAME_1`,
-//! `w.NAME_2` and so on, and adds the column `wide` to each. It also drops every other table. No
-//! statement is idempotent, and the application repeats none. It prints these lines:
+//! `w.NAME_2` and so on, and adds the column `wide` to each. It also drops every second table. No
+//! statement is idempotent, and the application never repeats a statement. The application prints
+//! these lines:
 //!
 //! ```text
 //! connected
@@ -32,9 +33,9 @@ use tokio::{
     time::timeout,
 };
 
-/// Substrings of the errors for a table or column that already exists, and for a missing table. An
-/// application gets such an error only if a driver or a node has repeated the application's schema
-/// change.
+/// Substrings of three errors: the table already exists, the column already exists, and the table
+/// is missing. An application gets such an error only if a driver or a node has repeated the
+/// application's schema change.
 const REPEATED: [&str; 3] = ["already exist", "an existing column", "unconfigured table"];
 
 /// The results that an application has printed.

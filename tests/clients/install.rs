@@ -8,10 +8,10 @@ use std::{
     process::Command,
 };
 
-/// Returns the cache folder `name`. Calls `install` to fill the folder, but only if no earlier call
-/// has succeeded, or if `sources` has changed since that call. If several tests need the folder at
-/// the same time, one test installs and the others wait. The error says why the clients cannot be
-/// installed on this machine.
+/// Returns the cache folder `name`. Calls `install` to fill the folder, unless an earlier call with
+/// the same `sources` has succeeded. If several tests need the folder at the same time, one test
+/// installs and the others wait. The error says why the clients cannot be installed on this
+/// machine.
 pub fn once(
     name: &str,
     sources: &str,
@@ -39,8 +39,8 @@ pub fn once(
     Ok(folder)
 }
 
-/// Runs a command that installs `what`. The error includes the command's standard output, because
-/// Maven reports failures there.
+/// Runs an installation command. `what` names the installed software in errors. The error includes
+/// the command's standard output, because Maven reports failures there.
 pub fn run(command: &mut Command, what: &str) -> Result<(), String> {
     let output = command.output().map_err(|error| format!("{what} cannot be had: {error}"))?;
     if output.status.success() {

@@ -141,9 +141,9 @@ async fn clients_before_during_and_after() {
     cluster.same_schema().await;
 }
 
-/// Applications change the schema during a rolling restart, the upgrade and a second rolling
-/// restart. If a driver repeated a change, its application would get an error, for example that the
-/// table already exists.
+/// Applications change the schema while the cluster goes through a rolling restart, the upgrade and
+/// a second rolling restart. If a driver repeated a change, its application would get an error, for
+/// example that the table already exists.
 #[tokio::test]
 async fn no_driver_repeats_a_change_while_nodes_restart() {
     let programs: Vec<_> = drivers::install().into_iter().filter_map(had).collect();

@@ -1,6 +1,6 @@
 //! Tests crashes while a host is removed or decommissioned. In the end the host must be permanently
-//! removed from the cluster. After the crash, the tests repeat a removal request, but not a
-//! decommission request.
+//! removed from the cluster. If the crash interrupts a removal, the test sends the request again.
+//! An interrupted decommission must complete without a second request.
 
 use crate::{
     CrashTime,
@@ -31,8 +31,8 @@ async fn host_removed(crash_time: CrashTime) {
     let (mut cluster, workload) = upgraded(3).await;
     let dead = host(&cluster, 2).await;
     cluster.node(2).kill().await;
-    // Wait until both remaining nodes see the killed node as down. The first node forgets this when
-    // it crashes, and learns it again from the second node.
+    // Wait until both remaining nodes see the killed node as down. The first node is about to crash
+    // and will forget this, so it must be able to learn it again from the second node.
     for node in &cluster.nodes()[..2] {
         node.until("to notice that a node is dead", |status| is_down(status, &dead)).await;
     }

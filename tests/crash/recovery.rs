@@ -1,6 +1,6 @@
-//! Kills a node while it writes a recovery-related change to disk. The change begins or ends
-//! recovery mode, deletes the node's group, or stores a recovery plan. After the restart, the
-//! change must be in effect if and only if it was durable before the crash.
+//! Kills a node while it writes a recovery-related change to disk. The tested changes are entering
+//! recovery mode, leaving it, deleting the node's Raft group, and storing a recovery plan. After
+//! the restart, the change must be in effect if and only if it was durable before the crash.
 
 use crate::{
     CrashTime,
@@ -61,8 +61,8 @@ async fn restart(cluster: &mut Cluster, index: usize) {
 }
 
 /// Sends this CQL statement to the node, kills the node while it stores the change, and starts the
-/// node again. If the node died before the change was durable, it must still be in the upgrade
-/// state `before`. In that case, sends the statement again.
+/// node again. If the node died before the change was durable, it must still be in its previous
+/// upgrade state (`before`). In that case, this function sends the statement again.
 async fn write_and_crash(
     cluster: &mut Cluster,
     crash_time: CrashTime,

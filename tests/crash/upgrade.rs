@@ -98,7 +98,7 @@ async fn boot(cluster: &mut Cluster, victim: Option<(usize, &str)>) {
 
 /// Returns the index of the node to kill at the upgrade step `point`. Not every node executes every
 /// step: the node with the smallest host id founds the group, and the others join it. If several
-/// nodes execute the step, each test round picks the next of them.
+/// nodes execute the step, the test rounds rotate through these nodes.
 async fn victim_of(cluster: &Cluster, point: Point, round: usize) -> usize {
     let mut hosts = Vec::new();
     for (index, node) in cluster.nodes().iter().enumerate() {

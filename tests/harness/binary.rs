@@ -19,8 +19,8 @@ pub fn group0_node() -> &'static Path {
 fn build() -> PathBuf {
     let folder = profile_folder();
     let mut cargo = cargo();
-    // Build the same targets as `make build`. With other targets, Cargo would choose other features
-    // for the dependencies and build them again.
+    // Build the same targets as `make build`. With different targets, Cargo would choose different
+    // features for the dependencies and build them again.
     cargo
         .args(["build", "--quiet", "--workspace", "--bins", "--examples", "--target-dir"])
         .arg(target_folder());
@@ -45,8 +45,8 @@ pub fn cargo() -> Command {
     let mut cargo = Command::new(env!("CARGO"));
     cargo.current_dir(env!("CARGO_MANIFEST_DIR"));
     // Remove the variables that Cargo has set for this test. The build script of `ring` reads them,
-    // and runs again whenever they change. Cargo would then build all crates that depend on `ring`
-    // again, now and once more after the tests.
+    // and runs again whenever they change. If they stayed set, Cargo would rebuild every crate that
+    // depends on `ring`, both now and in the next ordinary build.
     for (name, _) in env::vars_os() {
         let name = name.to_string_lossy();
         if name.starts_with("CARGO_MANIFEST_") || name.starts_with("CARGO_PKG_") {

@@ -10,8 +10,9 @@ pub const FINAL: &str = "use_post_raft_procedures";
 /// The nodes of one cluster, on their own subnet. Dropping this value ends the processes and
 /// removes the folder.
 pub struct Cluster {
-    // Rust drops fields in the order of their declaration. The node processes must end before their
-    // folder is removed and before another test may use their subnet.
+    // This field comes first because Rust drops fields in the order of their declaration. The node
+    // processes must end before their folder is removed and before another test may use their
+    // subnet.
     nodes: Vec<Node>,
     encryption: Option<Encryption>,
     _folder: TempDir,
@@ -57,8 +58,8 @@ impl Cluster {
     }
 
     /// Waits until the cluster is healthy: every node serves clients and sees every other node as
-    /// up. Each pair of nodes must also have compared schemas after both nodes last started. The
-    /// operator waits for the same conditions between two restarts.
+    /// up. Each pair of nodes must also have compared schemas, and neither may have restarted since
+    /// then. The operator waits for the same conditions between two restarts.
     pub async fn settled(&self) -> Vec<Status> {
         let mut seen = Vec::new();
         for node in &self.nodes {
@@ -133,9 +134,9 @@ pub async fn same_schema(nodes: &[Node]) -> Vec<String> {
     rows.remove(0)
 }
 
-/// Whether the node with this status sees every other node as up. It must also have compared
-/// schemas with each of them after both last started. `lives` lists the host id and the current
-/// gossip generation of each node.
+/// Whether the node with this status sees every peer as up and has compared schemas with it. A
+/// comparison counts only if neither node has restarted since then. `lives` lists the host id and
+/// the current gossip generation of each node.
 fn sees(status: &Status, lives: &[(String, u64)]) -> bool {
     lives.iter().filter(|(host, _)| *host != status.host_id).all(|(host, generation)| {
         let same = |peer: &&group0_api::v1::PeerStatus| {

@@ -23,6 +23,7 @@ pub use status::brief;
 
 use std::time::Duration;
 
-/// How long a test waits at most for a node to reach a state. Elections, restarts and back-offs
-/// take seconds, and several test clusters may share two CPU cores.
+/// The longest time that a test waits for a node to reach a state. It is generous because
+/// elections, restarts and back-offs take seconds, and several test clusters may share two CPU
+/// cores.
 pub const WAIT_MAX: Duration = Duration::from_mins(2);

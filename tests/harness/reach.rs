@@ -1,5 +1,6 @@
-//! Finds states of a model from which no fault-free path leads to the goal. This cannot be decided
-//! by looking at one state alone, so this module records every transition that is not a fault.
+//! Finds states of a model from which the goal is unreachable, even if no further fault occurs. A
+//! single state does not show whether the goal is reachable, so this module records every
+//! transition that is not a fault.
 
 use std::{
     collections::{HashMap, HashSet, hash_map::Entry},

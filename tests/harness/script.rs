@@ -1,11 +1,11 @@
-//! Plays scripts of actions on Kubernetes objects: a StatefulSet with three pods, its disruption
-//! budget and a `Group0Upgrade`. Each script runs against the simulated Kubernetes and against a
-//! real API server, and must have the same outcome on both.
+//! Runs scripts of actions on Kubernetes objects. The objects are a StatefulSet with three pods,
+//! its disruption budget and a `Group0Upgrade`. Each script runs against the simulated Kubernetes
+//! and against a real API server, and must have the same outcome on both.
 //!
 //! Each line consists of an action, `->` and the expected outcome (`done` or `refused`). The action
 //! `see` reads all objects. The operator's later actions use the object versions and UIDs that
-//! `see` has read. `settle` waits until all pods are Ready. `state -> …` checks the objects, and
-//! whether each pod was replaced since the last `see`.
+//! `see` has read. `settle` waits until all pods are Ready. `state -> …` checks the state of the
+//! objects, including which pods were replaced since the last `see`.
 
 use std::fmt;
 

@@ -2,8 +2,8 @@
 //! acknowledged changes.
 //!
 //! A client never repeats a statement. If a statement is refused or gets no answer, the client
-//! continues with another table name. The test then passes whether or not that statement took
-//! effect.
+//! continues with another table name. The final check accepts both outcomes of that statement: it
+//! may or may not have taken effect.
 
 use super::Node;
 use group0_core::value::Value;

@@ -56,8 +56,8 @@ fn repeat((order, _): &mut History) -> Option<()> {
 }
 
 /// Swaps two adjacent changes in the log. The client received the answer to the first change before
-/// the second one was requested, so the new order is impossible. The state ids stay in their
-/// places, so they still increase.
+/// the second one was requested, so the new order is impossible. The state ids of the two entries
+/// are not swapped, so the ids still increase along the log.
 fn swap((order, operations): &mut History) -> Option<()> {
     let of =
         |row: &Row| operations.iter().find(|operation| row.is(operation) && is_done(operation));
@@ -88,9 +88,9 @@ fn deny((order, operations): &mut History) -> Option<()> {
     Some(())
 }
 
-/// Finds three consecutive reads from the same node. The first read shows a column, which is
-/// dropped before the second read. Gives the third read the result of the first, so that the node
-/// seems to return to an older state.
+/// Makes a read stale. Finds three consecutive reads from one node, where the first shows a column
+/// and the second no longer does. Then replaces the result of the third read with that of the
+/// first, so that the node seems to return to an older state.
 fn read_stale((_, operations): &mut History) -> Option<()> {
     let is_gone = |reads: &&[&Operation]| {
         reads[0].is_before(reads[1])

@@ -2,8 +2,8 @@
 //! tables through all nodes. The answers to the clients must be linearizable.
 //!
 //! The test runs `GROUP0_LINEAR_RUNS` times, by default once. `make linear` runs it 10 times. The
-//! interval between kills is random. It is measured by counting answers to clients, not by the
-//! clock.
+//! interval between kills is random. It is measured by the number of answers that clients receive,
+//! not by the clock.
 
 use crate::{
     corrupted,
@@ -28,8 +28,8 @@ const CLIENTS: u64 = 6;
 /// after it.
 const KILLS: [usize; 2] = [2, 5];
 /// How long a node runs before the next kill (`UPTIME`), and how long it stays down (`DOWNTIME`).
-/// Both are measured in answers to clients. An attempt to connect counts as an answer, too, even if
-/// it fails.
+/// Both are counts of the answers that clients receive, not durations. An attempt to connect counts
+/// as an answer, too, even if it fails.
 const UPTIME: Range<u64> = 5..300;
 const DOWNTIME: Range<u64> = 0..150;
 /// How long nodes stay down if two of the three were killed. It is measured by counting answers to

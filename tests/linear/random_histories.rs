@@ -1,5 +1,5 @@
-//! Compares the checker with an exhaustive search on short random histories. Both must give the
-//! same verdict on each history. Most of the histories are almost correct.
+//! Compares the linearizability checker with an exhaustive search on short random histories. Both
+//! must give the same verdict on each history. Most of the histories are almost correct.
 
 use crate::{
     history::{Anomaly, Names, Operation, OperationKind, Reply, Row, Statement, check},

@@ -124,9 +124,9 @@ fn three_nodes_join_group_0() {
     );
 }
 
-/// The first node has the smallest host id, so it should found group 0, but no other node knows it.
-/// Only one group may form, in whatever order the nodes learn of each other. Covers scenario 61 of
-/// `docs/contributing/scenarios.md`.
+/// The node with the smallest host id normally founds group 0. Here no other node knows that this
+/// node exists. Only one group may form, in whatever order the nodes learn of each other. Covers
+/// scenario 61 of `docs/contributing/scenarios.md`.
 #[test]
 fn three_nodes_discover_each_other() {
     let peers = vec![BTreeSet::from([1]), BTreeSet::from([2]), BTreeSet::from([1])];
@@ -188,8 +188,8 @@ fn three_nodes_synchronize_during_schema_changes() {
     );
 }
 
-/// Two nodes upgrade. A person puts one of them into recovery at any moment and ends the recovery
-/// later. Both nodes must then still complete the upgrade. Covers scenarios 57, 65 and 74 of
+/// Two nodes upgrade. A person puts one of them into recovery mode at any moment and takes it out
+/// again later. Both nodes must then still complete the upgrade. Covers scenarios 57, 65 and 74 of
 /// `docs/contributing/scenarios.md`.
 #[test]
 fn two_nodes_with_a_recovery() {
@@ -205,9 +205,10 @@ fn two_nodes_with_a_recovery() {
     holds("two nodes with a recovery", setup);
 }
 
-/// Two nodes have completed the upgrade. Then one of them is in recovery for a while, and a node
-/// crashes. Meanwhile clients change the schema through gossip on the node in recovery, and through
-/// group 0 on the other one. At the end both nodes must have every acknowledged change.
+/// Two nodes have completed the upgrade. Then one of them is in recovery mode for a while, and a
+/// node crashes. Meanwhile clients change the schema on both nodes. The node in recovery mode uses
+/// gossip, and the other node uses group 0. At the end both nodes must have every acknowledged
+/// change.
 #[test]
 fn a_recovery_after_the_upgrade() {
     let reaches = vec!["all are final", "missing rows merged", "recovery beside a final node"];
@@ -225,9 +226,10 @@ fn a_recovery_after_the_upgrade() {
     holds("a recovery after the upgrade", setup);
 }
 
-/// One of three nodes leaves recovery, and a second one may be permanently lost. The third node has
-/// completed the upgrade. The first node must be able to complete the upgrade again with the help
-/// of the third alone. Covers scenario 58 of `docs/contributing/scenarios.md`.
+/// Three nodes have completed the upgrade. One of them enters and leaves recovery mode, and a
+/// second one may be permanently lost. The recovered node must be able to complete the upgrade
+/// again, even if only the third node answers. Covers scenario 58 of
+/// `docs/contributing/scenarios.md`.
 #[test]
 fn a_node_leaves_recovery_beside_a_dead_member() {
     holds(
@@ -283,8 +285,8 @@ fn a_node_joins_three_with_two_crashes() {
 }
 
 /// A new node joins three nodes that have completed the upgrade. A person puts one of the three
-/// into recovery at any moment and ends the recovery later, and a node crashes. In the end all four
-/// nodes must have completed the upgrade.
+/// into recovery mode at any moment and takes it out again later. In addition, a node crashes. In
+/// the end all four nodes must have completed the upgrade.
 ///
 /// The three nodes differ only by their ids. To explore fewer states, the first one is always the
 /// one in recovery, and the third one never crashes.
@@ -306,7 +308,8 @@ fn joining_node_beside_three_upgraded() -> Setup {
 }
 
 /// A new node joins while two members of group 0 upgrade. A person puts one of the two into
-/// recovery at any moment and ends the recovery later. All three nodes must complete the upgrade.
+/// recovery mode at any moment and takes it out again later. All three nodes must complete the
+/// upgrade.
 #[test]
 fn a_node_joins_while_two_upgrade_and_one_recovers() {
     let reaches = vec!["all are final", "recovery beside a final node"];
@@ -332,8 +335,9 @@ fn a_joining_node_is_lost() {
     holds("a joining node is lost", lost_joining_node());
 }
 
-/// A new node joins a group with two members. Only one of them has completed the upgrade. The new
-/// node must get the complete schema. Covers scenario 76 of `docs/contributing/scenarios.md`.
+/// A new node joins a group with two members. Only one of the two members has completed the
+/// upgrade. The new node must get the complete schema. Covers scenario 76 of
+/// `docs/contributing/scenarios.md`.
 #[test]
 fn a_node_joins_beside_an_unlisted_one() {
     holds("a node joins beside an unlisted one", joining_node_beside_an_unlisted_one());
@@ -358,8 +362,8 @@ fn a_node_joins_one_by_gossip() {
 }
 
 /// A third node joins through gossip while two nodes enable the Raft feature. One of the two may
-/// not know about the joining node. All three nodes must become members of one group 0, and the
-/// search ends there.
+/// not know about the joining node. All three nodes must become members of the same group 0. The
+/// search does not explore the rest of the upgrade.
 #[test]
 fn a_node_joins_two_by_gossip() {
     holds(
@@ -409,8 +413,8 @@ fn three_nodes_synchronize_with_two_crashes() {
     );
 }
 
-/// Three members of group 0 upgrade. A person puts one of them into recovery at any moment and ends
-/// the recovery later. All three nodes must complete the upgrade.
+/// Three members of group 0 upgrade. A person puts one of them into recovery mode at any moment and
+/// takes it out again later. All three nodes must complete the upgrade.
 #[test]
 fn three_nodes_synchronize_with_a_recovery() {
     let reaches = vec!["all are final", "recovery beside a final node"];

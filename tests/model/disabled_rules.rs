@@ -58,10 +58,11 @@ fn rows_missing_from_group_0_must_be_submitted() {
     );
 }
 
-/// A client changes the schema through group 0. A command takes effect only if the schema has not
-/// changed since the command was prepared. Here another node adds schema rows to the log first, so
-/// the command has no effect and must be retried. This test deliberately makes the client's node
-/// skip the retry. The model checker must find an acknowledged change that is lost.
+/// A client changes the schema through group 0. The Raft command that carries the change takes
+/// effect only if the schema is still the same as when the command was prepared. Here another node
+/// adds schema rows to the log first, so the command has no effect and must be retried. This test
+/// deliberately makes the client's node skip the retry. The model checker must find an acknowledged
+/// change that is lost.
 #[test]
 fn a_superseded_command_must_be_retried() {
     let peers = vec![BTreeSet::new(), BTreeSet::from([0])];

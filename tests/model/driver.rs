@@ -103,9 +103,9 @@ impl Driver<'_> {
         self.world.process_mut(at).calls.insert((kind, to), Call::Sampled(sampled));
     }
 
-    /// Moves the upgrade state of a node from `from` to `to`, unless the stored state has changed
-    /// meanwhile. Records a violation if the node completes the upgrade too early, or overwrites a
-    /// stored `recovery`.
+    /// Stores a new upgrade state (`to`) on a node, provided that the node still has the expected
+    /// state (`from`). Records a violation if the node completes the upgrade too early, or
+    /// overwrites a stored `recovery`.
     fn enter(&mut self, at: NodeIndex, from: UpgradeState, to: UpgradeState) {
         let stored = self.world.node(at).upgrade_state;
         if stored != from {
@@ -136,8 +136,8 @@ impl Driver<'_> {
     ///
     /// If a member reached `synchronize` and then entered recovery, it still counts as being in
     /// `synchronize`. New nodes that are still joining do not matter, because they serve no clients
-    /// yet. If the setup has recoveries, rows are not compared, because a node in recovery
-    /// acknowledges changes that the others do not have.
+    /// yet. If the setup allows recovery mode, the condition on schema rows is skipped. A node in
+    /// that mode acknowledges changes that the other nodes do not have.
     fn may_be_final(&self, at: NodeIndex) -> bool {
         let others = || {
             indexes(self.world.members(self.world.log.len()))
@@ -155,8 +155,8 @@ impl Driver<'_> {
     }
 
     /// Records a violation if the node completes the upgrade too early. Skips this check if some
-    /// node is missing from `system.peers` on all other nodes. They cannot wait for a node that
-    /// they do not know.
+    /// node is missing from `system.peers` on all other nodes. Those nodes cannot wait for a node
+    /// that they do not know.
     pub fn check_completion(&mut self, at: NodeIndex) {
         if !self.setup.has_unlisted && !self.may_be_final(at) {
             self.world.violation = Some(Violation::CompletedTooEarly);
@@ -165,8 +165,8 @@ impl Driver<'_> {
 
     /// Handles deferred schema rows: rows that other nodes pushed to this node during its upgrade
     /// procedure. Does nothing while the procedure still defers such rows. If the node has
-    /// completed the upgrade, it submits the rows to the log of group 0. If its procedure has
-    /// failed and will be repeated, it merges the rows into its tables.
+    /// completed the upgrade, it submits the rows to the log of group 0. If the procedure has
+    /// failed and will be repeated, the node merges the rows into its tables.
     fn merge_deferred_rows(&mut self, at: NodeIndex) {
         let process = self.world.process(at);
         let rows = process.deferred_rows;
@@ -263,9 +263,9 @@ impl Driver<'_> {
         self.upgrade(at, machine::Event::Reconciled(noticed));
     }
 
-    /// Passes an event to a node's `joining` state machine. In setups that start before the Raft
-    /// feature is enabled, `system.peers` may have changed. So the node's discovery first receives
-    /// the current hosts of that table.
+    /// Passes an event to a node's `joining` state machine. If the setup starts before the Raft
+    /// feature is enabled, first passes the current hosts in `system.peers` to the node's
+    /// discovery. In such setups that table can change.
     pub fn join(&mut self, at: NodeIndex, event: joining::Event) {
         if self.setup.starts_before_feature {
             let ring = indexes(self.world.node(at).ring.peers).map(peer).collect();
@@ -349,8 +349,9 @@ impl Driver<'_> {
         self.upgrade(at, machine::Event::Joined);
     }
 
-    /// Handles a peer exchange: during discovery, the node `at` asks the node `by` for its list of
-    /// peers or its group. The node `by` answers at once, unless it may still found group 0 itself.
+    /// Handles a peer exchange: during discovery, one node (`at`) asks another (`by`) for its list
+    /// of peers or its group. The called node answers at once, unless it may still become the
+    /// founder of group 0.
     pub fn serve_exchange(&mut self, at: NodeIndex, by: NodeIndex) {
         if self.world.node(by).is_new && self.setup.enforces(Rule::FirstBootWaits)
             || !self.world.is_in_service(by)
@@ -369,9 +370,9 @@ impl Driver<'_> {
         }
     }
 
-    /// Returns the answer of the node `by` to a peer exchange, the request that nodes use to decide
-    /// which of them founds group 0. Returns `None` while `by` may still found the group itself. In
-    /// this case `by` answers later.
+    /// Returns the given node's answer to a peer exchange. Nodes use this request to decide which
+    /// of them founds group 0. Returns `None` while the node may still become the founder; it then
+    /// answers later.
     fn exchange_reply(&self, by: NodeIndex) -> Option<Exchanged> {
         let discovery = self.world.process(by).joining.discovery();
         let list = Exchanged::Peers(set_of(&discovery.known()));

@@ -123,8 +123,8 @@ fn flag(setup: &Setup, node: &Node, at: NodeIndex) -> Flag {
     }
 }
 
-/// Whether a new node may join through group 0. Normally the hold does not prevent this. The
-/// exception is tests that switch off `Rule::HoldEndsWithTheFeature`.
+/// Whether a new node may join through group 0. Normally the hold does not prevent this. It does so
+/// only in tests that switch off `Rule::HoldEndsWithTheFeature`.
 pub fn may_enter(setup: &Setup, world: &World, at: NodeIndex) -> bool {
     setup.enforces(Rule::HoldEndsWithTheFeature) || !flag(setup, world.node(at), at).is_held()
 }
@@ -152,9 +152,8 @@ fn may_enable(setup: &Setup, world: &World, at: NodeIndex) -> bool {
     may && feature::can_enable(flag(setup, node, at), endpoints(setup, world, at).iter().map(Some))
 }
 
-/// Returns what a node knows through gossip about the nodes in its `system.peers`. Gossip is never
-/// late in this model, because the only effect of a delay is that the node enables the Raft feature
-/// later.
+/// Returns what a node knows through gossip about the nodes in its `system.peers`. The model leaves
+/// out gossip delays, because a delay would only make the node enable the Raft feature later.
 fn endpoints(setup: &Setup, world: &World, at: NodeIndex) -> Vec<Endpoint> {
     let endpoint = |of: NodeIndex| {
         let features = flag(setup, world.node(of), of)
@@ -197,10 +196,10 @@ fn join(driver: &mut Driver<'_>, at: NodeIndex) {
     node.is_new = false;
 }
 
-/// Whether a person must remove this lost node, because the upgrade of the others waits for it.
-/// This is so if the others recorded the node as joining, but it was lost before it had joined. A
-/// real cluster refuses the removal while another node is down. The model need not check that,
-/// because in setups with a lost node no other node is ever down.
+/// Whether this lost node blocks the upgrade until a person removes it. That is the case if another
+/// node recorded it as joining, and it was lost before it finished joining. A real cluster refuses
+/// the removal while another node is down. The model need not check that, because in setups with a
+/// lost node no other node is ever down.
 fn must_be_removed(setup: &Setup, world: &World, at: NodeIndex) -> bool {
     let is_lost = setup.lost & 1 << at != 0
         && world.node(at).is_new

@@ -1,5 +1,5 @@
-//! Explores every possible order of events in small clusters that upgrade to group 0. The state
-//! machines are those of the core. A simple shared log replaces Raft.
+//! Explores every possible order of events in small clusters that upgrade to group 0. The model
+//! runs the real state machines of the node's core, but replaces Raft with a simple shared log.
 //!
 //! * `world`: the state of the model
 //! * `transitions`: the possible events; [`person`], [`first_boot`], [`gossip_join`] and

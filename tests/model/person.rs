@@ -54,7 +54,8 @@ fn enter(driver: &mut Driver<'_>, at: NodeIndex) {
 }
 
 /// Ends the recovery of a node. If the node had reached `synchronize` or had completed the upgrade
-/// before the recovery, it continues in `synchronize`. Otherwise it begins the upgrade again.
+/// before the recovery, it resumes the upgrade in the state `synchronize`. Otherwise it begins the
+/// upgrade again.
 fn leave(driver: &mut Driver<'_>, at: NodeIndex) {
     let keeps = driver.setup.enforces(Rule::ReachedStateIsKept);
     let node = driver.world.node_mut(at);

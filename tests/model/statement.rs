@@ -72,10 +72,10 @@ pub fn perform(driver: &mut Driver<'_>, transition: Transition) {
     }
 }
 
-/// Starts an attempt at a schema change by reading the current state id of the schema. The command
-/// takes effect only if this id is still current when the command is applied. No command is needed
-/// if another node has already made the same change and this node has applied it. The statement
-/// then completes after a read barrier.
+/// Starts an attempt at a schema change by reading the current state id of the schema. The Raft
+/// command that carries the change takes effect only if this id is still current when the command
+/// is applied. No command is needed if another node has already made the same change and this node
+/// has applied it. In that case, the client's statement completes after a read barrier.
 fn guard(driver: &mut Driver<'_>, at: NodeIndex) {
     let applied = driver.world.node(at).applied;
     let based_on = driver.world.last_state(applied);

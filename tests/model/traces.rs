@@ -93,7 +93,7 @@ fn trace_56_a_late_configuration() {
 
 /// A node in recovery acknowledges a schema change that no other node has. Normally, after its
 /// recovery, the node finds the schema rows that its peers lack and submits them to group 0. This
-/// test switches that rule off. The model checker must find that the other node never gets the
+/// test switches that rule off. The model checker must find that the node's peer never gets the
 /// change.
 #[test]
 fn trace_57_a_recovery_on_one_node() {
@@ -107,10 +107,10 @@ fn trace_57_a_recovery_on_one_node() {
     finds_violation(setup, Rule::MissingRowsAreSubmitted, "S7");
 }
 
-/// A node leaves recovery while another member is dead. The third member has completed the upgrade,
-/// which normally lets the recovered node complete it, too. This test makes the recovered node
-/// ignore the third member's state. The model checker must find that the recovered node never
-/// completes the upgrade.
+/// In a group of three, one node leaves recovery mode while a second one is dead. The third member
+/// has completed the upgrade. Normally, that is enough for the recovered node to complete the
+/// upgrade, too. This test makes the recovered node ignore the third member's state. The model
+/// checker must find that the recovered node never completes the upgrade.
 #[test]
 fn trace_58_a_node_leaves_recovery_beside_a_dead_member() {
     gets_stuck(recovery_beside_a_dead_member(), Rule::UpgradedMembersAreBelieved);
@@ -164,9 +164,9 @@ fn trace_61_a_founder_that_answers_discovery_too_early() {
     finds_violation(setup, Rule::FounderDelaysAnswers, "S3");
 }
 
-/// A person stores the state `recovery` while the upgrade procedure runs. This test switches off
-/// the rule that the procedure then ends. The model checker must find that the last step of the
-/// upgrade overwrites `recovery`.
+/// A person stores the state `recovery` while the upgrade procedure runs. Normally, the procedure
+/// then stops. This test switches that rule off. The model checker must find that the last step of
+/// the upgrade overwrites `recovery`.
 #[test]
 fn trace_65_a_recovery_state_that_is_overwritten() {
     let setup = Setup { recoveries: 1, recoverable: 0b01, joined: true, ..Setup::of(2) };
@@ -182,8 +182,9 @@ fn trace_71_a_join_approval_that_is_not_recorded() {
 }
 
 /// New node N asks for approval to join through gossip, but the others have already enabled the
-/// Raft feature. This test makes them approve nevertheless. The model checker must find that N
-/// changes the schema through gossip while another node already uses group 0.
+/// Raft feature. Normally, they then refuse. This test makes them approve the request. The model
+/// checker must find that N changes the schema through gossip while another node already uses
+/// group 0.
 #[test]
 fn trace_71_a_join_approval_that_comes_too_late() {
     finds_violation(joining_node_before_the_upgrade(), Rule::ApprovalEndsWithTheFeature, "S6");
@@ -201,8 +202,9 @@ pub fn joining_node_before_the_upgrade() -> Setup {
 }
 
 /// New node N begins to join through gossip and is recorded by a member. Then the member enables
-/// the Raft feature, and N crashes. The upgrade waits for N. This test switches off the rule that a
-/// recorded node may still join. The model checker must find that the upgrade cannot complete.
+/// the Raft feature, and N crashes. The upgrade waits for N. Normally, a recorded node may still
+/// join through gossip after the feature is enabled. This test switches that rule off. The model
+/// checker must find that the upgrade cannot complete.
 #[test]
 fn trace_72_a_joining_node_that_is_refused_after_a_crash() {
     let setup = Setup {
@@ -268,17 +270,18 @@ fn trace_74_a_node_that_forgets_its_upgrade_state_in_recovery() {
     finds_violation(setup, Rule::ReachedStateIsKept, "S6");
 }
 
-/// Nodes A and B leave recovery, each with a schema change of its own. A compares its schema with
-/// those of its peers, and then B pushes its change to A. Normally, A defers such a push. This test
-/// makes A merge it at once. B then sees that A has the change, and so does not submit it to group
+/// Nodes A and B leave recovery, each with a schema change of its own. Node A compares its schema
+/// with those of its peers, and then B pushes its change to A. Normally, A sets the pushed change
+/// aside until its upgrade procedure has ended. This test makes A merge it at once. B then sees
+/// that A has the change, and so does not submit it to group
 /// 0. The model checker must find that the third node never gets the change.
 #[test]
 fn trace_75_rows_merged_after_the_comparison() {
     finds_violation(two_recoveries(), Rule::PushesAreDeferred, "S7");
 }
 
-/// Returns a setup in which three nodes have completed the upgrade. Two of them are in recovery.
-/// Together they receive at most two schema changes, and they may leave recovery.
+/// Returns a setup in which three nodes have completed the upgrade. Two of them are in recovery
+/// mode and may leave it. Clients send at most two schema changes in total to these two nodes.
 pub fn two_recoveries() -> Setup {
     let (in_recovery, without_clients) = (0b011, 0b100);
     Setup {
@@ -291,9 +294,9 @@ pub fn two_recoveries() -> Setup {
     }
 }
 
-/// New node N gets its snapshot from a member that has not completed the upgrade. This member lacks
-/// some schema changes that were made through gossip. This test deliberately allows that. The model
-/// checker must find that N lacks these changes, too.
+/// This test deliberately lets new node N get its snapshot from a member that has not completed the
+/// upgrade. This member lacks some schema changes that were made through gossip. The model checker
+/// must find that N lacks these changes, too.
 #[test]
 fn trace_76_a_snapshot_of_a_member_that_is_not_upgraded() {
     finds_violation(

@@ -109,9 +109,9 @@ pub fn initial(setup: &Setup) -> World {
     world
 }
 
-/// Makes all nodes except new ones members of the group. The log gets one entry per member. A node
-/// that knows n members, itself included, starts with the first n entries applied. It learns of the
-/// remaining members later, when it applies the rest of the log.
+/// Adds every node to the group, except the new nodes that join later. The log gets one entry per
+/// member. A node that knows n members, itself included, starts with the first n entries applied.
+/// It learns of the remaining members later, when it applies the rest of the log.
 fn found_together(setup: &Setup, world: &mut World) {
     world.group = Some(GroupId::of(1));
     let members = || setup.indexes().filter(|at| setup.new_nodes & 1 << at == 0);
@@ -157,8 +157,8 @@ pub fn possible(setup: &Setup, world: &World) -> Vec<Transition> {
 }
 
 /// Whether a node may crash. In some setups, a node that joins through gossip never returns from a
-/// crash. Such a node may crash only before it has joined. The model cannot remove a node that is
-/// lost later, so the upgrade would wait for it forever.
+/// crash. Such a node may crash only before it has joined. If it crashed after joining, the model
+/// could not remove it, and the upgrade would wait for it forever.
 fn may_crash(setup: &Setup, world: &World, at: NodeIndex) -> bool {
     let is_member =
         setup.starts_before_feature && setup.lost & 1 << at != 0 && !world.node(at).is_new;
@@ -293,14 +293,14 @@ fn of_watches(setup: &Setup, world: &World, at: NodeIndex, transitions: &mut Vec
     }
 }
 
-/// Whether `peer` has changed its upgrade state and the node `at` has yet to learn of it. Changes
-/// that cannot influence the upgrade of `at` are skipped, to explore fewer states:
+/// Whether the observing node (`at`) has yet to learn of a change in the upgrade state of `peer`.
+/// Changes that cannot influence the observer's upgrade are skipped, to explore fewer states:
 ///
-/// * Until `at` has joined the group, and after its upgrade, no change matters.
-/// * While `at` waits for members to reach `synchronize`, every change matters.
-/// * At any other time, it matters only that `peer` has completed the upgrade. If `peer` may enter
-///   recovery, all its changes matter: `at` may remember that `peer` has completed the upgrade, and
-///   must learn that this is no longer so.
+/// * No change matters before the observer has joined the group, or after its upgrade.
+/// * While the observer waits for members to reach `synchronize`, every change matters.
+/// * At any other time, a change matters only if the peer has completed the upgrade or may enter
+///   recovery mode. Recovery mode matters because the observer may still believe that the peer has
+///   completed the upgrade.
 fn has_unseen_state(setup: &Setup, world: &World, at: NodeIndex, peer: NodeIndex) -> bool {
     let (process, node) = (world.process(at), world.node(peer));
     let is_heard = match process.upgrade.phase {
@@ -454,9 +454,9 @@ fn submitted(driver: &mut Driver<'_>, at: NodeIndex, event: machine::Event) {
     driver.upgrade(at, event);
 }
 
-/// Updates the pending messages after an event. A pending call can now return the new state of the
-/// called node. Drops pushed schema rows if the receiver already has them, because they have no
-/// effect and would only increase the number of states.
+/// Updates the pending messages after an event. If the event changed a node, pending calls to that
+/// node can now return its new state. Drops pushed schema rows that the receiver already has,
+/// because they would only enlarge the search.
 fn observe(setup: &Setup, world: &mut World) {
     for at in setup.indexes() {
         let known = world.node(at).schema;

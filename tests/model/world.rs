@@ -65,11 +65,13 @@ pub struct Setup {
     pub stale_answers: bool,
     /// Whether to explore fewer states, by leaving out some orders of events:
     ///
-    /// * Answers to calls of one kind arrive only in the order of hosts.
+    /// * If a node sends the same kind of call to several hosts, the answers arrive in one fixed
+    ///   order, sorted by host.
     /// * The upgrade procedure receives no messages during most back-offs, because it would discard
     ///   them when it starts again.
     ///
-    /// Setups without this option verify that the result is the same.
+    /// Other setups run without this option, to verify that the omitted orders do not change the
+    /// result.
     pub skips_equivalent_orders: bool,
     /// The search begins when all nodes have asked their peers (step 0 of the upgrade).
     pub has_asked: bool,
@@ -79,8 +81,8 @@ pub struct Setup {
     pub starts_upgraded: bool,
     /// The goal is that every node is in the group. The search does not continue beyond that.
     pub until_joined: bool,
-    /// Whether some node is missing from the `system.peers` of all other nodes. They cannot wait
-    /// for a node that they do not know, so the model skips two invariants. The first forbids
+    /// Whether some node is missing from the `system.peers` of all other nodes. Those nodes cannot
+    /// wait for a node that they do not know, so the model skips two invariants. The first forbids
     /// completing the upgrade too early. The second forbids schema changes through gossip after any
     /// node has completed the upgrade. The unknown node exchanges missing schema rows later, when
     /// it completes its own upgrade.
@@ -100,8 +102,8 @@ pub enum Rule {
     VersionsAreCompared,
     /// A peer that has not reached `synchronize` is reported as such.
     UpgradeStatesAreTrue,
-    /// After a node has stored a group id, it withholds its list of peers from discovery until it
-    /// is a member of that group.
+    /// After a node has stored a group id, it does not send its list of peers in answer to
+    /// discovery requests. It answers these requests once it is a member of that group.
     FounderDelaysAnswers,
     /// An upgrade state is durable once it is entered.
     UpgradeStateIsDurable,

@@ -80,8 +80,8 @@ fn start(program: &Path) -> Running {
     Running { kubeconfig: line.trim().into(), _process: process, _stdin: stdin }
 }
 
-/// Returns the folder for the control plane of this test process. Also removes the folders of test
-/// processes that have ended, because they do not remove their folders themselves.
+/// Returns the folder for the control plane of this test process. Also removes the folders that
+/// earlier test processes have left behind.
 fn folder() -> PathBuf {
     let all = Path::new(env!("CARGO_TARGET_TMPDIR")).join("control-planes");
     fs::create_dir_all(&all).unwrap();

@@ -77,9 +77,9 @@ async fn check_queries(prometheus: &Prometheus, namespace: &str, is_meant: impl 
     assert!(missing.is_empty(), "no data for {missing:#?}");
 }
 
-/// Checks that Prometheus has every metric that the alerts use, and can evaluate every alert. An
-/// empty result means that the alert is not firing, so a result is required only for the alert that
-/// this test triggers.
+/// Checks that Prometheus has every metric that the alerts use, and can evaluate every alert. Only
+/// the alert that this test triggers must return a result. The other alerts may return nothing,
+/// which means that they are not firing.
 async fn check_alerts(prometheus: &Prometheus) {
     let alerts: Vec<Value> =
         serde_saphyr::from_str(&chart_file("alerts.yaml")).expect("the alerts are YAML");

@@ -11,8 +11,9 @@ use serde_json::json;
 use std::{env, time::Duration};
 use tokio::time::timeout;
 
-/// The sequence numbers of the writes after which the operator is killed. `GROUP0_KILLS` overrides
-/// this list. For example, `GROUP0_KILLS=1-` selects every write.
+/// Selects the write requests after which the operator is killed. The operator's write requests are
+/// numbered from 1. `GROUP0_KILLS` overrides this list. For example, `GROUP0_KILLS=1-` selects
+/// every write.
 const SAMPLE: [usize; 4] = [1, 6, 13, 23];
 
 /// The port of a node's Admin service.

@@ -47,8 +47,8 @@ const HEARTBEAT: Duration = Duration::from_secs(10);
 /// The storage class of volumes that move with their pod.
 pub const NETWORK: &str = "network";
 /// How long a volume of the class [`NETWORK`] takes to move to another Kubernetes node. In clouds
-/// this takes minutes. Here it is long enough for the other database nodes to notice that their
-/// peer is dead.
+/// this takes minutes. Here it is long enough for the other database nodes to mark their moving
+/// peer as down.
 const MOVES_IN: SignedDuration = SignedDuration::from_secs(25);
 /// The label by which local volumes name their Kubernetes node.
 const HOSTNAME: &str = "kubernetes.io/hostname";
@@ -99,8 +99,9 @@ struct Running {
 }
 
 impl Kubelet {
-    /// Creates a simulation of `machines` Kubernetes nodes. [`Self::run`] registers these nodes
-    /// with the API server. The processes of the pods keep their files below `folder`.
+    /// Creates a simulation with the given number of Kubernetes nodes (`machines`). [`Self::run`]
+    /// registers these nodes with the API server. The processes of the pods keep their files below
+    /// `folder`.
     pub fn new(
         client: &Client,
         namespace: &str,

@@ -121,8 +121,8 @@ async fn a_dry_run_writes_nothing_but_status() {
     assert!(status.plan.iter().any(|step| step.contains("recreate pod db-2")), "{:?}", status.plan);
     assert_eq!(uids(&scene.pods().await), before);
     // Check whether the operator has written the StatefulSet or a pod. Use the managed fields for
-    // this check. The resource version would not tell, because Kubernetes' own controllers also
-    // write these objects.
+    // this check. A changed resource version would prove nothing, because Kubernetes' own
+    // controllers also write these objects.
     assert!(!is_written_by_the_operator(&scene.set().await));
     assert!(!scene.pods().await.iter().any(is_written_by_the_operator));
     operator.terminate().await;

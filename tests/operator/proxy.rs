@@ -1,6 +1,6 @@
 //! A proxy between an operator and the API server, or between an operator and a node. The test
-//! decides for each request whether the proxy passes it on. Requests that change something are
-//! numbered.
+//! decides for each request whether the proxy passes it on. The proxy numbers the write requests,
+//! so that a test can select one of them.
 
 use axum::{
     Router,

@@ -63,8 +63,9 @@ async fn ended_watches_are_restarted() {
 }
 
 /// The API server refuses the first watch on each of three kinds: StatefulSets, disruption budgets
-/// and controller revisions. The upgrade must complete nevertheless. These objects change only when
-/// the operator acts, so an operator that waited for a watch event would wait forever.
+/// and controller revisions. The upgrade must complete nevertheless. The operator must start these
+/// watches again by itself. If it waited for a change first, it would wait forever, because these
+/// objects change only when the operator acts.
 #[tokio::test(flavor = "multi_thread")]
 async fn refused_watches_are_restarted() {
     let mut refused = BTreeSet::new();

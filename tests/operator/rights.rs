@@ -1,6 +1,6 @@
 //! Tests that the chart gives the operator exactly the rights that it needs. With all of these
-//! rights, an upgrade must complete. If a single right is missing, the operator must report which
-//! one.
+//! rights, an upgrade must complete. If any one right is missing, the operator must name the
+//! missing right.
 
 use crate::{
     operator::{Operator, Start},

@@ -50,8 +50,8 @@ pub const LIMIT: Duration = Duration::from_mins(3);
 const PODS_MAX: usize = 128;
 /// The number of Kubernetes nodes.
 const MACHINES: usize = 3;
-/// The host part of the first operator process's IP address. The proxy uses the address just below
-/// it. Pods use neither address.
+/// The last octet of the IP address of the first operator process. The proxy uses the next lower
+/// address. Pods use neither address.
 const OPERATORS: usize = 199;
 
 /// The namespace, and everything that runs for it. All processes end when this value is dropped.
@@ -246,8 +246,9 @@ impl Scene {
     }
 
     /// Applies a spec that makes the operator recreate the pods a second time. Replaces the
-    /// disruption budget first. In these tests a pod returns within milliseconds, which the old
-    /// budget may have missed. That budget would then refuse every eviction for two minutes.
+    /// disruption budget first. In these tests a pod is recreated within milliseconds, so the
+    /// budget's controller may not have noticed the last recreation. The old budget would then
+    /// refuse every eviction for two minutes.
     pub async fn turn_round(&self, spec: Value) {
         self.make_budget_anew().await;
         self.edit(spec).await;

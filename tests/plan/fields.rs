@@ -6,8 +6,8 @@ use std::fmt::Write as _;
 
 /// The beginning of the description of fields that only former releases write.
 const DEPRECATED: &str = "Deprecated:";
-/// The field of `status` with the conditions. The table leaves out the fields of a condition,
-/// because they are the same in every Kubernetes object.
+/// The name of the `status` field that contains the conditions. The manual's table of fields leaves
+/// out the fields of a condition, because they are the same in every Kubernetes object.
 const CONDITIONS: &str = "conditions";
 
 /// The table of `spec`, which has defaults, or of `status`.

@@ -1,6 +1,7 @@
 //! Generates random input for the planner: specs, observations and journals. Each case is derived
-//! from a list of numbers, in which 0 always stands for the healthy choice. When a test fails, the
-//! test library shrinks the numbers to find a simpler cluster that still fails.
+//! from a list of numbers, one for each random choice. The number 0 always selects the healthy
+//! alternative. When a test fails, the test library shrinks the numbers to find a simpler cluster
+//! that still fails.
 
 mod losses;
 
@@ -58,8 +59,8 @@ pub fn case(numbers: Vec<u16>) -> Case {
 }
 
 /// Makes the upgrade procedure fail on all nodes at once, with no retries left, so that the
-/// operator may restart nodes instead. If each node failed independently, this case would hardly
-/// ever occur.
+/// operator may restart nodes instead. The generator would hardly ever produce this case by
+/// choosing each node's state independently.
 fn all_failed(case: &mut Case) {
     let failed = Procedure::Failed { step: UpgradeStep::JoinGroup0, cause: "no space left".into() };
     each_node(case, |node| node.procedure = failed.clone());

@@ -48,8 +48,9 @@ fn planned(case: &Case) -> Plan {
 proptest! {
     #![proptest_config(config(10_000))]
 
-    /// Every plan must pass the audit, because the operator refuses to carry out a plan that fails
-    /// it. Until the run has ended, every plan must also do something or name what it waits for.
+    /// Every plan must pass the audit, because the operator carries out only plans that pass. Until
+    /// the run has ended, every plan must also contain an action or name what the operator waits
+    /// for.
     #[test]
     fn every_plan_passes_the_audit_and_explains_its_waits(case in cases()) {
         let plan = planned(&case);
@@ -93,15 +94,16 @@ proptest! {
     /// Runs the planner repeatedly on the same observation, while time passes. This is what the
     /// planner sees if none of its actions has an effect. Expects:
     ///
-    /// 1. The planner takes down at most one process or pod. It may repeat the request, because a
-    ///    repeated request is harmless: it names the pod by UID and version, or the process by
-    ///    generation. The planner must not take down a second process or pod until it has observed
-    ///    that the first is back.
+    /// 1. The planner takes down at most one process or pod. It may repeat the request, because the
+    ///    request cannot hit a successor: it names the pod by UID and resource version, or the
+    ///    process by generation. The planner must not take down a second process or pod until it
+    ///    has observed that the first is back.
     /// 2. The planner never alternates between actions, such as A, B, A. That would mean that two
-    ///    of its rules undo each other. Three cases are allowed: pauses between actions, retries of
-    ///    a failed upgrade procedure, and `TouchPod` if a node may be lost. `TouchPod` prevents an
-    ///    earlier action on the node's pod from taking effect late. The planner interrupts its
-    ///    other actions for `TouchPod`, and resumes them once the node counts as lost.
+    ///    of its rules undo each other. Only three things may come between two equal actions: a
+    ///    pause, a retry of a failed upgrade procedure, and `TouchPod` if a node may be lost.
+    ///    `TouchPod` prevents an earlier action on the node's pod from taking effect late. The
+    ///    planner interrupts its other actions for `TouchPod`, and resumes them once the node
+    ///    counts as lost.
     /// 3. The planner restarts a failed upgrade procedure at most ten times.
     #[test]
     fn equal_observations_never_alternate_between_plans(case in cases(), outcome in 0..3_usize) {

@@ -8,7 +8,8 @@ use super::{
 use crate::check::find::unasked;
 use std::collections::BTreeMap;
 
-/// Returns the nodes of a recorded state. Members that were down at that time do not answer.
+/// Returns the nodes of the recorded cluster state with the given name. Members that were down
+/// during the recording are returned as nodes that did not answer.
 ///
 /// # Panics
 ///

@@ -49,8 +49,8 @@ struct Check<'a> {
     order: &'a [Row],
     operations: &'a [Operation],
     /// The position of each operation in the log. For a change, this is the number of its own log
-    /// row, counted from 1. For an answer that only describes the schema, it is the smallest number
-    /// of rows after which the answer can be true.
+    /// row, counted from 1. For an operation that changed nothing, it is the earliest position at
+    /// which the operation's answer can be true.
     positions: Vec<Option<usize>>,
     timeline: Timeline,
 }
@@ -97,9 +97,9 @@ impl<'a> Check<'a> {
     }
 
     /// Checks that the state ids of the changes increase along the log. This matters because a
-    /// change overwrites only changes with smaller ids. Skips log entries that no client requested.
-    /// Such entries only merge schema rows, and a merge takes effect even after an entry with a
-    /// larger id.
+    /// change can overwrite an earlier one only if its own id is larger. Skips log entries that no
+    /// client requested. Such entries merge schema rows, and they take effect even if an earlier
+    /// entry has a larger id.
     fn check_state_ids(&self) -> Verdict {
         let mut changes = self.order.iter().filter(|row| row.tag.is_some());
         let Some(mut last) = changes.next() else { return Ok(()) };
@@ -152,9 +152,10 @@ impl<'a> Check<'a> {
         Ok(())
     }
 
-    /// Checks the answers that only describe the schema: each must be true at some position in the
-    /// log. Handles the answers in the order of their requests and gives each the earliest possible
-    /// position. This leaves the most positions for later answers.
+    /// Checks the answers to operations that changed nothing. Each answer must match the schema at
+    /// some position in the log. Handles the answers in the order of their requests and assigns
+    /// each the earliest possible position. This leaves as many positions as possible for later
+    /// answers.
     fn check_reads(&mut self) -> Verdict {
         let limits = Limits::of(self.operations, &self.positions);
         let by_request = sorted(self.operations, |operation| operation.requested_at);

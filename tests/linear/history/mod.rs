@@ -7,9 +7,9 @@
 //!   change in the log shows this moment.
 //! * The answers "there was nothing to do" and "the statement is invalid" are also true at one
 //!   moment between request and answer.
-//! * A `SELECT` reads one node and may return an old state, but always the complete state at one
-//!   position of the log. The state is never older than the result of an earlier read of the same
-//!   node. It never contains a change that was requested after the read ended.
+//! * A `SELECT` reads one node and may return an old state, but that state is always the complete
+//!   schema at one position of the log. The state is never older than the result of an earlier read
+//!   of the same node. It never contains a change that was requested after the read ended.
 //!
 //! `names` models the effect of changes, and `check` compares the answers with the log. For `n`
 //! operations, the check takes time in proportion to `n log n`.

@@ -21,8 +21,8 @@ pub const ANSWER_MAX: Duration = Duration::from_secs(30);
 const ROUND: u32 = 8;
 
 /// Changes the schema until the command `check` stops it. Then waits forever, so that the pod keeps
-/// running. Returns only if the file of acknowledged changes cannot be written, or if a new table
-/// has rows.
+/// running. Returns only on an error: the file of acknowledged changes cannot be written, or a
+/// newly created table is not empty.
 pub async fn work(nodes: &[String], file: &Path) -> Result<(), String> {
     let (stop, first) =
         (super::stop(file), first_number(&fs::read_to_string(file).unwrap_or_default()));
@@ -70,16 +70,16 @@ pub async fn work(nodes: &[String], file: &Path) -> Result<(), String> {
 }
 
 /// Returns the number of the next table to create. The numbering continues from the last table in
-/// the file of acknowledged changes. The file already lists tables if the client was killed and
-/// started again, for example together with its Kubernetes node.
+/// the file of acknowledged changes. This matters if the client was killed and started again, for
+/// example because its Kubernetes node restarted.
 fn first_number(told: &str) -> u32 {
     let created =
         told.lines().filter_map(|line| line.strip_prefix("created t")?.parse::<u32>().ok());
     created.max().unwrap_or_default() + 1
 }
 
-/// Sends a schema change and returns whether it was acknowledged. After a failure the next change
-/// opens a new session, because recreated pods have other addresses.
+/// Sends a schema change and returns whether it was acknowledged. After a failure, the next call
+/// opens a new session, because recreated pods have new addresses.
 async fn change(session: &mut Option<Session>, nodes: &[String], statement: &str) -> bool {
     let asked = async {
         let open = match session.take() {
