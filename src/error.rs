@@ -16,8 +16,8 @@ enum Cause {
 }
 
 impl Error {
-    /// Creates an error for a mistake of the user, with exit code 2. The message says what is
-    /// wrong, where, and what to do.
+    /// Creates an error for a user's mistake, with exit code 2. The message says what is wrong,
+    /// where, and what to do.
     pub fn mistake(message: impl Into<String>) -> Self {
         Self { cause: Cause::User, message: message.into() }
     }

@@ -92,10 +92,10 @@ fn run_in_kubernetes(arguments: &RunArguments) -> Result<(), Error> {
     runtime.block_on(kubernetes::run(arguments))
 }
 
-/// Returns the filter for the program's log. `filter` is the filter that the user has set. If the
+/// Returns the user's log filter (`filter`), extended to keep Secrets out of the log. If the
 /// library `kube` cannot parse an answer of the API server, it logs the whole answer, even if that
-/// contains a Secret. So the returned filter limits `kube` to errors, unless `filter` names the log
-/// targets of `kube`.
+/// contains a Secret. The returned filter therefore limits `kube` to the level `error`, which hides
+/// these entries. Log targets of `kube` that the user has named keep the user's level.
 fn without_secrets(filter: &str) -> String {
     let filter = if filter.trim().is_empty() { "info" } else { filter };
     let unnamed =

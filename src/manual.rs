@@ -37,8 +37,8 @@ pub fn parse_url(text: &str) -> Result<String, String> {
         return Ok(text.to_owned());
     }
     Err(format!(
-        "give a URL of at most {MAX_URL_CHARS} characters with {PAGE} in place of the page, such \
-         as https://docs.example.org/{PAGE}.html"
+        "give a URL of at most {MAX_URL_CHARS} characters that contains {PAGE} as a placeholder \
+         for the page's name, such as https://docs.example.org/{PAGE}.html"
     ))
 }
 

@@ -1,6 +1,6 @@
 //! Defines the actions of the operator. Each action is idempotent. If an action could do harm by
-//! arriving late, it carries the version, UID or generation of its target as a precondition. The
-//! action fails if that value has changed since the action was planned.
+//! arriving late, it carries the `resourceVersion`, UID or generation of its target as a
+//! precondition. The action fails if that value has changed since the action was planned.
 
 use super::DatabaseTask;
 use crate::{
@@ -22,16 +22,16 @@ pub enum Action {
         /// The version that the StatefulSet must still have.
         version: u64,
     },
-    /// Give the StatefulSet a new version and change nothing else. A delayed write that names an
-    /// earlier version then fails.
+    /// Give the StatefulSet a new `resourceVersion` and change nothing else. A delayed write that
+    /// requires an earlier `resourceVersion` then fails.
     TouchSet {
         /// The StatefulSet.
         set: String,
         /// The version that the StatefulSet must still have.
         version: u64,
     },
-    /// Give the pod a new version and change nothing else. A delayed eviction that names an earlier
-    /// version then fails.
+    /// Give the pod a new `resourceVersion` and change nothing else. A delayed eviction that
+    /// requires an earlier `resourceVersion` then fails.
     TouchPod {
         /// The pod.
         node: PodName,
@@ -43,8 +43,9 @@ pub enum Action {
         /// The node.
         node: PodName,
     },
-    /// Set the operator's two variables in the pod template, or remove both. `FLAG` is the Raft
-    /// flag, and `HOLD` holds the upgrade back. This restarts no pod.
+    /// Set the operator's two environment variables in the pod template, or remove both. `FLAG`
+    /// enables Raft, and `HOLD` keeps the node from starting the upgrade. This action restarts no
+    /// pod.
     SetTemplate {
         /// The StatefulSet.
         set: String,
@@ -194,16 +195,18 @@ impl Action {
         request
     }
 
-    /// Returns a placeholder for a request to recreate this pod. An earlier operator may have sent
-    /// such a request, but its journal is lost. The operator therefore gives the pod a new
-    /// `resourceVersion` (`TouchPod`), so that the API server refuses the earlier request.
+    /// Returns a placeholder for a request to recreate this pod. If the journal is lost, an earlier
+    /// operator process may have sent such a request, and no record of it remains. To be safe, the
+    /// operator gives the pod a new `resourceVersion` (`TouchPod`), so that the API server refuses
+    /// the earlier request.
     pub fn lost_recreate(node: &PodName) -> Self {
         Self::Recreate { node: node.clone(), uid: String::new(), version: 0 }
     }
 
-    /// Returns a placeholder for a request to change the pod template. An earlier operator may have
-    /// sent such a request, but its journal is lost. The operator therefore gives the StatefulSet a
-    /// new `resourceVersion` (`TouchSet`), so that the API server refuses the earlier request.
+    /// Returns a placeholder for a request to change the pod template. If the journal is lost, an
+    /// earlier operator process may have sent such a request, and no record of it remains. To be
+    /// safe, the operator gives the StatefulSet a new `resourceVersion` (`TouchSet`), so that the
+    /// API server refuses the earlier request.
     pub fn lost_template(set: &str) -> Self {
         Self::SetTemplate { set: set.into(), version: 0, flag: false }
     }
@@ -270,16 +273,16 @@ impl fmt::Display for Action {
             }
             Self::TouchSet { set, .. } => write!(
                 f,
-                "give the StatefulSet {set} a new resourceVersion, so that an earlier request that \
-                 is still under way fails"
+                "give the StatefulSet {set} a new resourceVersion, so that the API server refuses \
+                 any delayed request to change it"
             ),
             Self::TouchPod { node, .. } => write!(
                 f,
-                "give the pod {node} a new resourceVersion, so that an earlier request that is \
-                 still under way fails"
+                "give the pod {node} a new resourceVersion, so that the API server refuses any \
+                 delayed request to evict it"
             ),
             Self::ClaimEpoch { node } => {
-                write!(f, "make {node} refuse orders of earlier operator processes")
+                write!(f, "make {node} refuse requests from earlier operator processes")
             }
             Self::SetTemplate { set, flag: true, .. } => {
                 write!(

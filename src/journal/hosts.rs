@@ -1,9 +1,9 @@
 //! Records the hosts that all peers consider down, and the hosts whose loss is proven.
 //!
 //! Each record belongs to a host, not to a pod. The StatefulSet may start a new host in a pod of
-//! the same name before the operator has dealt with the loss of the old host. The proof of a loss
-//! comes from the host's pod: either its Kubernetes node is out of service, or its volume is gone.
-//! This proof disappears when the pod is deleted, so the record keeps it.
+//! the same name before the operator has dealt with the loss of the old host. A loss is proven if
+//! the pod's Kubernetes node is out of service, or if the pod's volume is gone. The operator cannot
+//! observe this proof after the pod is deleted, so the record keeps it.
 
 use crate::observe::PodName;
 use k8s_openapi::jiff::Timestamp;
@@ -16,8 +16,8 @@ pub struct UnresponsiveHost {
     /// The pod in which it ran, if known.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pod: Option<PodName>,
-    /// The time since which no peer has seen the host up. `None` while any peer still considers it
-    /// up. Peers may take some time to notice that a host is gone.
+    /// Since when all peers have considered the host down. `None` while any peer still considers
+    /// the host up. Peers may take some time to notice that a host is gone.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since: Option<Timestamp>,
     /// The proof that the host cannot come back.

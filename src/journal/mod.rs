@@ -193,11 +193,11 @@ impl Journal {
         Self { run_id, started_at: Some(now), ..Self::default() }
     }
 
-    /// Returns the journal for the next run of the upgrade. It keeps the epoch, the last recovery,
-    /// the highest committed log index, and the records of StatefulSets and unresponsive hosts. It
-    /// also keeps which host runs in which pod, but not how often each node was retried or
-    /// restarted. The record of the last restart is kept until the operator observes the effect of
-    /// that restart.
+    /// Returns the journal for the next run of the upgrade. The new journal keeps the epoch, the
+    /// last recovery, the highest committed log index, and the records of StatefulSets and
+    /// unresponsive hosts. It also records which host runs in which pod. Each node's counts of
+    /// retries and restarts are reset. The record of the last restart is kept until the operator
+    /// observes the effect of that restart.
     #[must_use]
     pub fn next(self, run_id: String, now: Timestamp) -> Self {
         let known = |node: KnownNode| KnownNode {
@@ -231,9 +231,9 @@ impl Journal {
         }
     }
 
-    /// Corrects the timers after the clock was set back. Moves each start time that is later than
-    /// `now` back to `now`. Otherwise that timer would stand still until the clock has caught up.
-    /// Times of past events stay as they are.
+    /// Corrects the timers after the clock was set back. If a timer's start time is in the future,
+    /// sets it to `now`. Otherwise that timer would not advance until the clock caught up. Times of
+    /// past events stay as they are.
     pub fn begin_timers_by(&mut self, now: Timestamp) {
         self.unresponsive
             .values_mut()

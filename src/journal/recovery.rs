@@ -41,9 +41,8 @@ pub struct Recovery {
     pub lost_at: Timestamp,
     /// When the last of the excluded hosts counted as lost.
     pub proven_at: Timestamp,
-    /// Whether a person must approve the recovery plan even in mode `Automatic`. Set if the donor
-    /// of an earlier plan was lost before that plan finished. The donor is the survivor whose log
-    /// is kept.
+    /// Whether a person must approve the recovery plan even in mode `Automatic`. True if an earlier
+    /// plan lost its donor before it finished. The donor is the survivor whose Raft log is kept.
     #[serde(default)]
     pub needs_human: bool,
     /// Whether an earlier plan had passed its point of no return. The present plan can then not be
@@ -80,9 +79,9 @@ pub struct Recovery {
 }
 
 /// Creates the recovery plan with this number for these hosts. The plan's text lists its number,
-/// its hosts and its steps in a fixed form. A person approves the hash of this text, and the
-/// survivors store the text, so it never changes. A recovery with other survivors or other
-/// excluded hosts needs another plan.
+/// its hosts and its steps in a fixed form. This text must never change, because a person approves
+/// its hash and the survivors store it. A recovery with other survivors or other excluded hosts
+/// needs another plan.
 pub fn frozen_plan(
     number: u64,
     survivors: BTreeSet<HostId>,

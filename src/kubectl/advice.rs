@@ -66,7 +66,9 @@ fn ends(reason: &str) -> Option<Ends> {
 
 fn wait(ends: Ends) -> Advice {
     let text = match ends {
-        Ends::ByDecision | Ends::ByRepair => "a person has to act: do what the reason says",
+        Ends::ByDecision | Ends::ByRepair => {
+            "a person has to act: follow the instructions in the reason for the wait"
+        }
         Ends::AsSpecified => "nothing: this wait is intended",
         Ends::ByItself => "nothing, unless the reason asks for it: the wait usually ends by itself",
     };
@@ -76,9 +78,9 @@ fn wait(ends: Ends) -> Advice {
 /// The most hosts that are offered as lost. The table of nodes has the others.
 const MAX_LOST: usize = 3;
 
-/// Suggests `confirm-dead` for unresponsive hosts, because the operator otherwise waits until
-/// Kubernetes proves their loss. Skips hosts that have been unresponsive for less than
-/// `recovery.deadAfter`, because they may only be restarting.
+/// Suggests the command `confirm-dead` for unresponsive hosts. Without that command, the operator
+/// waits until Kubernetes proves that they are lost. Skips hosts that have been unresponsive for
+/// less than `recovery.deadAfter`, because they may only be restarting.
 fn losses(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
     let hosts = object.status.iter().flat_map(|status| &status.silent);
     let dead_after = Duration::from(object.spec.recovery.dead_after);

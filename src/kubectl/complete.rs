@@ -2,8 +2,8 @@
 //!
 //! kubectl runs the program `kubectl_complete-group0` with the words that were typed, the last of
 //! which may be empty. kubectl expects one candidate per line, followed by a Cobra completion
-//! directive. To complete `kubectl-group0` or `group0-operator`, the shell calls that program
-//! directly.
+//! directive. If a person types `kubectl-group0` or `group0-operator` instead, the shell asks the
+//! typed program for the candidates.
 
 use super::{
     COMPLETER, PROGRAM,

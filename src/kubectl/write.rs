@@ -113,8 +113,8 @@ fn objection(object: &Group0Upgrade, change: &Change, consent: &Consent) -> Opti
     (!is_read || !is_name(&answer)).then(|| "the name was not confirmed".into())
 }
 
-/// Writes the change, provided that the object still has the version that the person saw. On a
-/// conflict, computes the change again and retries. Stops if the new change differs from the
+/// Writes the change, provided that the object still has the `resourceVersion` that the person saw.
+/// On a conflict, computes the change again and retries. Stops if the new change differs from the
 /// confirmed one, for example because the hash of the recovery plan has changed.
 async fn write(
     cluster: &Cluster,
@@ -160,8 +160,8 @@ async fn write(
     )))
 }
 
-/// Writes the second or a later patch of a change. Such a patch builds on the first one, so it
-/// needs no precondition on the version of the object.
+/// Writes a follow-up patch of a change that consists of several patches. Only the first patch
+/// checks the object's `resourceVersion`, because the later patches merely complete the change.
 async fn follow_up(cluster: &Cluster, object: &Group0Upgrade, spec: &Value) -> Result<(), Error> {
     let mut failure = None;
     for _ in 0..3 {
@@ -172,7 +172,8 @@ async fn follow_up(cluster: &Cluster, object: &Group0Upgrade, spec: &Value) -> R
     }
     let why = failure.map_or_else(String::new, |error| error.to_string());
     Err(Error::failure(format!(
-        "only a part of the change was written; apply this remaining patch to spec: {spec}; {why}"
+        "only a part of the change was written; apply this remaining patch to spec: {spec}; the \
+         write failed because {why}"
     )))
 }
 

@@ -43,8 +43,8 @@ fn parts(file: &[u8]) -> Result<Vec<&[u8]>, String> {
     let parts: Vec<_> = file.chunks(PART_BYTES).collect();
     if parts.len() > PARTS_MAX {
         return Err(format!(
-            "its compressed schema has {} bytes, which is more than {PARTS_MAX} ConfigMaps can \
-             hold: save it with cqlsh -e 'DESCRIBE SCHEMA WITH INTERNALS', then set \
+            "the node's compressed schema has {} bytes, which is more than {PARTS_MAX} ConfigMaps \
+             can hold: save it with cqlsh -e 'DESCRIBE SCHEMA WITH INTERNALS', then set \
              spec.backup.enabled to false",
             file.len()
         ));

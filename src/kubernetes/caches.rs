@@ -2,8 +2,8 @@
 //! their ControllerRevisions, pods, volume claims, disruption budgets, Kubernetes nodes and
 //! volumes.
 //!
-//! If a watch fails, its cache returns an error until all its objects have been read again. The
-//! planner then treats everything that it would read from that cache as unknown.
+//! If a watch fails, its cache returns an error until all its objects have been read again.
+//! Meanwhile the planner treats the objects of that cache as unknown.
 
 use super::FIELD_MANAGER;
 use futures::StreamExt as _;

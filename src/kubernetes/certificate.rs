@@ -1,5 +1,5 @@
-//! Reads the operator's client certificate for the Admin service of the nodes in one cluster.
-//! `spec.clusterRef.tlsSecretRef` names the Secret that has the certificate.
+//! Reads the client certificate that the operator presents to the Admin service of a cluster's
+//! nodes. `spec.clusterRef.tlsSecretRef` names the Secret that contains the certificate.
 
 use group0_api::tls::{Client, Pem};
 use k8s_openapi::api::core::v1::Secret;
@@ -55,9 +55,9 @@ impl Certificate {
         }
     }
 
-    /// Returns the client for TLS connections to the nodes. Returns `None` if spec names no Secret
-    /// with a certificate. Returns an error if spec names a Secret, but no read of its certificate
-    /// has succeeded yet.
+    /// Returns the client for TLS connections to the nodes. Returns `None` if `spec` names no
+    /// Secret with a certificate. Returns an error if `spec` names a Secret whose certificate has
+    /// not been read successfully yet.
     pub fn client(&self, name: Option<&str>) -> Result<Option<Client>, String> {
         match (name, &self.client) {
             (None, _) => Ok(None),

@@ -42,8 +42,8 @@ pub fn login(data: &Data) -> Result<Login, String> {
 }
 
 /// Builds the TLS settings from a Secret: the CA from `ca.crt`, and an optional client certificate
-/// from `tls.crt` and `tls.key`. If the key `serverName` is set, the certificate of every node must
-/// have that name.
+/// from `tls.crt` and `tls.key`. If the Secret contains `serverName`, the certificate of every node
+/// must be valid for that name.
 pub fn tls(data: &Data) -> Result<Tls, String> {
     let ca = data
         .get("ca.crt")

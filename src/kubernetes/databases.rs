@@ -60,9 +60,9 @@ pub struct Databases {
     secret_data: Option<(Secrets, Instant)>,
     /// The ports and the time limit from which `access` was made.
     settings: (ScyllaAccess, Duration),
-    /// Instructions for turning off scylla-operator's automatic node replacement, for each
-    /// StatefulSet where it may be on. The second element is the time at which that setting was
-    /// last read.
+    /// For each StatefulSet whose nodes scylla-operator may replace automatically, the instructions
+    /// for turning this off. The second element is the time when scylla-operator's setting was last
+    /// read.
     remedies: (BTreeMap<String, String>, Option<Instant>),
     followed: BTreeMap<PodName, (String, Route, Follow)>,
     changed: Arc<Notify>,
@@ -225,8 +225,8 @@ fn access([login, tls]: &Secrets, cluster: &ClusterRef, limit: Duration) -> Resu
 struct Poll {
     access: Arc<Access>,
     route: Route,
-    /// The connections of the last poll, which the next poll uses again. A login costs the server
-    /// more than all queries of a poll.
+    /// The connections of the last poll. The next poll reuses them, because logging in puts more
+    /// load on the server than all the queries of one poll.
     session: Option<Session>,
     /// The moment from which the times in `heartbeats` are measured.
     since: Instant,

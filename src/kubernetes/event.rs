@@ -13,9 +13,8 @@ const CUT: &str = "…";
 /// event names a pod, the Kubernetes event also refers to that pod in this namespace.
 ///
 /// The field `action` contains a digest of the message. Without this digest, the event recorder
-/// would treat two events that differ only in their message as repetitions, and would show only the
-/// first message. For example, people would see the removal of the first host only, and not that of
-/// the second one.
+/// would merge two events that differ only in their message. It would then show only the first
+/// message. For example, if two hosts were removed, people would see only the first removal.
 pub fn to_kubernetes(event: &Event, namespace: &str) -> ApiEvent {
     let pod = event.pod.as_ref().map(|name| ObjectReference {
         api_version: Some("v1".into()),

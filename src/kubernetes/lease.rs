@@ -3,7 +3,7 @@
 //! to update it becomes the leader.
 //!
 //! The Lease counts as expired if it has not changed for its whole duration. Each candidate
-//! measures this time by its own clock, so the clocks of the processes may differ.
+//! measures this time by its own clock, so the clocks need not be synchronized.
 
 use crate::error::Error;
 use k8s_openapi::{

@@ -38,8 +38,8 @@ pub struct Metrics {
     nodes: Family<ValueLabels, Gauge>,
     stalled: Family<ValueLabels, Gauge>,
     blocked: Family<ValueLabels, Gauge>,
-    /// Label values of the metric `stalled`, in addition to the stall classes. Each value is a
-    /// reason why the upgrade has to wait for a person.
+    /// The reasons why the upgrade has to wait for a person. The metric `stalled` uses these
+    /// reasons as label values, in addition to the stall classes.
     stall_reasons: CurrentValues,
     /// The values of the metric `blocked`: the safety checks that forbid a recovery now.
     refusals: CurrentValues,
@@ -124,9 +124,8 @@ impl Metrics {
         text
     }
 
-    /// Records whether this process is the leader. Also removes the state of each `Group0Upgrade`
-    /// from the metrics, because only the present leader reports it. The counters of reconciles
-    /// stay.
+    /// Records whether this process is the leader. Also clears the gauges of each `Group0Upgrade`,
+    /// because only the current leader reports them. The counters of reconciles are kept.
     pub fn lead(&self, leads: bool) {
         self.leads.set(leads.into());
         for value_labels in [&self.phase, &self.nodes, &self.stalled, &self.blocked] {

@@ -110,8 +110,8 @@ pub async fn run(arguments: &RunArguments) -> Result<(), Error> {
 /// The maximum duration of one watch, in seconds. The operator then begins a new watch. If a
 /// connection dies unnoticed, it is therefore replaced within this time.
 const WATCH_SECONDS: u32 = 30;
-/// The longest wait for an answer of the API server. Without a limit, a request would never end if
-/// the host of the API server fails.
+/// The longest wait for an answer of the API server. Without a limit, a request would hang forever
+/// if the API server's machine failed.
 const REQUEST_MAX: Duration = Duration::from_secs(15);
 
 fn watches() -> watcher::Config {

@@ -121,8 +121,8 @@ impl Reader {
         let mut members: BTreeSet<_> = sets.iter().enumerate().flat_map(members).collect();
         if members.len() > MAX_NODES {
             let why = format!(
-                "all StatefulSets together have more than {MAX_NODES} pods, which is the most \
-                 that one upgrade can have"
+                "all StatefulSets together have more than {MAX_NODES} pods, which is the limit for \
+                 one upgrade"
             );
             sets.fill(Err(why));
             members = members.into_iter().take(MAX_NODES).collect();
@@ -167,9 +167,9 @@ impl Reader {
         }
     }
 
-    /// Returns the hash of the template from which this pod was created, as stored in the pod's
-    /// ControllerRevision. Returns an error if that ControllerRevision is not in the cache, which
-    /// can lag behind the pod.
+    /// Returns the hash of the template from which this pod was created. The template is read from
+    /// the pod's ControllerRevision. Returns an error if that ControllerRevision is not in the
+    /// cache, which can lag behind the pod.
     fn template_of(&self, pod: &ApiPod) -> Result<String, String> {
         let name =
             pod.labels().get(REVISION).ok_or_else(|| format!("its pod has no label {REVISION}"))?;
@@ -238,8 +238,8 @@ fn address(pod: &ApiPod, port: u16) -> Option<SocketAddr> {
     Some(SocketAddr::new(ip, port))
 }
 
-/// Wraps a cached value as an observation of age zero. The value is current, because a cache
-/// returns an error instead of a value while its watch is broken.
+/// Wraps a cached value as an observation of age zero. A cached value is always current: a watch
+/// keeps the cache up to date, and the cache returns an error while that watch is broken.
 const fn known<T>(value: T) -> Part<T> {
     Part::Known { value, age: SignedDuration::ZERO }
 }

@@ -147,7 +147,8 @@ impl KubernetesPlatform {
     }
 
     /// Waits until the cached objects of this cluster differ from those that the last reconcile
-    /// read. `changed` counts all changes of the caches, including those of other clusters.
+    /// read. The channel `changed` signals every change in the caches, even a change that concerns
+    /// another cluster.
     pub async fn changed(&self, changed: &mut watch::Receiver<u64>) {
         let Some(object) = &self.object else { return };
         loop {
@@ -241,8 +242,8 @@ impl Platform for KubernetesPlatform {
     }
 
     /// Stores the status of the object. With an older CRD, the API server would drop
-    /// `status.journal`. So before a journal is first written, a dry run checks that the field is
-    /// kept.
+    /// `status.journal`. Before the first write of a journal, this function therefore checks with a
+    /// dry run that the API server keeps the field.
     async fn write(
         &mut self,
         version: &str,

@@ -12,8 +12,8 @@ use k8s_openapi::{
 /// this taint. Kubernetes then deletes the pods of that node, and their volumes can be used on
 /// other Kubernetes nodes.
 const OUT_OF_SERVICE: &str = "node.kubernetes.io/out-of-service";
-/// How long a deleted pod may still exist after its grace period. A pod that exists longer counts
-/// as hanging, because its Kubernetes node does not confirm that the pod has ended.
+/// How long a deleted pod may still exist after its grace period. After this time the pod counts as
+/// hanging: its Kubernetes node has failed to confirm that the pod has ended.
 const DELETED_WITHIN: SignedDuration = SignedDuration::from_secs(60);
 /// If a container waits for one of these reasons, its pod counts as broken. In most cases, a person
 /// has to correct the pod template.
@@ -145,7 +145,8 @@ fn since(pod: &ApiPod, container: &str) -> Timestamp {
 
 /// Returns the volume claims that the StatefulSet has created for this pod alone, from its
 /// `volumeClaimTemplates`. Claims that the pod shares with other pods are left out. The operator
-/// must not delete such a claim, and its loss does not mean that this host is lost.
+/// must not delete a shared claim, and the loss of a shared claim does not mean that this host is
+/// lost.
 pub fn own_claims(pod: &ApiPod) -> impl Iterator<Item = &str> {
     let volumes = pod.spec.iter().flat_map(|spec| spec.volumes.iter().flatten());
     let name = pod.metadata.name.as_deref().unwrap_or_default();
@@ -156,12 +157,12 @@ pub fn own_claims(pod: &ApiPod) -> impl Iterator<Item = &str> {
     })
 }
 
-/// Returns whether the Kubernetes node of a pod exists, was deleted or is out of service. Returns
+/// Returns the condition of a pod's Kubernetes node: existing, deleted or out of service. Returns
 /// `Exists` if the pod has no Kubernetes node yet.
 ///
-/// For a pod with volume claims of its own (`has_claims`), an out-of-service Kubernetes node also
-/// counts as `Exists`: the data may survive, because the volumes can move to another Kubernetes
-/// node. [`super::volume`] handles volumes that cannot move.
+/// Also returns `Exists` for an out-of-service Kubernetes node if the pod has volume claims of its
+/// own (`has_claims`). Such volumes may move to another Kubernetes node, so the data may survive.
+/// [`super::volume`] handles volumes that cannot move.
 pub fn kubernetes_node(
     node_name: Option<&str>,
     node: Option<&Node>,

@@ -38,9 +38,9 @@ pub async fn replacement(client: &Client, namespace: &str, set: &StatefulSet) ->
             Err(Error::Api(status)) if status.is_not_found() => {}
             Err(error) => {
                 return Some(format!(
-                    "let the operator read {} {} (the read failed: {}); if the operator lacks \
-                     permission, set watchNamespaces and scylla.portForward in the chart \
-                     group0-operator",
+                    "allow group0-operator to read {} {}, so that it can check whether automatic \
+                     replacement is on (the read failed: {}); if it lacks permission, set \
+                     watchNamespaces and scylla.portForward in the chart group0-operator",
                     owner.kind,
                     owner.name,
                     api_error_text(&error)

@@ -1,7 +1,7 @@
-//! Sends the API server requests that change Kubernetes objects. Each request names the version or
-//! the UID that the object must still have. Only ConfigMaps are written without such a
-//! precondition. If a request fails, the error says whether the request may still have taken
-//! effect.
+//! Changes Kubernetes objects through requests to the API server. Each request names the
+//! `resourceVersion` or the UID that the object must still have. Only ConfigMaps are written
+//! without such a precondition. If a request fails, the error says whether the request may still
+//! have taken effect.
 
 use super::FIELD_MANAGER;
 pub use super::set::OWNED_BY;
@@ -26,9 +26,9 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::fmt::Debug;
 
-/// The annotation that the operator changes to give an object a new version. Delayed requests for
-/// an older version then fail. The operator writes a new value each time, because a patch that
-/// changes nothing creates no new version.
+/// The annotation that the operator changes to give an object a new `resourceVersion`. Delayed
+/// requests that require an older version then fail. The operator writes a new value each time,
+/// because a patch that changes nothing creates no new version.
 const TOUCHED: &str = "group0.dev/epoch";
 
 /// Converts the error of a request to the API server. A request that the API server has refused
@@ -48,8 +48,8 @@ fn done<T>(result: Result<T, Error>) -> Result<(), Failure> {
     result.map(drop).map_err(|error| failure(&error))
 }
 
-/// Records in a StatefulSet which `Group0Upgrade` owns it. `uid` is the UID of the owner, or `None`
-/// to remove the record. Fails if the StatefulSet no longer has this version.
+/// Marks a StatefulSet as owned by the `Group0Upgrade` with this `uid`, or removes the mark if
+/// `uid` is `None`. Fails if the StatefulSet's `resourceVersion` is no longer `version`.
 pub async fn own(
     sets: &Api<StatefulSet>,
     name: &str,
@@ -59,8 +59,8 @@ pub async fn own(
     annotate_set(sets, name, version, OWNED_BY, uid.map_or(Value::Null, Value::from)).await
 }
 
-/// Gives a StatefulSet a new version by changing one of its annotations. Fails if its current
-/// version is no longer `version`.
+/// Gives a StatefulSet a new `resourceVersion` by changing one of its annotations. Fails if the
+/// current `resourceVersion` differs from `version`.
 pub async fn touch_set(
     sets: &Api<StatefulSet>,
     name: &str,
@@ -92,9 +92,10 @@ pub async fn touch_pod(pods: &Api<Pod>, name: &str, uid: &str, epoch: u64) -> Re
     done(pods.patch(name, &PatchParams::default(), &Patch::Merge(patch)).await)
 }
 
-/// Sets the operator's two variables (`FLAG` and `HOLD`) in the pod template of a StatefulSet, or
-/// removes them. Fails if the StatefulSet no longer has this version. All other fields stay as they
-/// are, because a server-side apply changes only fields that the operator sets or has set before.
+/// Sets the operator's two environment variables (`FLAG` and `HOLD`) in the pod template of a
+/// StatefulSet, or removes them. Fails if the StatefulSet's `resourceVersion` is no longer
+/// `version`. All other fields stay as they are, because a server-side apply changes only fields
+/// that the operator sets or has set before.
 pub async fn set_template(
     sets: &Api<StatefulSet>,
     name: &str,

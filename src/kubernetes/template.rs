@@ -1,5 +1,5 @@
-//! Reads pod templates. Finds out whether a template sets the operator's two variables ([`FLAG`]
-//! and [`HOLD`]), and computes a hash of everything else in the template.
+//! Reads pod templates. Finds out whether a template sets the operator's two environment variables
+//! ([`FLAG`] and [`HOLD`]), and computes a hash of everything else in the template.
 //!
 //! The present template is in the `spec` of the StatefulSet. The template from which a pod was
 //! created is in a ControllerRevision. Both are hashed in the same way. So if the hashes are equal,
@@ -59,8 +59,8 @@ fn hash(mut template: Value) -> String {
         .collect()
 }
 
-/// Removes the operator's two variables and all empty values from a pod template, so that they do
-/// not change its hash. The fields need no sorting, because `serde_json` sorts maps.
+/// Removes the operator's two environment variables and all empty values from a pod template, so
+/// that they do not change its hash. The fields need no sorting, because `serde_json` sorts maps.
 fn strip(value: &mut Value) {
     match value {
         Value::Object(map) => {

@@ -82,8 +82,8 @@ fn reconcile_failed(failure: &Failure) -> Event {
     Event { reason: "LookFailed", pod: None, message, is_warning: true }
 }
 
-/// Waits until the time that the plan has set for the next reconcile. If the plan had no actions, a
-/// change in the cluster ends the wait early.
+/// Waits until the next reconcile is due according to `plan`. If `plan` has no actions, any change
+/// in the cluster ends the wait early.
 async fn wait(platform: &KubernetesPlatform, plan: &Plan, context: &mut TaskContext) {
     if plan.new_run || plan.new_epoch {
         return;
@@ -110,8 +110,8 @@ async fn wait(platform: &KubernetesPlatform, plan: &Plan, context: &mut TaskCont
 }
 
 /// Waits until the lease confirms that this process is still the leader. This is needed when the
-/// epoch in the `Group0Upgrade` differs from the epoch that this process has claimed. In that case,
-/// either another leader has taken over or the object was recreated.
+/// epoch in the `Group0Upgrade` differs from the epoch that this process has claimed. Such a
+/// difference can mean that another leader has taken over, or merely that the object was recreated.
 async fn confirm_leadership(leads: &mut Leadership) {
     let now = Instant::now();
     // The sender lives as long as the process, so this cannot fail.

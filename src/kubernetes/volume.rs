@@ -10,8 +10,9 @@ const HOSTNAME: &str = "kubernetes.io/hostname";
 
 /// Whether every Kubernetes node that can use this volume is out of service. The volume is then
 /// lost. This applies only to a volume whose node affinity lists Kubernetes nodes by name, such as
-/// a local volume. A volume that is available to a whole zone never counts as lost. It may still be
-/// in use on a machine whose Node object was deleted.
+/// a local volume. A volume that is available to a whole zone never counts as lost. Even if all
+/// known Kubernetes nodes of the zone are out of service, a machine whose Node object was deleted
+/// may still use the volume.
 pub fn is_out_of_service(volume: &PersistentVolume, nodes: &[Arc<Node>]) -> bool {
     let affinity =
         volume.spec.as_ref().and_then(|spec| spec.node_affinity.as_ref()?.required.as_ref());
@@ -85,8 +86,8 @@ mod tests {
     }
 
     /// A volume must count as lost only if all of its Kubernetes nodes are known to be out of
-    /// service. For example, a deleted Node object does not prove that the containers on that
-    /// machine have ended.
+    /// service. A deleted Node object is not enough, because containers may still run on that
+    /// machine.
     #[test]
     fn unknown_kubernetes_nodes_do_not_prove_a_loss() {
         let nodes = [node("w1", "a", true), node("w3", "b", true)];

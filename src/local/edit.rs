@@ -41,9 +41,10 @@ pub fn set(arguments: &SetArguments) -> Result<(), Error> {
     folder::replace(&arguments.file, encode(&edited, encoding))
 }
 
-/// Returns the text of a YAML file with a new value for the last key of `path`. Adds a line for
-/// each missing key. All other bytes stay the same, including line ends and comments. The first key
-/// of `path` must be on a line of its own, such as `spec:`. Otherwise the result is `None`.
+/// Sets the field at `path` to `value` in the text of a YAML file, and returns the new text. Adds a
+/// line for each key of `path` that is missing. All other bytes stay the same, including line ends
+/// and comments. The first key of `path` must be on a line of its own, such as `spec:`. Otherwise
+/// the result is `None`.
 fn edit(text: &str, path: &[&str], value: &str) -> Option<String> {
     let end = if text.lines().next().is_some_and(|first| text[first.len()..].starts_with("\r\n")) {
         "\r\n"

@@ -2,8 +2,8 @@
 //!
 //! The folder contains `lock`, `subnet`, `set.yaml`, `status.yaml` and `backup/`. Each node has a
 //! folder `nodes/<i>/` with `node.yaml`, `data`, `log`, `pid`, `version` and `env`. A node's folder
-//! also contains `kept` if the node was left running because of `--keep-running`. When this program
-//! changes a file, it always replaces the whole file.
+//! also contains the file `kept` if the node was left running because of `--keep-running`. When
+//! this program changes a file, it always replaces the whole file.
 
 use crate::error::Error;
 use rustix::fs::{FlockOperation, flock};
@@ -34,8 +34,8 @@ impl Folder {
         match flock(&lock, FlockOperation::NonBlockingLockExclusive) {
             Ok(()) => Ok(Self { path, _lock: lock }),
             Err(rustix::io::Errno::WOULDBLOCK) => Err(Error::mistake(format!(
-                "--dir {}: the folder is in use by another group0-operator local; end that process \
-                 or name another folder",
+                "--dir {}: the folder is in use by another group0-operator local process; stop \
+                 that process or name another folder",
                 path.display()
             ))),
             Err(error) => {

@@ -1,8 +1,8 @@
 //! Implements `group0-operator local`, which upgrades a cluster of local processes instead of pods.
 //!
 //! [`run`] checks all of its input before it starts anything. Then it reconciles and shows the
-//! progress until the upgrade is complete. Meanwhile the user may edit the file with the
-//! `Group0Upgrade`, as one edits an object in Kubernetes.
+//! progress until the upgrade is complete. Meanwhile the user may edit the `Group0Upgrade` file,
+//! just like an object in Kubernetes.
 //!
 //! At the end the program stops the nodes that it has started. If an earlier invocation of `local`
 //! in the same folder was killed, the program also stops the nodes from that invocation. It does
@@ -148,9 +148,9 @@ fn has_ended(plan: &Plan, is_dry_run: bool) -> bool {
     }
 }
 
-/// Waits until the time that the plan has set for the next reconcile. If the plan had no actions, a
-/// change in the cluster ends the wait early. A burst of changes causes only one reconcile. Returns
-/// at once if the plan begins a new run or a new operator epoch.
+/// Waits until the next reconcile is due according to `plan`. If `plan` has no actions, any change
+/// in the cluster ends the wait early. A burst of changes causes only one reconcile. Returns at
+/// once if `plan` begins a new run or a new operator epoch.
 async fn wait(changed: &Notify, plan: &Plan, platform: &LocalPlatform) {
     let until =
         Duration::try_from(plan.reconcile_at.duration_since(platform.now())).unwrap_or_default();
@@ -166,9 +166,8 @@ async fn wait(changed: &Notify, plan: &Plan, platform: &LocalPlatform) {
     }
 }
 
-/// Sends a notification when the user has edited the file with the `Group0Upgrade`. An editor may
-/// replace the file or write into it, so any change of its modification time or length counts as an
-/// edit.
+/// Sends a notification when the user has edited the `Group0Upgrade` file. An editor may replace
+/// the file or write into it, so any change of its modification time or length counts as an edit.
 fn watch_file(file: PathBuf, changed: Arc<Notify>) -> tokio::task::JoinHandle<()> {
     tokio::spawn(async move {
         let mut last = object::stamp(&file);

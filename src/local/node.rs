@@ -266,10 +266,10 @@ impl Node {
         Ok((has(FLAG), has(HOLD)))
     }
 
-    /// Ends the node's process and starts another one, as Kubernetes recreates a pod. Fails unless
-    /// the pod has this UID and this version. If `flag` is true, the new process gets two settings:
-    /// the Raft flag, and the hold that delays the upgrade. The new environment is written to disk
-    /// first, so that each later start uses it.
+    /// Stops the node's process and starts a new one, which simulates the recreation of a pod.
+    /// Fails unless the pod has this UID and this version. If `flag` is true, the new process gets
+    /// two settings: the Raft flag, and the hold that delays the upgrade. The new environment is
+    /// written to disk first, so that each later start uses it.
     pub async fn recreate(&mut self, uid: &str, version: u64, flag: bool) -> Result<(), Failure> {
         let present = self.process.identity().to_string();
         if present != uid || self.version != version {
@@ -295,7 +295,8 @@ impl Node {
         }
         if !self.has_lost_its_data() {
             return Err(Failure::Refused(
-                "the node is not replaced: its pod is still running or still has its data".into(),
+                "the node cannot be replaced: its pod is still running or still has its data"
+                    .into(),
             ));
         }
         self.start_with_new_data(flag).map_err(|error| Failure::Unknown(error.to_string()))
@@ -321,10 +322,10 @@ impl Node {
 
     /// Restarts the node's process if it has ended by itself, as a kubelet does.
     ///
-    /// Returns an error if a process started by this program ended without ever answering. A new
-    /// process would fail in the same way. This does not apply to a process from an earlier
-    /// invocation of `local`, because that invocation may have stopped it. Also returns an error if
-    /// the process has ended too often ([`Restarts`]). A node that has lost its data is not
+    /// Returns an error if the process has ended too often ([`Restarts`]). Also returns an error if
+    /// this invocation of `local` started the process and it never answered: a new process would
+    /// fail in the same way. A process from an earlier invocation is restarted even if it never
+    /// answered, because that invocation may have stopped it. A node that has lost its data is not
     /// restarted, just as a pod cannot start without its volume.
     pub fn restart_ended(&mut self) -> Result<(), Error> {
         let Some(how) = self.process.ended().filter(|_| !self.has_lost_its_data()) else {
@@ -380,8 +381,8 @@ impl Node {
 
 /// Returns the first version number for a pod that has no recorded version. The number is the
 /// present time, so that it is higher than all earlier versions. This matters if the node's
-/// `version` file was lost but the journal was not. The operator ignores a pod whose version is
-/// lower than the one in the journal.
+/// `version` file was lost but the journal was not, because the operator ignores a pod with a lower
+/// version than the journal's.
 fn initial_version() -> u64 {
     Timestamp::now().as_millisecond().unsigned_abs()
 }

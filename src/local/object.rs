@@ -136,7 +136,8 @@ pub fn read(path: &Path) -> Result<Group0Upgrade, Error> {
     let mut object = validate::upgrade(&text).map_err(|error| mistake(error.to_string()))?;
     if object.spec.cluster_ref.moves_on_request() {
         let why = "spec.clusterRef.dialect: ScyllaDB clusters are upgraded in Kubernetes only: use \
-                   `group0-operator run`, or `group0-operator check` to see what to do";
+                   `group0-operator run` there. To see what the cluster needs, run \
+                   `group0-operator check`";
         return Err(mistake(why.into()));
     }
     // A file from `kubectl get -o yaml` contains the status of the object in Kubernetes. Ignore

@@ -148,8 +148,8 @@ impl Platform for LocalPlatform {
         Ok(Some(self.object.read()))
     }
 
-    /// Writes the status of the `Group0Upgrade`. Waits until the status is on disk only if the
-    /// journal in it has changed. All other values can be observed again, and a wait for the disk
+    /// Writes the status of the `Group0Upgrade`. Syncs the file to disk only if the journal in the
+    /// status has changed. All other values can be observed again after a crash, and frequent syncs
     /// would slow the nodes down.
     async fn write(
         &mut self,

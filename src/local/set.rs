@@ -68,7 +68,7 @@ impl LocalSet {
 
     /// Converts the record of the local StatefulSet into the planner's type. `program` is the path
     /// of the program that the nodes run. `uid` is the UID of the current `Group0Upgrade`. If the
-    /// StatefulSet's owner has a different UID, that owner is treated as deleted.
+    /// record names an owner with a different UID, that owner is assumed to have been deleted.
     pub fn observed(&self, name: &str, program: &Path, uid: &str) -> Set {
         Set {
             name: name.into(),

@@ -15,7 +15,7 @@ use std::{
 };
 
 /// The minimum time between the two readings of heartbeats that a [`HeartbeatPair`] compares. A
-/// live host increases the version of its heartbeat about once a second.
+/// live host increments its heartbeat counter about once a second.
 pub const MIN_READING_DISTANCE: SignedDuration = SignedDuration::from_secs(5);
 
 /// The facts that only a ScyllaDB node reports.
@@ -63,8 +63,8 @@ pub struct HeartbeatPair {
 
 impl HeartbeatPair {
     /// Whether this host was alive for at least half of the time between the two readings, and did
-    /// not restart. A live host increases its heartbeat version about once a second, so the
-    /// increase shows how long the host was alive.
+    /// not restart. A live host increments its heartbeat counter (`version`) about once a second,
+    /// so the counter's growth shows how long the host was alive.
     pub fn is_alive(&self, host: HostId) -> bool {
         let both = self.before.get(&host).zip(self.after.get(&host));
         let least = u64::try_from(self.between.as_secs() / 2).unwrap_or_default().max(1);

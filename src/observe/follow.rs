@@ -49,8 +49,8 @@ enum Last {
 }
 
 impl Follow {
-    /// Starts to follow the status of the node at this address, with TLS if `tls` is set. Each call
-    /// to the node may take at most `limit`. `changed` is notified whenever the status changes.
+    /// Starts to watch the status of the node at this address, with TLS if `tls` is set. `limit` is
+    /// the timeout of each call to the node. Notifies `changed` whenever the status changes.
     pub fn start(
         address: SocketAddr,
         limit: Duration,
@@ -163,9 +163,10 @@ impl Follower {
 }
 
 impl StatusSender {
-    /// Stores the status that the node has sent, and notifies `changed` if it differs from the
-    /// stored status. Ignores a status that is older than the stored one. In that case the stored
-    /// status keeps aging, and the planner eventually stops relying on it.
+    /// Stores the status that the node has sent. Notifies `changed` if the new status differs from
+    /// the previous one. Ignores a status that is older than the stored one. Such a status does not
+    /// reset the age of the stored status, so the planner eventually treats the stored status as
+    /// too old.
     fn received(&self, node: ObservedNode) {
         let is_change = self.sender.send_if_modified(|last| {
             let before = if let Last::Received { node, .. } = last { Some(node) } else { None };

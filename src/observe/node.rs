@@ -162,8 +162,9 @@ pub struct Peer {
     pub status: String,
     /// The generation of the peer's process, as far as this node knows it.
     pub generation: u64,
-    /// The generation of the peer's process at the time when this node last pulled the peer's
-    /// schema. The value is 0 if this node's current process has never pulled that schema.
+    /// The peer's generation when this node last pulled the peer's schema. The generation grows
+    /// with each start of the peer. The value is 0 if this node has not pulled that schema since
+    /// its own last start.
     pub pulled_from_generation: u64,
 }
 

@@ -19,8 +19,8 @@ pub struct Set {
     pub kept: bool,
     /// The hash of its template, without the operator's variables.
     pub template_hash: String,
-    /// Instructions on how to turn off automatic node replacement in the StatefulSet's owner, such
-    /// as scylla-operator. `None` if the owner does not replace nodes.
+    /// Instructions for stopping the program that manages the StatefulSet, such as scylla-operator,
+    /// from replacing nodes automatically. `None` if no such program replaces nodes.
     pub replaces_nodes: Option<String>,
     /// Whether its update strategy is `OnDelete`: pods are recreated only when they are deleted.
     pub on_delete: bool,

@@ -130,9 +130,9 @@ blockers! {
         "the next step waits until {until}, because all nodes must first stay healthy for \
          spec.pacing.bakeSeconds"
     )),
-    /// A person has to approve either the run, before its point of no return, or a recovery plan.
-    /// Ends when `spec.approvedRunID` or `recovery.approvedPlanHash` is set to the value in the
-    /// message.
+    /// The operator waits for a person's approval, either to pass the point of no return or to
+    /// carry out a recovery plan. Ends when `spec.approvedRunID` or `recovery.approvedPlanHash` is
+    /// set to the value in the message.
     AwaitingApproval { of: Approval }: ByDecision => match of {
         Approval::Run { .. } | Approval::Topology { .. } => row(of.to_string()),
         Approval::Plan { .. } => row(of.to_string()).page("Approve"),
@@ -160,7 +160,7 @@ blockers! {
     /// restart that replaces them is finished.
     RollUnderWay { set: String }: ByItself => row(format!(
         "some pods of the StatefulSet {set} do not have its present pod template yet: wait until a \
-         rolling restart has recreated them, or recreate them"
+         rolling restart has recreated them, or recreate them yourself"
     )),
     /// scylla-operator may replace a node by itself. If it did so during the upgrade, both the
     /// replacement and the upgrade would hang. Ends when automatic replacement is turned off.
@@ -179,12 +179,12 @@ blockers! {
         "waiting for heartbeats to prove that these hosts are alive: {}; start those that are down",
         hosts.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
     )),
-    /// A node was asked to move the topology to Raft, and no node reports the move yet. Ends by
-    /// itself, when a node reports the move; otherwise the operator repeats the request at the time
-    /// in the message.
+    /// The operator has asked a node to move the topology to Raft, but no node reports the move
+    /// yet. Ends by itself, when a node reports the move. If no node does so by the time in the
+    /// message, the operator repeats the request.
     TopologyRequested { until: Timestamp }: ByItself => row(format!(
-        "a node was asked to move the topology to Raft; if no node reports the move by {until}, \
-         the operator asks again"
+        "the operator has asked a node to move the topology to Raft; if no node reports the move \
+         by {until}, the operator asks again"
     )),
     /// A node does not answer while the topology moves to Raft, and the upgrade needs every node.
     /// Ends when the node is up again.
@@ -207,11 +207,11 @@ blockers! {
         format!("{}: {why}", nodes.join(", "))
     }).how_to("troubleshooting/scylladb-quorum-lost"),
     /// A ScyllaDB cluster has permanently lost the majority of its voters, and people must carry
-    /// out the recovery plan. Ends when the plan is carried out, or when `recovery.carryOut` is set
-    /// and the operator can carry it out.
+    /// out the recovery plan. Ends when they have done so. Also ends when `recovery.carryOut` is
+    /// set, provided that the operator is able to carry out the plan itself.
     RecoveryByHand { why: &'static str }: ByRepair => row(format!(
         "group 0 has lost its majority and needs a recovery: run group0-operator recovery-plan and \
-         follow it; {why}"
+         follow the steps that it prints; {why}"
     )).how_to("troubleshooting/scylladb-quorum-lost"),
     /// The operator waits for the effect of a step in the recovery of a ScyllaDB cluster. Removing
     /// a node or starting a node may take hours. Ends when the nodes show the effect.
@@ -223,8 +223,8 @@ blockers! {
     /// process has stopped acting. Ends by itself, when an operator process takes over again with
     /// an even newer epoch.
     NewerOperator { node: PodName, epoch: u64 }: AsSpecified => row(format!(
-        "another operator process has taken over, as {node} reports (epoch {epoch}): this process \
-         has stopped acting"
+        "{node} reports that another operator process has taken over (epoch {epoch}), so this \
+         process has stopped acting"
     )).of(node),
     /// The outcome of an earlier action is not known. Ends by itself, once the operator sees the
     /// outcome or has made sure that the action can no longer take effect.
@@ -275,9 +275,9 @@ blockers! {
     /// A StatefulSet starts its pods one after the other. Ends when it is recreated with
     /// `podManagementPolicy: Parallel`.
     OrderedReady { set: String }: ByRepair => row(format!(
-        "the StatefulSet {set} starts its pods one after the other, so a pod that waits for later \
-         pods never becomes ready: delete the StatefulSet with --cascade=orphan and recreate it \
-         with podManagementPolicy: Parallel"
+        "the StatefulSet {set} starts its pods one after the other, each only when the previous \
+         pod is ready. This deadlocks if a pod needs later pods to become ready: delete the \
+         StatefulSet with --cascade=orphan and recreate it with podManagementPolicy: Parallel"
     )),
     /// Somebody else has set `GROUP0_CONSISTENT_CLUSTER_MANAGEMENT` or
     /// `GROUP0_CONSISTENT_CLUSTER_MANAGEMENT_HOLD` in a pod template that must have neither
@@ -298,8 +298,8 @@ blockers! {
     /// The pod template was changed during the run. Ends when the change is undone.
     TemplateChanged { set: String }: ByRepair => row(format!(
         "the pod template of the StatefulSet {set} was changed during the upgrade: undo the \
-         change, or override TemplateChanged in spec.overrides to apply it in the same rolling \
-         restart"
+         change. To apply the change in the upgrade's rolling restart instead, override \
+         TemplateChanged in spec.overrides"
     )),
     /// A StatefulSet does not have as many pods as it should have. Ends by itself, when the number
     /// is right.
@@ -338,8 +338,9 @@ blockers! {
     /// when the Kubernetes node answers, or when a person marks it as out of service.
     PodHangs { node: PodName, kubernetes_node: String }: ByRepair => row(format!(
         "{node} was deleted, but its Kubernetes node {kubernetes_node} does not confirm that the \
-         pod has ended. Start {kubernetes_node}. If it is powered off, run: kubectl taint nodes \
-         {kubernetes_node} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
+         pod has ended. Bring {kubernetes_node} back, or make sure that it is powered off and then \
+         run: kubectl taint nodes {kubernetes_node} \
+         node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
     )).of(node),
     /// A pod is being started or stopped, or its node does not serve clients yet. Ends when the
     /// node serves clients.
@@ -350,8 +351,8 @@ blockers! {
     NodeUnknown { node: PodName, why: String }: ByItself => row(format!(
         "the state of {node} is not known: {why}"
     )).of(node),
-    /// A node is in a state that this release of the operator does not know. Ends when the operator
-    /// is upgraded to a release that knows the state.
+    /// A node reports an upgrade state that this release of the operator does not know. Ends when
+    /// the operator is upgraded to a release that knows the state.
     UnknownNodeState { node: PodName, state: String }: ByRepair => row(format!(
         "{node} reports the upgrade state '{state}', which this release of the operator does not \
          know: upgrade the operator"
@@ -382,8 +383,8 @@ blockers! {
     PeerKnowsEarlierStart { by: PodName, of: PodName }: ByItself => row(format!(
         "{by} has not noticed the last restart of {of} yet"
     )).of(of),
-    /// A node has not compared schemas with another node after the latest start of either node.
-    /// Ends by itself, when the two schemas have been compared.
+    /// Two nodes have not compared their schemas since one of them last started. Ends by itself,
+    /// when the two schemas have been compared.
     SchemaNotExchanged { by: PodName, from: PodName }: ByItself => row(format!(
         "{by} has not compared its schema with that of {from} since one of them last started"
     )).of(by),
@@ -404,12 +405,12 @@ blockers! {
             releases[0], releases[1]
         )).of(node),
     /// The nodes report a host that does not run in any pod of the StatefulSets. Ends when the host
-    /// is [removed](../how-to/remove-a-node.md), or when this `Group0Upgrade` is recreated with the
-    /// host's StatefulSet added.
+    /// is [removed](../how-to/remove-a-node.md), or when this `Group0Upgrade` is replaced by one
+    /// that also names the host's StatefulSet.
     ForeignMembers { by: PodName, host: HostId }: ByRepair => row(format!(
-        "{by} knows host {host}, which runs in no pod of the StatefulSets. If the host runs \
-         elsewhere, delete this Group0Upgrade and create one that names all StatefulSets. If the \
-         host is permanently lost, remove it from the cluster"
+        "{by} knows host {host}, which does not run in any pod of the listed StatefulSets. If the \
+         host runs elsewhere, delete this Group0Upgrade and create one that names all \
+         StatefulSets. If the host is permanently lost, remove it from the cluster"
     )).of(by).how_to("how-to/remove-a-node"),
     /// A node is in recovery mode. Ends when [its recovery is
     /// finished](../how-to/recover-one-node.md).
@@ -447,7 +448,7 @@ blockers! {
     /// A node that has completed the upgrade does not list another node as a voter of group 0 yet.
     /// Ends by itself, when the Raft configuration of the first node lists the second as a voter.
     NotVoter { node: PodName, of: PodName }: ByItself => row(format!(
-        "{node} is not a voter of group 0 yet, as {of} reports"
+        "according to {of}, {node} is not a voter of group 0 yet"
     )).of(node),
     /// Two nodes are in different Raft groups, because one of them was recovered by hand without
     /// the other. Ends when [all nodes are recovered](../troubleshooting/freeze.md).
@@ -458,8 +459,8 @@ blockers! {
     /// A member of the cluster answers in no pod. Ends when the member answers, or when it is
     /// removed.
     HostMissing { host: HostId }: ByItself => row(format!(
-        "host {host} is a member of the cluster, but runs in no pod that answers: start it again, \
-         or remove it if it is permanently lost"
+        "host {host} is a member of the cluster, but none of the pods that answer runs this host: \
+         start the host again, or remove it if it is permanently lost"
     )),
 
     /// Nodes are permanently lost, and no node is a member of group 0 yet. Ends when the lost nodes
@@ -507,10 +508,10 @@ blockers! {
         "{name} (host {host}) does not answer the operator, but is alive ({why}). A recovery needs \
          every live node: restore the connection between the operator and this node"
     )).refuses_recovery("Freeze"),
-    /// Two survivors have stored different Raft groups, because one of them was recovered by hand.
+    /// Two survivors belong to different Raft groups, because one of them was recovered by hand.
     /// Ends when [all nodes are recovered](../troubleshooting/freeze.md).
     ForeignGroup { node: PodName, other: PodName }: ByRepair => row(format!(
-        "{node} and {other} have stored different Raft groups, and the operator cannot choose \
+        "{node} and {other} belong to different Raft groups, and the operator cannot choose \
          between them: finish the recovery that was begun by hand"
     )).of(node).refuses_recovery("Freeze"),
     /// A member has not finished joining. Ends when the member has joined, or when it is removed.
@@ -542,16 +543,16 @@ blockers! {
     /// The recovery had chosen to keep the Raft log of one survivor, and that survivor was then
     /// lost. Choosing another log needs a new recovery plan. Ends when the new plan is approved.
     DonorLost { text: String }: ByItself => row(text).page("Approve"),
-    /// A host is alive although a recovery plan excludes it. The next plan counts it as a survivor.
-    /// Ends when the next plan is approved.
+    /// A recovery plan excludes a host as lost, but the host is alive. The next plan counts this
+    /// host as a survivor. Ends when the next plan is approved.
     Returned { text: String }: ByItself => row(text).page("Approve"),
     /// The longest remaining Raft log lacks entries that are known to be committed. Ends when a
     /// lost host that has these entries is back, or when the guard is overridden.
     DonorBehindKnownCommit { donor: PodName, index: u64, commit: u64 }: ByRepair => row(format!(
-        "some committed schema changes exist only on lost hosts: the longest Raft log that is \
-         left, on {donor}, ends at index {index}, but index {commit} is known to be committed; \
-         bring a lost host back, or override DonorBehindKnownCommit in spec.overrides to continue \
-         without these changes"
+        "some committed schema changes exist only on lost hosts: index {commit} is known to be \
+         committed, but the longest remaining Raft log (on {donor}) ends at index {index}. Bring a \
+         lost host back. To continue without these changes instead, override \
+         DonorBehindKnownCommit in spec.overrides"
     )).of(donor).refuses_recovery("RollForward"),
     /// The nodes have begun a recovery plan that is not in the status of this `Group0Upgrade`, for
     /// example because the object was recreated. The operator takes the plan over. Ends by itself,
@@ -560,8 +561,9 @@ blockers! {
         "recovery plan {number} is stored on the nodes, but not in this Group0Upgrade: the \
          operator adopts the plan"
     )).page("Approve"),
-    /// A recovery plan is being withdrawn. Ends by itself, when all nodes have stopped ignoring the
-    /// plan's excluded hosts and have left the recovery mode ordered by the plan.
+    /// A recovery plan is being withdrawn. Ends by itself, when all nodes have undone the plan's
+    /// steps: they no longer ignore the excluded hosts, and are no longer in recovery mode for this
+    /// plan.
     Withdrawing { number: u64, why: String }: ByItself => row(format!(
         "recovery plan {number} is being withdrawn: {why}"
     )).page("Withdraw"),
@@ -573,8 +575,9 @@ blockers! {
         format!(
             "{node} is in recovery mode without a recovery plan: if somebody is recovering it by \
              hand, let that person finish. Otherwise run on this node: DELETE value FROM \
-             system.scylla_local WHERE key = 'group0_upgrade_state'; then restart it. With \
-             spec.recovery.mode Automatic the operator does this after spec.recovery.deadAfter"
+             system.scylla_local WHERE key = 'group0_upgrade_state'; then restart it. If \
+             spec.recovery.mode is Automatic, the operator does this itself after \
+             spec.recovery.deadAfter"
         )
     } else {
         format!("{node} is still in recovery mode, which ends with its next start: restart it")
@@ -583,7 +586,7 @@ blockers! {
     /// pod of this host are deleted.
     ExcludedAlive { node: PodName, host: HostId }: ByRepair => row(format!(
         "{node} runs host {host}, which was permanently removed from the cluster, so the other \
-         nodes ignore it: delete its volume claim and its pod, and a new node starts there"
+         nodes ignore it. To start a new node in its place, delete its volume claim and its pod"
     )).of(node).page("Replace"),
 }
 
@@ -655,7 +658,11 @@ impl fmt::Display for Approval {
                      spec.recovery.approvedPlanHash to {hash} to approve it"
                 )?;
                 if let Some(why) = not_automatic {
-                    write!(f, "; spec.recovery.mode Automatic does not approve it, because {why}")?;
+                    write!(
+                        f,
+                        "; spec.recovery.mode is Automatic, but this plan needs a person's \
+                         approval, because {why}"
+                    )?;
                 }
                 approved.as_ref().map_or(Ok(()), |other| {
                     write!(f, "; the hash that is set now, {other}, belongs to another plan")
@@ -689,7 +696,7 @@ impl fmt::Display for Remover {
             }
             Self::Human => {
                 "remove the lost nodes from the cluster by hand, because the operator removes only \
-                 nodes whose loss is proven"
+                 nodes whose loss is proven by Kubernetes"
             }
         })
     }

@@ -17,8 +17,8 @@ pub(super) fn approve(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
     }
 }
 
-/// Returns the recovery that waits for approval, if there is one. Ignores a recovery in the status
-/// that needs no approval, such as a finished one or one that people carry out by hand.
+/// Returns the recovery that is waiting for approval, if there is one. Returns `None` if the
+/// recovery needs no approval, for example because it is finished or is carried out by hand.
 fn recovery<'a>(upgrade: &'a Upgrade<'_>) -> Option<&'a RecoveryStatus> {
     let recovery = upgrade.status.recovery.as_ref().filter(|it| !it.plan_hash.is_empty())?;
     let spec = &upgrade.object.spec;
@@ -41,8 +41,8 @@ fn plan(upgrade: &Upgrade<'_>, recovery: &RecoveryStatus) -> Result<Change, Refu
     let follows = [
         "The operator removes the lost hosts permanently: none of them can ever return. Schema \
          changes that exist only on these hosts are lost.",
-        "Each survivor is restarted, one at a time. Schema changes may fail until the recovery \
-         ends.",
+        "The operator restarts the surviving nodes, one at a time. Schema changes may fail until \
+         the recovery ends.",
     ];
     Ok(Change {
         subject: hash.clone(),
@@ -65,8 +65,9 @@ fn run(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
         return Err(already(upgrade, "the run"));
     }
     let follows = if spec.cluster_ref.moves_on_request() {
-        "One node is asked to move the topology to Raft. This cannot be undone. During the move no \
-         application may change the schema, nobody may add or remove nodes, and no repair may run."
+        "The operator asks one node to move the topology to Raft. This cannot be undone. During \
+         the move no application may change the schema, nobody may add or remove nodes, and no \
+         repair may run."
     } else {
         "The operator lets every node begin the upgrade. This cannot be undone. Schema changes are \
          refused for a moment, usually for milliseconds."

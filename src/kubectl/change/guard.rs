@@ -88,8 +88,8 @@ fn named(text: &str) -> Result<String, Refusal> {
     let fixed = Guard::ALL.iter().map(|guard| guard.name());
     if let Some(name) = fixed.into_iter().find(|name| name.eq_ignore_ascii_case(text)) {
         return Err(Refusal::NotNow(format!(
-            "the guard {name} cannot be overridden; to see what it needs: kubectl group0 explain \
-             {name}"
+            "the guard {name} cannot be overridden; to see what it requires, run: kubectl group0 \
+             explain {name}"
         )));
     }
     Err(Refusal::Unknown(format!(

@@ -28,7 +28,7 @@ pub(super) fn confirm_dead(
     let Some(since) = lost.since.as_ref().map(|since| since.0) else {
         return Err(Refusal::NotNow(format!(
             "other nodes still see {name} up, so it is not lost. If its machine is permanently \
-             off, wait until they see it down"
+             off, wait until they see it down, then repeat the command"
         )));
     };
     if spec.confirm_dead.len() >= MAX_DECLARED {
@@ -45,8 +45,8 @@ pub(super) fn confirm_dead(
         "It counts as permanently lost now.".to_owned()
     } else {
         format!(
-            "It counts as permanently lost at {counts_at:.0}, unless it shows a sign of life \
-             before then."
+            "The host will count as permanently lost at {counts_at:.0}, unless it shows a sign of \
+             life before then."
         )
     };
     Ok(Change {
@@ -55,7 +55,8 @@ pub(super) fn confirm_dead(
         shown: Vec::new(),
         follows: vec![
             counts,
-            "Once the operator removes this host, it can never return, even with its data.".into(),
+            "After the operator has removed it, this host can never return, even with its data."
+                .into(),
             format!(
                 "To see how the operator handles the loss, run: {}",
                 command(upgrade.object, "status")

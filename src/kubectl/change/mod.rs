@@ -137,9 +137,9 @@ impl<'a> Upgrade<'a> {
         Self { object, name: object.name_any(), phase: status.phase, status }
     }
 
-    /// Whether the run has passed its point of no return. Also checks the phase, because
-    /// `point_of_no_return_at` is not set if the upgrade was already in progress when the operator
-    /// first saw it.
+    /// Whether the run has passed its point of no return. Checks the phase as well as
+    /// `point_of_no_return_at`. That field is not set if the upgrade was already in progress when
+    /// the operator first saw the cluster.
     fn only_goes_forward(&self) -> bool {
         self.status.point_of_no_return_at.is_some()
             || matches!(self.phase, Phase::Forming | Phase::Synchronizing | Phase::Complete)

@@ -22,8 +22,8 @@ pub(super) fn pause(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
         upgrade,
         "pause the upgrade",
         vec![
-            "The operator starts no new action. It keeps watching, but detects no stall and plans \
-             no recovery."
+            "The operator starts no new action. It keeps watching the cluster, but does not detect \
+             stalls or plan a recovery."
                 .into(),
             begun.into(),
             format!("To continue: {}", command(upgrade.object, "resume")),

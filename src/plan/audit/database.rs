@@ -12,8 +12,8 @@ use crate::{
 };
 use std::time::Duration;
 
-/// The audit counts a node as alive if the node's last answer is at most this old. The planner's
-/// limit is higher, so a node that is alive for the audit is also alive for the planner.
+/// The audit counts a node as alive if the node's last answer is at most this old. The planner
+/// accepts older answers, so it also counts each of these nodes as alive.
 const ALIVE: Duration = POLL_DATABASE_EVERY;
 
 /// The rules that the plan breaks.
@@ -71,10 +71,12 @@ impl Audit<'_> {
     }
 
     /// Returns a violation if a majority of the voters answers. A recovery would then create a
-    /// second group 0 and split the cluster. There are two exceptions. First, if a member is lost
-    /// while the schema or the topology moves to Raft, only a recovery can end the move. Second,
-    /// once a survivor has deleted its state of the former group 0, the recovery must run to its
-    /// end.
+    /// second group 0 and split the cluster. A recovery is still allowed in two cases:
+    ///
+    /// - A member was lost while the schema or the topology was moving to Raft. Only a recovery can
+    ///   end that move.
+    /// - A survivor has already deleted its data of the former group 0. The recovery must then be
+    ///   completed.
     fn without_majority(&self) -> Option<String> {
         let is_moving = |progress: &Progress| matches!(progress, Progress::Moving(_));
         let is_stuck =
@@ -86,9 +88,9 @@ impl Audit<'_> {
             .then(|| "to recover the cluster although a majority of its voters answers".into())
     }
 
-    /// Returns a violation if a host answers although it is declared lost. Such an answer is
-    /// ignored once a survivor has deleted its state of the former group 0, because the recovery
-    /// must then run to its end.
+    /// Returns a violation if a host answers although it is declared lost. This rule no longer
+    /// applies after a survivor has deleted its data of the former group 0, because the recovery
+    /// must then be completed.
     fn lost_are_silent(&self) -> Option<String> {
         let mut answering = self.observed.nodes.values().filter_map(|view| match &view.node {
             Part::Known { value, age } if age.unsigned_abs() <= ALIVE => Some(value.host),

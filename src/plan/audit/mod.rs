@@ -1,8 +1,8 @@
 //! Checks each plan before the operator carries it out. The operator does not carry out a plan that
 //! breaks a rule of this audit.
 //!
-//! The audit reads the observation, the journal and the actions. It does not use the facts that the
-//! planner has computed, so it also finds mistakes in those facts.
+//! The audit reads the observation, the journal and the actions. It does not rely on the planner's
+//! conclusions, so it can also detect mistakes in them.
 
 mod database;
 mod recovery;
@@ -98,8 +98,8 @@ impl Audit<'_> {
     }
 
     /// Whether this node is in recovery mode while group 0 works without it. Group 0 works if a
-    /// majority of its voters serve clients and have completed the upgrade. A restart of such a
-    /// node cannot cost the group its majority.
+    /// majority of its voters serve clients and have completed the upgrade. The group then keeps
+    /// its majority while this node restarts.
     fn is_stray(&self, restarted: &PodName) -> bool {
         let node = |view: &NodeView| view.node.known().cloned();
         let is_inside = self
@@ -164,8 +164,8 @@ impl Audit<'_> {
                 let is_right = pod.is_some_and(|pod| pod.uid == *uid && pod.version == *version);
                 (!is_right).then(|| {
                     format!(
-                        "to recreate the pod {node}, although its UID or version is not the one in \
-                         the plan"
+                        "to recreate the pod {node}, although the planned request names a \
+                         different UID or resourceVersion than the pod has"
                     )
                 })
             }
@@ -174,8 +174,8 @@ impl Audit<'_> {
                 let is_right = observed.is_some_and(|observed| observed.generation == *generation);
                 (!is_right).then(|| {
                     format!(
-                        "to restart the process of {node}, although its generation is not the one \
-                         in the plan"
+                        "to restart the process of {node}, although the planned request names a \
+                         different process (generation) than the one observed"
                     )
                 })
             }
@@ -200,7 +200,7 @@ impl Audit<'_> {
             pod.is_some_and(|pod| !pod.flag) || (self.broken(name) && is_old)
         };
         let wrong = nodes.find(|name| begun && !needs_it(name))?;
-        Some(format!("to recreate {wrong} without need after the point of no return"))
+        Some(format!("to recreate {wrong} unnecessarily after the point of no return"))
     }
 
     fn past_no_return(&self) -> bool {
@@ -294,8 +294,8 @@ impl Audit<'_> {
             let observed = self.observed.nodes.get(node).and_then(|view| view.node.known());
             (observed.map(|observed| observed.epoch) != Some(epoch)).then(|| {
                 format!(
-                    "to send a request to {node}, which does not obey this operator process (epoch \
-                     {epoch})"
+                    "to send a request to {node}, which has not accepted the epoch of this \
+                     operator process (epoch {epoch})"
                 )
             })
         })
@@ -343,9 +343,9 @@ impl Audit<'_> {
         !is_in_ring && !votes && groups().any(|group| group.learners.contains(&host))
     }
 
-    /// Returns a cluster member that does not answer from any observed pod, if there is one. A host
-    /// counts as a member if another member reports it. Removed hosts do not count, nor do hosts
-    /// excluded by a recovery plan.
+    /// Returns a cluster member that is not among the nodes that answer, if there is one. A host
+    /// counts as a member if another member lists it as a peer or a voter. Removed hosts do not
+    /// count, nor do hosts excluded by a recovery plan.
     fn member_away(&self) -> Option<HostId> {
         let members = self.nodes().filter(|node| !self.is_removed(node.host));
         let mut reported = members.flat_map(|node| {

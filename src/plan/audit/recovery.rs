@@ -1,6 +1,6 @@
 //! Checks the part of a plan that prepares or carries out a recovery. The rules read the
-//! observation, the actions, and the journal before and after the plan. They do not use the facts
-//! that the planner has computed, so they also find mistakes in those facts.
+//! observation, the actions, the old journal and the new journal. They do not rely on the planner's
+//! conclusions, so they can also detect mistakes in them.
 
 use crate::{
     crd::{Group0UpgradeSpec, RecoveryMode},
@@ -50,9 +50,9 @@ pub(super) fn is_of_recovery(observed: &Observation, plan: &Plan, node: &PodName
     })
 }
 
-/// Returns a violation if `plan` changes the recorded recovery plan or a related decision, such as
-/// which survivor's log is kept. Only a recovery plan with a higher number may replace the recorded
-/// one.
+/// Returns a violation if this reconcile changes the recorded recovery plan or a related decision,
+/// such as which survivor's log is kept. Only a recovery plan with a higher number may replace the
+/// recorded one.
 fn plan_is_unchanged(before: &Journal, plan: &Plan) -> Option<String> {
     let former = before.recovery.as_ref()?;
     let Some(next) = plan.journal.recovery.as_ref() else {
@@ -136,9 +136,9 @@ impl Audit<'_> {
         self.stored(node).is_some_and(|it| it.state >= state && it.state != PlanState::Withdrawn)
     }
 
-    /// Returns a violation if the plan begins a recovery while group 0 works. Group 0 works if a
-    /// majority of its voters answer and have completed the upgrade. The operator may still take
-    /// over a recovery that the nodes have already begun.
+    /// Returns a violation if this reconcile begins a recovery while group 0 works. Group 0 works
+    /// if a majority of its voters answer and have completed the upgrade. The operator may still
+    /// take over a recovery that the nodes have already begun.
     fn recovery_is_needed(&self) -> Option<String> {
         let former = self.before.recovery.as_ref();
         let is_new = former.is_none_or(|former| former.plan.number != self.recovery.plan.number);
@@ -176,7 +176,7 @@ impl Audit<'_> {
 
     /// Returns a violation if a recovery continues although one of its excluded hosts is alive. The
     /// operator must withdraw such a recovery, unless the recovery has passed its point of no
-    /// return. An excluded host is ignored if a node has already removed it permanently.
+    /// return. The rule does not apply to a host that a node has already removed permanently.
     fn excluded_hosts_are_dead(&self) -> Option<String> {
         let goes_on = self.requests().any(|(_, _, verb)| verb != RecoveryStep::LiftFence);
         let may_still_end =
@@ -205,8 +205,8 @@ impl Audit<'_> {
         });
         wrong.map(|(node, number, verb)| {
             format!(
-                "to request the step {} of recovery plan {number} from {node}, although that plan \
-                 is not the current one, or {node} is not one of its survivors",
+                "to ask for step {} of recovery plan {number} on {node}, although that plan is not \
+                 the current one, or {node} is not one of its survivors",
                 verb.name()
             )
         })
@@ -262,8 +262,8 @@ impl Audit<'_> {
         }
     }
 
-    /// Returns a violation if a step of a recovery plan is ordered before the plan is approved.
-    /// Only the withdrawal of the plan needs no approval.
+    /// Returns a violation if the operator requests a step of a recovery plan before that plan is
+    /// approved. Only the withdrawal of the plan needs no approval.
     fn approved_first(&self) -> Option<String> {
         let is_taken_for_approved = self.recovery.approved_at.is_some();
         if is_taken_for_approved && !self.is_approved() {
@@ -280,7 +280,8 @@ impl Audit<'_> {
         }
         if self.recovery.reset_at.is_none() {
             return Some(
-                "to delete the old group 0 although status does not record this intention".into(),
+                "to delete the old group 0 before the decision to delete it is recorded in status"
+                    .into(),
             );
         }
         if !self.is_approved() {
@@ -346,14 +347,17 @@ impl Audit<'_> {
             .then(|| "to withdraw the recovery plan after its point of no return".into())
     }
 
-    /// Returns a violation if the plan restarts one survivor while another survivor may be down.
-    /// Every survivor must answer, and must see the current process of every other survivor as up.
-    /// The survivors need not have exchanged schemas, because a node in recovery mode does not
-    /// exchange schemas with a node in normal mode.
+    /// Returns a violation if this reconcile restarts one survivor while another survivor may be
+    /// down. Every survivor must answer, and must see the current process of every other survivor
+    /// as up. The survivors need not have exchanged schemas, because a node in recovery mode does
+    /// not exchange schemas with a node in normal mode.
     ///
-    /// There are two exceptions. A lost survivor is ignored once the recovery plan was withdrawn or
-    /// has passed its point of no return. A survivor that does not answer is ignored if the
-    /// recovery plan was withdrawn and the restart takes a node out of recovery mode.
+    /// There are two exceptions.
+    ///
+    /// - A survivor that has since been lost is ignored if the recovery plan was withdrawn or has
+    ///   passed its point of no return.
+    /// - A survivor that does not answer is ignored if the recovery plan was withdrawn and the
+    ///   restart takes a node out of recovery mode.
     fn survivors_see_each_other(&self) -> Option<String> {
         let restarted = self.plan.actions.iter().find_map(|action| match action {
             Action::Restart { node, .. } if is_of_recovery(self.observed, self.plan, node) => {

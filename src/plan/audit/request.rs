@@ -46,8 +46,8 @@ pub(super) fn audit(
     let forbidden = plan.actions.iter().find(|action| !is_allowed(action));
     let forbidden = forbidden.map(|action| {
         format!(
-            "to {action}, although the operator may only move the topology of a ScyllaDB cluster \
-             to Raft, or recover the cluster"
+            "to {action}, although in a ScyllaDB cluster the operator may only move the topology \
+             to Raft or carry out a recovery"
         )
     });
     let rash = if requests == 0 { None } else { rash(spec, observed, before, requests) };
