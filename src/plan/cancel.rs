@@ -32,8 +32,9 @@ pub(super) fn next(input: &PlanInput<'_>) -> Plan {
     }
 }
 
-/// Returns the plan that ends a cancelled run and gives up the ownership of its StatefulSets. No
-/// pod and no template has the Raft flag at this point. A later run starts from the beginning.
+/// Returns the plan that ends a cancelled run and gives up the ownership of the StatefulSets. By
+/// then, the Raft flag has been removed from every pod and pod template. A later run starts from
+/// the beginning.
 pub(super) fn cancelled(input: &PlanInput<'_>) -> Plan {
     let mut plan = input.wait(Phase::Cancelled, vec![Blocker::Cancelled]);
     plan.journal.cancelled_at = plan.journal.cancelled_at.or(Some(input.now));

@@ -3,8 +3,9 @@
 //! decides whether the operator may carry the plan out, and chooses the next task.
 //!
 //! The operator automates only one of ScyllaDB's recovery procedures: the one that puts the nodes
-//! into the upgrade state `recovery`. It does so only if `spec` asks for it and a person has
-//! approved the plan. Otherwise it shows the plan, and people carry it out by hand.
+//! into the upgrade state `recovery`. The operator runs that procedure only if
+//! `spec.recovery.carryOut` is set and a person has approved the plan. Otherwise it shows the plan,
+//! and people carry it out by hand.
 
 use super::{
     Action, Approval, Blocker, DatabaseRecovery, DatabaseTask, Journal, LastTask, approval_hash,
@@ -30,20 +31,20 @@ use uuid::Uuid;
 
 /// If a task shows no effect, it is repeated after this time. Each task may be carried out twice.
 const REPEAT_AFTER: SignedDuration = SignedDuration::from_secs(30);
-/// The time after which a request to remove a host is repeated. It is long because a removal may
-/// take hours, during which the node refuses and logs each repeated request.
+/// The time after which a request to remove a host is repeated. The interval is long because a
+/// removal may take hours. Meanwhile, the node refuses each repeated request and logs it.
 const REPEAT_REMOVAL_AFTER: SignedDuration = SignedDuration::from_mins(5);
 /// A survivor that has not started after this time is reported like any other node that does not
 /// answer.
 const START_MAX: SignedDuration = SignedDuration::from_hours(1);
-const DIFFERENT_PROCEDURE: &str = "the operator does not carry out this plan, because its \
-                                   procedure was never tested with a real cluster";
+const DIFFERENT_PROCEDURE: &str = "the operator does not carry out this plan, because this \
+                                   recovery procedure has never been tested on a real cluster";
 const BEGUN_BY_HAND: &str = "the operator cannot carry out this plan, because the survivors have \
                              already deleted the id of the old group 0";
 const SCHEMA_MOVES: &str =
     "the operator cannot carry out this plan, because the schema is still moving to Raft";
 const NOT_ORDERED: &str =
-    "or set spec.recovery.carryOut to true, so that the operator carries out this plan";
+    "alternatively, set spec.recovery.carryOut to true to let the operator carry out the plan";
 
 /// The decision of one reconcile about the recovery.
 pub(super) enum Course {
@@ -135,8 +136,8 @@ fn situation(input: &PlanInput<'_>, lost: BTreeSet<Uuid>) -> Situation {
     }
 }
 
-/// Returns the reasons for which the operator must not restart the survivors' pods. One such reason
-/// is that a pod's template has changed after the pod was created.
+/// Returns the reasons why the operator must not restart the survivors' pods. For example, a pod's
+/// template may have changed after the pod was created.
 fn obstacles(input: &PlanInput<'_>, lost: &BTreeSet<Uuid>) -> Vec<Refusal> {
     let answers = |name: &PodName| {
         let view = input.observed.nodes.get(name);
@@ -160,8 +161,9 @@ fn obstacles(input: &PlanInput<'_>, lost: &BTreeSet<Uuid>) -> Vec<Refusal> {
     }
     let mut found = refusal::of_pods(outdated, blocked);
     if !unknown.is_empty() {
-        let message = "This pod or its StatefulSet cannot be read now, so it is unknown whether a \
-                       restart would change the release. Wait, or check that both exist.";
+        let message = "This pod or its StatefulSet cannot be read now, so the operator cannot tell \
+                       whether a restart would change the pod's ScyllaDB release. Wait, or check \
+                       that both exist.";
         found.push(Refusal::new(Code::TemplatePending, unknown, message));
     }
     found.extend(input.observed.sets.iter().filter_map(Part::known).filter_map(|set| {
@@ -173,9 +175,9 @@ fn obstacles(input: &PlanInput<'_>, lost: &BTreeSet<Uuid>) -> Vec<Refusal> {
 }
 
 /// Reports why no recovery plan can be made now. During a recovery, the usual reason is that the
-/// operator has just restarted a survivor. In that case, reports only the restart until the
-/// survivor answers or [`START_MAX`] has passed. If the survivor's pod cannot run, reports all
-/// reasons without waiting.
+/// operator has just restarted a survivor. That restart is then reported instead of the refusals,
+/// until the survivor answers or [`START_MAX`] has passed. If the survivor's pod cannot run, the
+/// refusals are reported immediately.
 fn refused(input: &PlanInput<'_>, refusals: Vec<Refusal>) -> Course {
     let active = input.journal.active_database_recovery();
     let restarting = active
@@ -228,10 +230,11 @@ fn follow(input: &PlanInput<'_>, situation: &Situation, plan: &quorum_loss::Plan
             Some(report),
         );
     }
-    // While the schema is moving to Raft, the recovery must be done by hand. If a majority of the
-    // voters is left, a recovery is allowed only because the nodes' stored state shows an
-    // unfinished move. The recovery's first write overwrites that state, so the operator would
-    // refuse to continue at the next reconcile.
+    // While the schema is moving to Raft, the recovery must be done by hand, because the operator
+    // could get stuck. If a majority of the voters survives, the only justification for a recovery
+    // is the unfinished move, which the nodes' stored upgrade state shows. The recovery's first
+    // write overwrites that state. The next reconcile would then find no reason for a recovery and
+    // refuse to continue.
     let answers = situation.nodes.iter().filter_map(|node| node.answer.as_ref().ok());
     if answers.into_iter().any(|facts| matches!(facts.schema, Progress::Moving(_))) {
         return by_hand(SCHEMA_MOVES);

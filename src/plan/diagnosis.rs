@@ -67,9 +67,9 @@ pub(super) fn needs_a_lost_host_without_a_group(input: &PlanInput<'_>) -> bool {
         && input.cluster.dead.iter().any(|dead| is_in_ring(dead.host))
 }
 
-/// Returns the stall class and its evidence if permanently lost nodes cause the stall. Until the
-/// first node has completed the upgrade, the upgrade needs all nodes. From then on, a majority of
-/// the voters is enough.
+/// Returns the stall class and its evidence if permanently lost nodes cause the stall. As long as
+/// no node has completed the upgrade, any lost node stalls it. After one node has completed it, a
+/// majority of the voters is enough.
 fn losses(input: &PlanInput<'_>, plan: &Plan) -> Option<(StallClass, String)> {
     let cluster = input.cluster;
     cluster.removable().next()?;
@@ -107,9 +107,9 @@ fn losses(input: &PlanInput<'_>, plan: &Plan) -> Option<(StallClass, String)> {
     Some((class, evidence))
 }
 
-/// Finds the node that best explains why the upgrade waits, and describes why that node is down.
-/// Prefers nodes that will soon count as lost. Nodes that already count as lost come later, and
-/// nodes that only wait for other nodes come last.
+/// Picks the unavailable node that best explains the stall, and describes why that node is down.
+/// Nodes that will soon count as lost are picked first. Nodes that already count as lost have a
+/// lower priority. Nodes that are merely waiting for other nodes have the lowest priority.
 pub(super) fn down(input: &PlanInput<'_>, waiting: &[Blocker]) -> Option<(StallClass, String)> {
     let is_down = |why: &&Blocker| {
         matches!(
@@ -152,7 +152,7 @@ pub(super) fn down(input: &PlanInput<'_>, waiting: &[Blocker]) -> Option<(StallC
         host.filter(|host| input.cluster.removed.contains(host) && (is_its_pod || is_lost(&why)))
     {
         let what_to_do = "was permanently removed from the cluster: delete its volume claim and \
-                          the pod, and a new node starts there";
+                          the pod, so that a new node starts there";
         return Some((
             StallClass::NodeDownRestartable,
             format!("{why}; the former host of this pod, {host}, {what_to_do}"),
@@ -161,7 +161,8 @@ pub(super) fn down(input: &PlanInput<'_>, waiting: &[Blocker]) -> Option<(StallC
     let where_it_is = match pod.map(|pod| pod.kubernetes_node) {
         _ if pod.is_some_and(|pod| pod.volume_gone) => format!("its volume is gone{meaning}"),
         Some(KubernetesNode::Deleted) => {
-            "its Node object was deleted, which does not prove that its containers have ended"
+            "the Node object of its Kubernetes node was deleted, but its containers may still be \
+             running"
                 .into()
         }
         Some(KubernetesNode::OutOfService) => {
@@ -182,13 +183,13 @@ pub(super) fn down(input: &PlanInput<'_>, waiting: &[Blocker]) -> Option<(StallC
     } else {
         let hosts = displaced.join(", ");
         format!(
-            "; the hosts [{hosts}] do not answer, other hosts run in their pods, and nothing \
-             proves that they are lost: if they can never come back, add them to \
-             spec.recovery.confirmDead"
+            "; the hosts [{hosts}] do not answer and have been replaced in their pods by other \
+             hosts, but their loss is not proven: if the listed hosts can never come back, add \
+             them to spec.recovery.confirmDead"
         )
     };
     let unproven = host.filter(|host| input.cluster.unproven.contains(host)).map(|host| {
-        format!("; if it can never come back, add host {host} to spec.recovery.confirmDead")
+        format!("; if host {host} can never come back, add it to spec.recovery.confirmDead")
     });
     Some((
         StallClass::NodeDownRestartable,
@@ -208,11 +209,11 @@ fn meaning_of_loss(input: &PlanInput<'_>, why: &Blocker) -> &'static str {
         }
         Some(_) => {
             "; the former host of this pod is no longer a member of the cluster: delete its volume \
-             claim and the pod, and a new node starts there"
+             claim and the pod, so that a new node starts there"
         }
         None if input.all_members_answer() => {
             "; every member of the cluster answers, so the former host of this pod is not needed: \
-             delete its volume claim and the pod, and a new node starts there"
+             delete its volume claim and the pod, so that a new node starts there"
         }
         None => {
             "; it is not known which host ran in this pod: if that host can never come back, add \
@@ -256,10 +257,10 @@ fn silent_for(input: &PlanInput<'_>, node: &ObservedNode, other: &ObservedNode) 
     if let Some(ago) = node.evidence.heard.get(&other.host) {
         return (signed(*ago) > limit).then(|| format!("for {} s", ago.as_secs()));
     }
-    // `node` has received nothing from `other` since the last start of `node`. A restart counts as
-    // progress, so this silence is at least as long as the time since the last progress. Skip a
-    // `node` that has received nothing from any peer: it sees all peers down, which [`partitioned`]
-    // has already reported.
+    // `node` has received nothing from `other` since `node` last started. That start counted as
+    // progress of the upgrade, so the silence has lasted at least since the last recorded progress.
+    // Skip `node` if it has received nothing from any peer. It then sees all peers down, and
+    // [`partitioned`] has already reported that.
     let since = input.journal.progress.as_ref().map_or(input.now, |progress| progress.since);
     let is_late = input.now.duration_since(since) >= limit;
     (is_late && !node.evidence.heard.is_empty()).then(|| "since its own start".to_owned())
@@ -271,7 +272,7 @@ fn stray_recovery(input: &PlanInput<'_>) -> Option<(StallClass, String)> {
     Some((
         StallClass::StrayRecovery,
         format!(
-            "{name} is in recovery mode, but {finals} of {} nodes have completed the upgrade",
+            "{name} is in recovery mode, although {finals} of {} nodes have completed the upgrade",
             input.observed.nodes.len()
         ),
     ))
@@ -313,8 +314,8 @@ fn no_leader(input: &PlanInput<'_>) -> Option<(StallClass, String)> {
     Some((
         StallClass::NoLeader,
         format!(
-            "{answering} of {voters} voters of group 0 answer, {leader}, and no read of the \
-             group's present state (read barrier) succeeds"
+            "{answering} of {voters} voters of group 0 answer and {leader}; no request for the \
+             group's latest committed state (read barrier) succeeds"
         ),
     ))
 }

@@ -1,4 +1,4 @@
-//! Follows the nodes from the point of no return until all have completed the upgrade. The nodes
+//! Monitors the nodes from the point of no return until all have completed the upgrade. The nodes
 //! upgrade by themselves. The operator sends each node the signal to begin (`Proceed`). The
 //! operator also retries upgrades that failed, and reports what the nodes wait for.
 
@@ -69,9 +69,9 @@ pub(super) fn follow(input: &PlanInput<'_>) -> Plan {
     recreate_corrected(input, phase).or_else(|| flag_missing(input)).unwrap_or(plan)
 }
 
-/// Returns two lists: the members that answer, and a blocker for each node that does not answer or
-/// does not serve clients. A node that answers but does not serve clients is in both lists, because
-/// its upgrade may still be in progress.
+/// Returns two lists. The first contains the members that answer. The second contains a blocker for
+/// each node that does not answer or does not serve clients. A node that answers but does not serve
+/// clients is in both lists, because its upgrade may still be in progress.
 fn answering_members<'a>(input: &PlanInput<'a>) -> (Vec<Member<'a>>, Vec<Blocker>) {
     let mut members = Vec::new();
     let mut waiting = Vec::new();
@@ -194,8 +194,8 @@ fn flag_missing(input: &PlanInput<'_>) -> Option<Plan> {
     )
 }
 
-/// Recreates a pod that could not run with its former template, after a person has corrected the
-/// template. The operator first sets the Raft flag in the corrected template.
+/// Recreates a pod that could not run because of a faulty template, after a person has corrected
+/// that template. The operator first sets the Raft flag in the corrected template.
 fn recreate_corrected(input: &PlanInput<'_>, phase: Phase) -> Option<Plan> {
     let plan = restart::recreate_corrected(input, phase)?;
     Some(restart::templates_first(input, phase, true).unwrap_or(plan))

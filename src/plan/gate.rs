@@ -1,10 +1,10 @@
-//! Checks the health of the cluster before each restart (the gate). The node that restarts next may
+//! The gate: a check of the cluster's health before each restart. The node that restarts next may
 //! be down. All other nodes must be healthy, must see each other up, and must have noticed each
 //! other's latest restart. Each node must also have compared schemas with every peer that it sees
-//! up. The comparison must be more recent than the latest start of both nodes.
+//! up. Neither of the two nodes may have restarted after that comparison.
 //!
 //! It is not enough that a restarted node reports itself ready. Its peers must have noticed the
-//! restart, and no schema change may exist only on the node that is restarted next.
+//! restart, and the node that restarts next must not hold the only copy of any schema change.
 
 use super::{Blocker, health::Member, input::PlanInput};
 use crate::observe::{PodName, UpgradeState};
@@ -58,8 +58,9 @@ fn sees_up(a: &Member<'_>, b: &Member<'_>) -> bool {
     a.node.peers.get(&b.node.host).is_some_and(|peer| peer.up)
 }
 
-/// Returns a blocker if `a` sees `b` down, has not noticed the latest restart of `b`, or has not
-/// received the schema of `b` since that restart.
+/// Checks the first node's view (`a`) of the second node (`b`). Returns a blocker if the first node
+/// sees the second down, or has missed its latest restart. Also returns a blocker if the first node
+/// has not received the second node's schema since that restart.
 fn disconnected(a: &Member<'_>, b: &Member<'_>) -> Option<Blocker> {
     let (by, of) = (a.name.clone(), b.name.clone());
     match a.node.peers.get(&b.node.host) {

@@ -16,12 +16,12 @@ const MAX_CLOCK_OFFSET: SignedDuration = SignedDuration::from_secs(1);
 const MIN_DISK_FREE: u64 = 64 << 20;
 
 /// The maximum length, in characters, of the text that records an override. The text consists of
-/// the guard's name and the reason for the override. The limit is needed because the history keeps
-/// the records of ten runs.
+/// the guard's name and the reason for the override. The limit keeps the status small: its history
+/// holds the overrides of ten runs.
 const MAX_OVERRIDE_CHARS: usize = 300;
 
-/// The name of the safety check that forbids a recovery if every survivor's log lacks some entry
-/// that is known to be committed.
+/// The name of the safety check that keeps a recovery from losing committed entries. The check
+/// fails if no survivor's log contains all entries that are known to be committed.
 pub const DONOR_BEHIND: &str = "DonorBehindKnownCommit";
 
 /// When a guard is evaluated.
@@ -118,14 +118,15 @@ guards! {
 }
 
 impl Guard {
-    /// Returns the name of the guard in `spec.overrides`, in `status.plan` and in the history. It
-    /// may differ from the reason code ([`Blocker::code`]) that the guard reports when it fails.
+    /// Returns the guard's name, as it appears in `spec.overrides`, in `status.plan` and in the
+    /// history of runs. The name may differ from the reason code ([`Blocker::code`]) that the guard
+    /// reports when it fails.
     pub fn name(self) -> String {
         format!("{self:?}")
     }
 
     /// Returns the guard that reports this reason code ([`Blocker::code`]) when it fails. Returns
-    /// `None` unless exactly one guard reports the code.
+    /// `None` if no guard or more than one guard reports the code.
     pub fn refusing_with(reason: &str) -> Option<Self> {
         let of_other_name = match reason {
             "NotOnDelete" => Some(Self::OnDelete),
@@ -314,10 +315,10 @@ fn state(member: &Member<'_>) -> Option<Blocker> {
     }
 }
 
-/// Returns a blocker if the pod has `consistent_cluster_management` without the hold, the setting
-/// that keeps a node from starting the upgrade. The node would begin the upgrade by itself as soon
-/// as all nodes have `consistent_cluster_management`. This operator always sets both settings, so
-/// somebody else configured this pod.
+/// Returns a blocker if the pod has the Raft flag (`consistent_cluster_management`) but lacks the
+/// hold (`consistent_cluster_management_hold`). Without the hold, the node would begin the upgrade
+/// by itself as soon as all nodes have the flag. This operator always sets the two together, so
+/// somebody else must have configured such a pod.
 fn leftover(member: &Member<'_>) -> Option<Blocker> {
     let left = member.pod.flag && !member.pod.hold;
     left.then(|| Blocker::LeftoverRun { node: member.name.clone() })
@@ -348,9 +349,9 @@ fn disk(member: &Member<'_>) -> Option<Blocker> {
     Some(Blocker::DiskFull { node: member.name.clone(), free })
 }
 
-/// Checks for foreign hosts: hosts that are in the cluster but in no pod of the StatefulSets. The
-/// check is skipped while any node is unhealthy: that node's host is missing from `members`, so it
-/// would be mistaken for a foreign host.
+/// Checks for foreign hosts, which belong to the cluster but run in no pod of the StatefulSets. The
+/// check is skipped while any node is unhealthy. `members` lists only healthy nodes, so an
+/// unhealthy node would be mistaken for a foreign host.
 fn foreign_members(input: &PlanInput<'_>) -> Vec<Blocker> {
     let members = members(input);
     if members.len() != input.observed.nodes.len() {

@@ -72,8 +72,7 @@ impl<'a> PlanInput<'a> {
         let node = self.fresh(&view.node).map_err(unknown)?;
         if node.sequence < self.journal.node(name).sequence {
             return Err(unknown(
-                "the answer of the node is outdated, because the operator has already seen a newer \
-                 one"
+                "the node's answer is outdated: the operator has already seen a newer answer"
                     .into(),
             ));
         }
@@ -92,8 +91,8 @@ impl<'a> PlanInput<'a> {
     ) -> Result<&'b Pod, String> {
         let pod = self.fresh(&view.pod)?;
         if pod.version < self.journal.node(name).pod_version {
-            return Err("the cached version of its pod is outdated, because the operator has \
-                        seen a newer one"
+            return Err("the cached copy of its pod is outdated: the operator has already seen a \
+                        newer version"
                 .into());
         }
         Ok(pod)
@@ -122,8 +121,8 @@ impl<'a> PlanInput<'a> {
     /// Whether this node needs a restart, because it is down or has not become ready within
     /// `deadlines.podReady`. The result is `false` if a restart would not help: the node was
     /// permanently removed, or it reports an unknown upgrade state. It is also `false` if nothing
-    /// is known about the pod, or if the pod was deleted and has not ended yet. Kubernetes
-    /// recreates a deleted pod without the operator.
+    /// is known about the pod, or if the pod is terminating. Kubernetes recreates a terminating pod
+    /// by itself.
     pub(super) fn needs_restart(&self, name: &PodName, view: &NodeView) -> bool {
         match self.healthy(name, view) {
             Ok(_)
@@ -157,7 +156,7 @@ impl<'a> PlanInput<'a> {
         let set = self.fresh(part).map_err(unknown)?;
         if self.journal.sets.get(&set.name).is_some_and(|newest| set.version < *newest) {
             return Err(unknown(
-                "the cached version is outdated, because the operator has seen a newer one".into(),
+                "the cached copy is outdated: the operator has already seen a newer version".into(),
             ));
         }
         Ok(set)

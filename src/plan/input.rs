@@ -11,8 +11,8 @@ use k8s_openapi::jiff::{SignedDuration, Timestamp};
 /// How soon to reconcile again when nothing asks for it earlier.
 pub const RECONCILE_EVERY: SignedDuration = SignedDuration::from_secs(5);
 
-/// The maximum number of blockers in a report. A hundred nodes form almost ten thousand ordered
-/// pairs, and each pair may have a blocker.
+/// The maximum number of blockers in a report. Each node may have a blocker about each of its
+/// peers, so a hundred nodes could produce almost ten thousand blockers.
 const MAX_BLOCKERS: usize = 64;
 
 /// Everything that a decision may depend on.
@@ -124,9 +124,9 @@ impl Plan {
         self
     }
 
-    /// Returns the path of the manual page for the current situation. This is the page of a
-    /// blocker, if any blocker has one. Otherwise it is the page about the current recovery step.
-    /// If no recovery is in progress, it is the page about the stall.
+    /// Returns the path of the manual page for the current situation. If a blocker links to a page,
+    /// that page is returned. Otherwise the result is the page about the current recovery step. If
+    /// no recovery is in progress, it is the page about the stall.
     pub fn runbook(&self) -> Option<String> {
         let of_blocker = self.report.blockers.iter().find_map(Blocker::page).map(str::to_owned);
         let recovery =

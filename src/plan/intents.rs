@@ -1,6 +1,7 @@
 //! Delays the actions of a plan while an earlier action may still take effect. Before its first
 //! action, an operator records its `Group0Upgrade` as the owner of each StatefulSet. The operator
-//! also announces its epoch to every node, so that the nodes refuse orders of earlier operators.
+//! also announces its epoch to every node, so that the nodes refuse requests from earlier
+//! operators.
 
 use super::{
     Action, Blocker, Intent, Journal,
@@ -17,9 +18,10 @@ pub(super) fn newer_operator(input: &PlanInput<'_>) -> Option<Blocker> {
     input.observed.nodes.iter().find_map(newer)
 }
 
-/// Delays the plan's actions while preparatory actions are needed. Preparatory actions record the
-/// owner of the StatefulSets, claim the epoch, or prevent an earlier action from taking effect
-/// late. The plan's actions also wait while the outcome of an earlier action is unknown.
+/// Postpones the plan's own actions until all preparatory actions are done. A preparatory action
+/// records the owner of a StatefulSet, announces the operator's epoch to a node, or keeps an
+/// earlier action from taking effect late. The plan's own actions also wait while the outcome of an
+/// earlier action is unknown.
 pub(super) fn settle(input: &PlanInput<'_>, plan: Plan) -> Plan {
     let open = open(input, &plan);
     let first: Vec<Action> = owning(input).into_iter().chain(claiming(input)).collect();
@@ -73,8 +75,8 @@ fn ignored(input: &PlanInput<'_>, plan: &Plan) -> Vec<Intent> {
 
 /// Whether the outcome of this earlier action must be known before the next action begins. Actions
 /// on lost or removed hosts are ignored, because their outcome may never be known. During a
-/// recovery, an action on a pod counts only if the pod's host is a survivor. `plan` is the result
-/// of this reconcile; the current recovery is read from its journal.
+/// recovery, an action on a pod counts only if the pod's host is a survivor. The active recovery is
+/// read from the journal in `plan`, which this reconcile has just computed.
 pub(super) fn matters(input: &PlanInput<'_>, plan: &Plan, intent: &Intent) -> bool {
     let host = intent.action.pod().and_then(|node| input.journal.node(node).host);
     let is_lost = |host| input.cluster.is_dead(host) || input.cluster.removed.contains(&host);
@@ -91,8 +93,9 @@ pub(super) fn matters(input: &PlanInput<'_>, plan: &Plan, intent: &Intent) -> bo
 /// Returns the plan with its actions, so that they begin now. Call this only if the plan need not
 /// wait for an earlier action.
 ///
-/// A plan that repeats the last restart is still delayed until `RECONCILE_EVERY` after that restart
-/// was ordered. The restart may already have happened without being visible yet.
+/// A plan that repeats the last restart is still delayed until `RECONCILE_EVERY` has passed since
+/// the operator requested that restart. The node may have restarted without the operator having
+/// observed it yet.
 fn at_last(input: &PlanInput<'_>, mut plan: Plan) -> Plan {
     if let Some(restart) =
         input.journal.last_restart.as_ref().filter(|restart| plan.actions.contains(&restart.action))
@@ -197,8 +200,8 @@ fn owning(input: &PlanInput<'_>) -> Vec<Action> {
 
 fn claiming(input: &PlanInput<'_>) -> Vec<Action> {
     let unclaimed = |(name, view): (&PodName, &crate::observe::NodeView)| {
-        // A node that does not answer cannot receive the epoch, and the plan does not wait for that
-        // node here. ScyllaDB nodes have no epochs.
+        // Skip nodes that do not answer: they cannot receive the operator's epoch, and the plan
+        // does not wait for them here. Also skip ScyllaDB nodes, which do not support epochs.
         let epoch = input.fresh(&view.node).ok().filter(|node| node.database.is_none())?.epoch;
         (epoch < input.journal.epoch).then(|| Action::ClaimEpoch { node: name.clone() })
     };

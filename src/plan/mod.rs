@@ -2,8 +2,8 @@
 //!
 //! The planner is pure and synchronous: it uses no client, clock or file. Each reconcile computes a
 //! new plan from the observation and the journal. The journal records what an observation cannot
-//! show, such as when things began, choices that must not change, and actions that are under way. A
-//! plan is made in this order:
+//! show: start times, choices that must not change, and actions that are under way. A plan is made
+//! in this order:
 //!
 //! 1. [`record`] updates the journal. [`cluster`] computes facts about hosts and voters.
 //!    [`health`] judges each node, and uses only recent answers ([`timing`]).
@@ -158,9 +158,9 @@ fn without_recovery(input: &PlanInput<'_>) -> Plan {
     }
 }
 
-/// Returns the plan without its actions and without its changes to the journal. There is one
-/// exception: if the health check has failed, the journal records that. The returned plan reports
-/// the phase `phase`. Its first blocker is `why`, if given.
+/// Returns the plan without its actions and without its changes to the journal. Only one change is
+/// kept: the journal still records a failed health check. The returned plan reports the given
+/// phase. If a blocker is given (`why`), it is reported first.
 fn hold_still(input: &PlanInput<'_>, mut plan: Plan, phase: Phase, why: Option<Blocker>) -> Plan {
     plan.actions.clear();
     let held = input.journal.gate_held_since.filter(|_| plan.journal.gate_held_since.is_some());

@@ -15,8 +15,8 @@ use std::cmp::Reverse;
 const WAIT_FOR_UPGRADE: &str =
     "wait until every node has completed the upgrade and is a voter of the same group 0";
 
-/// Describes the steps of the upgrade that are still to come, in their order. Before the first
-/// restart, the list begins with the result of each safety check.
+/// Lists the remaining steps of the upgrade, from first to last. Before the first restart, the list
+/// begins with the result of each safety check.
 pub(super) fn lines(input: &PlanInput<'_>, plan: &Plan) -> Vec<String> {
     if input.spec.cluster_ref.moves_on_request() {
         return request::outlook(input, plan);

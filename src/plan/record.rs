@@ -42,18 +42,18 @@ pub(super) fn update(liveness: &Liveness<'_>) -> Journal {
     journal
 }
 
-/// Records the time of the upgrade's last progress. A change in the state of a node, a pod or a pod
-/// template counts as progress. So does a change of the planned actions. The beginning and the end
-/// of an intended wait, such as a pause, also count.
+/// Records the time of the upgrade's last progress. Progress is any change in the state of a node,
+/// a pod or a pod template, or in the planned actions. The start or end of a deliberate wait, such
+/// as a pause, also counts as progress.
 pub(super) fn progress(input: &PlanInput<'_>, plan: &mut Plan) {
     let hash = hash(input.observed, plan);
     let before = input.journal.progress.clone().filter(|progress| progress.marker == hash);
     plan.journal.progress = Some(before.unwrap_or(Progress { marker: hash, since: input.now }));
 }
 
-/// Returns the highest log index that is known to be committed in the current group 0. `before`
-/// contains the group id and the commit index that the journal has recorded so far. That group
-/// still counts as current if a member reports it, or if no member reports any group.
+/// Returns the highest log index that is known to be committed in the current group 0. The journal
+/// supplies the previously recorded group id and commit index (`before`). The recorded group still
+/// counts as current if a member reports that group, or if no member reports any group.
 fn commit(
     observed: &Observation,
     removed: &BTreeSet<HostId>,
@@ -79,7 +79,7 @@ fn commit(
 }
 
 /// Updates the journal's record of the node in this pod. If the pod now answers with a different
-/// host id, returns the previous one.
+/// host id, returns the previous host id.
 fn update_node(journal: &mut Journal, name: &PodName, view: &NodeView) -> Option<HostId> {
     let node = journal.nodes.entry(name.clone()).or_default();
     let pod = view.pod.known();

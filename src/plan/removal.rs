@@ -1,6 +1,6 @@
-//! Removes permanently lost members without a recovery. This is possible before group 0 exists, and
-//! while group 0 has a majority without them. The operator removes the hosts from the ring, and new
-//! members start in their places.
+//! Removes permanently lost members without a recovery. This is possible if group 0 does not exist
+//! yet, or if it has a majority without the lost members. The operator removes the hosts from the
+//! ring, and new members start in their places.
 //!
 //! The operator does this only with `recovery.mode: Automatic`. It removes a host only if
 //! Kubernetes proves the loss, or if the host was lost while it was joining.
@@ -22,8 +22,8 @@ use crate::{
 pub(super) fn remove(input: &PlanInput<'_>, plan: &mut Plan) {
     let mut proven = input.cluster.removable().filter(|dead| dead.is_proven);
     // Remove nothing while a node is in recovery mode, because a person may be working on that
-    // node. Also remove nothing while group 0 exists and a node has not completed the upgrade,
-    // because that node may still complete it without the lost hosts.
+    // node. If group 0 exists, also remove nothing until every answering node has completed the
+    // upgrade. The nodes may still be able to complete it without the lost hosts.
     let is_at_work =
         |node: &ObservedNode| node.evidence.in_recovery || node.evidence.recovery_stored;
     let is_under_way = |node: &ObservedNode| {

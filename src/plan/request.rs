@@ -4,7 +4,7 @@
 //!
 //! [`crate::readiness`] checks the preconditions of this request. The same preconditions are
 //! reported by `group0-operator check`. ScyllaDB nodes hold user data, so the operator repairs
-//! nothing by itself. It reports each problem, and what a person has to do.
+//! nothing by itself. It reports each problem and tells a person what to do about it.
 
 use super::{
     Action, Approval, Blocker, Journal, cancel,
@@ -21,10 +21,10 @@ use crate::{
 use k8s_openapi::jiff::SignedDuration;
 use std::collections::BTreeSet;
 
-/// The maximum age of heartbeats that count as proof that all members are alive. The operator
-/// begins the action that moves the topology at most 3 s after observing the cluster
-/// ([`Action::begin_within`]). The final checks before the request take at most 2 s. So the proof
-/// is at most 10 s old when the node receives the request.
+/// A heartbeat proves that a member is alive only if it is at most this old (5 s). After observing
+/// the cluster, the operator begins the action that moves the topology within 3 s
+/// ([`Action::begin_within`]). That action's final checks take at most another 2 s. In total, a
+/// heartbeat is at most 10 s old when the node receives the request to move the topology.
 const PROOF_MAX: SignedDuration = SignedDuration::from_secs(5);
 /// The number of nodes that must have received recent heartbeats from each member. In a cluster
 /// with fewer nodes, all nodes must have received them.
@@ -32,9 +32,9 @@ const WITNESSES: usize = 2;
 /// If a request had no effect, it is repeated after this time. An earlier request that arrives late
 /// does no harm.
 const REQUEST_EVERY: SignedDuration = SignedDuration::from_mins(1);
-/// The time for which the topology must stay unchanged after it has moved to Raft on every node.
-/// ScyllaDB documents that data can be lost if somebody adds, removes or replaces nodes during this
-/// time.
+/// How long the cluster's membership must stay unchanged after every node has moved its topology to
+/// Raft. ScyllaDB documents that data can be lost if somebody adds, removes or replaces nodes
+/// during this time.
 const SETTLING: SignedDuration = SignedDuration::from_mins(1);
 
 /// Plans the next step for a ScyllaDB cluster.
@@ -213,8 +213,9 @@ fn rolls(input: &PlanInput<'_>) -> Vec<Blocker> {
     racks.filter_map(judge).collect()
 }
 
-/// Returns the members whose heartbeats have reached too few nodes lately. The list of members
-/// comes from the database, because some members may have no pod in this Kubernetes cluster.
+/// Returns the members from which too few nodes have received a recent heartbeat. The list of
+/// members comes from the database, because some members may have no pod in this Kubernetes
+/// cluster.
 fn unheard(input: &PlanInput<'_>) -> Vec<HostId> {
     let hosts = |(_, _, database): (&PodName, &ObservedNode, &Database)| {
         database

@@ -90,9 +90,9 @@ pub(super) fn gate_passed(input: &PlanInput<'_>) -> Journal {
     }
 }
 
-/// Returns a plan that waits if `spec.pacing` or `spec.window` does not allow the next step yet.
-/// `between_nodes` says whether this step is a restart. Only restarts need the pause
-/// `pacing.minSecondsBetweenNodes`.
+/// If `spec.pacing` or `spec.window` does not allow the next step yet, returns a plan that waits.
+/// `between_nodes` says whether this step is a restart, because `pacing.minSecondsBetweenNodes`
+/// applies only to restarts.
 pub(super) fn paced(input: &PlanInput<'_>, phase: Phase, between_nodes: bool) -> Option<Plan> {
     let later = |at: Option<Timestamp>, seconds: u32| {
         let until = after(at?, Duration::from_secs(seconds.into()));
@@ -111,9 +111,9 @@ pub(super) fn paced(input: &PlanInput<'_>, phase: Phase, between_nodes: bool) ->
     Some(Plan { reconcile_at: until, ..input.wait(phase, vec![why]) })
 }
 
-/// Returns the actions that update the pod templates before pods are recreated. `flag` says whether
-/// the templates get the Raft flag (`consistent_cluster_management`) or lose it. The operator does
-/// not remove a flag that somebody else has set in a template.
+/// Returns the actions that update the pod templates before pods are recreated. If `flag` is
+/// `true`, the actions add the Raft flag (`consistent_cluster_management`); otherwise they remove
+/// it. The operator does not remove a flag that somebody else has set in a template.
 pub(super) fn templates(input: &PlanInput<'_>, flag: bool) -> Vec<Action> {
     let is_other = |set: &&Set| {
         if flag { !(set.flag && set.hold) } else { (set.flag || set.hold) && !set.kept }
@@ -125,8 +125,8 @@ pub(super) fn templates(input: &PlanInput<'_>, flag: bool) -> Vec<Action> {
 }
 
 /// Returns a plan that updates the pod templates and waits until Kubernetes has processed the
-/// update. Returns `None` if all templates are already up to date. A pod that is recreated too
-/// early gets a template without the update, and has to be recreated again.
+/// update. Returns `None` if all templates are already up to date. Without this wait, a pod could
+/// be recreated from the old template and would have to be recreated again.
 ///
 /// The plan also waits for each StatefulSet that cannot be read, because another `Group0Upgrade`
 /// may own it by now.

@@ -1,6 +1,7 @@
 //! Plans the rolling restart and the point of no return that follows it. Each node is restarted
-//! with the Raft flag (`consistent_cluster_management`) and the hold. The hold keeps the node from
-//! starting the upgrade until the operator sends `Proceed`.
+//! with two settings: the Raft flag (`consistent_cluster_management`) and the hold
+//! (`consistent_cluster_management_hold`). The hold keeps the node from starting the upgrade until
+//! the operator sends `Proceed`.
 
 use super::{
     Action, Approval, Blocker, Halt, Journal, forming, gate,
@@ -79,7 +80,8 @@ fn halted(input: &PlanInput<'_>) -> Option<Plan> {
     let is_only_one = restart::flagged(input).count() == 1;
     let why = input.healthy(canary, view).err()?;
     // The pod's start time comes from a Kubernetes clock, which may be behind the operator's clock.
-    // So `deadlines.podReady` must also have passed since the operator restarted the pod.
+    // The pod would then seem older than it is. So also require that `deadlines.podReady` has
+    // passed on the operator's own clock since the restart.
     let had_time = |at| after(at, input.spec.deadlines.pod_ready.into()) <= input.now;
     let has_failed = (input.had_time(pod) && journal.last_restart_at.is_none_or(had_time))
         || matches!(pod.state, PodState::Broken(_));

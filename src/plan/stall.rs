@@ -1,7 +1,7 @@
 //! Reacts when the upgrade is stalled, which means that it has made no progress for
-//! `deadlines.noProgress`. The total duration of the run does not matter. An unknown node state
-//! counts as a stall immediately. So does a permanent loss of nodes, unless only a minority is lost
-//! during the upgrade.
+//! `deadlines.noProgress`. The total duration of the run does not matter. Two events count as a
+//! stall immediately: a node reports an unknown upgrade state, or nodes are permanently lost. The
+//! exception is the loss of a minority during the upgrade, for which the deadline still applies.
 //!
 //! The class of the stall decides what the operator may do. If nodes are permanently lost, the
 //! operator may remove them or begin a recovery. If a node was left in recovery mode, the operator
@@ -59,8 +59,8 @@ pub(super) fn answer(input: &PlanInput<'_>, plan: &mut Plan) {
     // A permanent loss is reported at once, because the operator has already waited for
     // `recovery.deadAfter`. The exception is the loss of a minority during the upgrade. It is
     // reported only after `deadlines.noProgress`, because the other nodes may still finish the
-    // upgrade. An unknown node state is reported at once, because a person has to upgrade the
-    // operator.
+    // upgrade. An upgrade state that this operator does not know is reported at once, because only
+    // a newer operator release can handle it.
     let is_at_once = match found {
         Some((StallClass::UnknownNodeState | StallClass::NodeLost | StallClass::QuorumLost, _)) => {
             true
@@ -98,8 +98,9 @@ fn report(input: &PlanInput<'_>, plan: &mut Plan, since: Timestamp, stalled_at: 
     }
 }
 
-/// Describes a stall of no known class by its first blocker. If there is no blocker, names the
-/// action that the operator keeps retrying, and the last error of that action, if any.
+/// Describes a stall that fits no known class, using the plan's first blocker. If there is no
+/// blocker, names the action that the operator keeps retrying, and the last error of that action,
+/// if any.
 fn unclassified(plan: &Plan) -> String {
     let planned = plan
         .actions
@@ -199,9 +200,9 @@ fn recover(input: &PlanInput<'_>, plan: &mut Plan, class: StallClass) {
     recovery::begin(input, plan, class);
 }
 
-/// Restarts one of these nodes in place, to end a stall. Chooses the first node that this run has
-/// not yet restarted for a stall. Does nothing unless all nodes serve clients, `spec.window` is
-/// open, and no earlier action can still take effect.
+/// Restarts one of these nodes in place, to end a stall. Each node is restarted for this purpose at
+/// most once per run; the first eligible node is chosen. Does nothing unless all nodes serve
+/// clients, `spec.window` is open, and no earlier action can still take effect.
 fn restart_once(input: &PlanInput<'_>, plan: &mut Plan, candidates: Vec<PodName>) {
     let all_serve =
         input.observed.nodes.iter().all(|(name, view)| input.healthy(name, view).is_ok());

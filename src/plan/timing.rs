@@ -18,8 +18,8 @@ pub(super) fn fresh<'a, T>(spec: &Group0UpgradeSpec, part: &'a Part<T>) -> Resul
     }
 }
 
-/// Returns how old a node's last status may be before the node no longer counts as answering. This
-/// is the pause between two requests, plus the time limit of one request.
+/// Returns how old a node's last status may be before the node no longer counts as answering. The
+/// limit is the polling interval plus the timeout of one status request.
 pub(super) fn answer_max(spec: &Group0UpgradeSpec) -> SignedDuration {
     let every = if spec.cluster_ref.moves_on_request() { POLL_DATABASE_EVERY } else { POLL_EVERY };
     signed(Duration::from(spec.deadlines.rpc).saturating_add(every))

@@ -118,8 +118,9 @@ pub fn of(
 ///
 /// `NetworkTopologyStrategy` spreads the replicas of a row over as many racks as possible. If there
 /// are at least as many racks as replicas, no rack has two replicas of a row. So a row loses at
-/// most one replica in each rack with lost nodes. If there are fewer racks, every rack has a
-/// replica of each row. So a row keeps at least one replica in each rack without lost nodes.
+/// most one replica in each rack with lost nodes. If there are fewer racks than replicas, every
+/// rack has a replica of each row. So a row keeps at least one replica in each rack without lost
+/// nodes.
 fn at_worst(
     members: &BTreeMap<Uuid, Location>,
     lost: &BTreeSet<Uuid>,

@@ -1,7 +1,8 @@
 //! Plans the manual recovery of group 0 in a ScyllaDB cluster that has permanently lost the
 //! majority of its voters. The plan is computed from the answers of the nodes and from the hosts
 //! that a person has declared lost. Making a plan changes nothing. If the procedure uses recovery
-//! mode, the plan can be made again at any time, and then marks the steps that are done.
+//! mode, the plan can be recomputed at any point of the recovery. The recomputed plan marks the
+//! steps that are already done.
 //!
 //! The *former group 0* is the one that has lost its majority. A survivor *forgets* this group by
 //! deleting the group's id and data. Only then can the survivor join the new group 0.
@@ -116,8 +117,8 @@ pub fn plan(situation: &Situation) -> Result<Plan, Vec<Refusal>> {
     })
 }
 
-/// Returns the distinct reasons why nodes cannot be read. The reason matters because, without a
-/// majority, a login may fail even on a node that is up.
+/// Returns the distinct reasons why nodes cannot be read. An unreadable node is not necessarily
+/// down: after the loss of a majority, a login may fail even on a running node.
 fn reasons(situation: &Situation) -> String {
     let failed = situation.nodes.iter().filter_map(|node| node.answer.as_ref().err());
     let reasons: BTreeSet<_> = failed.map(ToString::to_string).collect();
@@ -148,10 +149,10 @@ pub fn remaining_work(situation: &Situation, namespace: Option<&str>) -> Vec<Str
     });
     if let (true, Some(namespace), Some(Node { name, .. })) = (is_complete, namespace, lost) {
         lines.push(format!(
-            "Replace {name} next, unless its replacement is already starting. If another operator \
-             owns the StatefulSet, follow that operator's procedure. Otherwise run these commands. \
-             They delete the data of the lost node, and assume that the volume claim template is \
-             named 'data':"
+            "Unless a new node is already starting in {name}, replace that pod next. If another \
+             operator owns the StatefulSet, follow that operator's procedure. Otherwise run these \
+             commands. They delete the data of the lost node, and assume that the volume claim \
+             template is named 'data':"
         ));
         lines.extend(pods::replacement(namespace, name));
     }
@@ -163,9 +164,9 @@ pub fn is_irreversible(situation: &Situation) -> bool {
     survivors::of(situation).iter().any(|node| node.reached >= Reached::Forgot)
 }
 
-/// Returns a display name for each lost host. Uses the name of the host's node, if known. Otherwise
-/// uses the name of an unresponsive node whose host id is unknown. If there is no such node, uses
-/// the host's address.
+/// Returns a display name for each lost host. Uses the name of the node with that host id, if there
+/// is one. Otherwise assumes that the host ran on an unresponsive node whose host id is unknown,
+/// and uses that node's name. The last resort is the host's address.
 fn names_of_the_lost(situation: &Situation, lost: &BTreeMap<Uuid, String>) -> Vec<String> {
     let silent = || situation.nodes.iter().filter(|node| node.answer.is_err());
     let mut unnamed = silent().filter(|node| node.host_id.is_none()).map(|node| node.name.clone());

@@ -4,15 +4,16 @@
 use std::net::IpAddr;
 use uuid::Uuid;
 
-/// Whether the name of a node is the name of a pod. A node without a known pod is named by its
-/// address or its host id.
+/// Whether this node name is a pod name. If a node's pod is unknown, the node is named by its IP
+/// address or its host id instead.
 pub fn is_pod(name: &str) -> bool {
     name.parse::<IpAddr>().is_err() && name.parse::<Uuid>().is_err()
 }
 
 /// Returns the command that creates a NetworkPolicy to block all traffic to and from a pod. The
-/// policy has no effect without a network plugin that enforces such policies. The JSON comes last
-/// and contains spaces, so a terminal can wrap the command there without breaking it.
+/// policy has no effect without a network plugin that enforces such policies. The JSON is the last
+/// part of the command and contains spaces. The command still works if a terminal wraps the line at
+/// those spaces.
 pub fn isolation(namespace: &str, pod: &str) -> String {
     let kind = r#""apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy""#;
     let pods = format!(r#"{{"matchLabels": {{"statefulset.kubernetes.io/pod-name": "{pod}"}}}}"#);

@@ -57,14 +57,14 @@ impl Refusal {
     }
 }
 
-/// Returns a refusal for each kind of pod that must not be restarted. Kubernetes would recreate
-/// `outdated` pods from another template, and would not recreate `blocked` pods.
+/// Returns a refusal for each kind of pod that must not be restarted. Kubernetes would recreate the
+/// `outdated` pods from a changed template. It would not recreate the `blocked` pods at all.
 pub fn of_pods(outdated: Vec<String>, blocked: Vec<String>) -> Vec<Refusal> {
     let outdated_message = "The template of the StatefulSet has changed since the pod was created, \
                             so a restart would also change its release or settings. Undo that \
                             change first (kubectl rollout undo statefulset NAME).";
     let blocked_message = "Kubernetes would not recreate the pod, because a pod with a lower \
-                           number is lost and the StatefulSet has podManagementPolicy \
+                           ordinal is lost and the StatefulSet has podManagementPolicy \
                            OrderedReady. Recreate the StatefulSet with podManagementPolicy \
                            Parallel (kubectl delete statefulset NAME --cascade=orphan keeps the \
                            pods).";
@@ -81,8 +81,8 @@ pub fn of_pods(outdated: Vec<String>, blocked: Vec<String>) -> Vec<Refusal> {
 /// How nodes return from recovery mode to their group 0.
 const WAY_BACK: &str = "These nodes are in recovery mode, or will enter it at their next start. If \
                         the cluster has never finished moving its schema to Raft, follow \
-                        ScyllaDB's manual. Otherwise, to take them back to their group 0, run on \
-                        each of them: UPDATE system.scylla_local SET value = \
+                        ScyllaDB's manual. Otherwise, to return them to their group 0, run this \
+                        statement on each node: UPDATE system.scylla_local SET value = \
                         'use_post_raft_procedures' WHERE key = 'group0_upgrade_state' IF value = \
                         'recovery'; then restart them, one after the other.";
 
@@ -173,10 +173,11 @@ impl Judge<'_> {
             let why = reasons(self.situation);
             let why = if why.is_empty() { why } else { format!(" ({why})") };
             let message = format!(
-                "These members do not answer{why}, and may be alive. Start them: a majority of \
-                 voters is all that group 0 needs. Declare them lost only if their disks or \
-                 machines are permanently gone. To do so, add their host ids to --lost, or to \
-                 spec.recovery.confirmDead in the Group0Upgrade: {}",
+                "These members do not answer{why}, but they may be alive or able to restart. Try \
+                 to bring them back: group 0 works again as soon as a majority of its voters is \
+                 up. Declare them lost only if their disks or machines are permanently gone. To do \
+                 so, add their host ids to --lost, or to spec.recovery.confirmDead in the \
+                 Group0Upgrade: {}",
                 ids.join(",")
             );
             let nodes = silent.iter().map(name).collect();
@@ -199,10 +200,11 @@ impl Judge<'_> {
         if self.situation.none_lost && has_one_group {
             return Ok(Procedure::LeaveRecovery);
         }
-        let message = "The node is in recovery mode, is about to enter it, or has just left it, \
-                       although every member answers. If a recovery is under way, repeat this \
-                       command with the same --lost as before. If no node was lost, and recovery \
-                       mode was requested by mistake, repeat this command with --lost none.";
+        let message = "Every member answers, but this node is in recovery mode, is about to enter \
+                       it, or has just left it. If a recovery is under way, repeat this command \
+                       with the --lost value that you used to start it. If no node was lost, and \
+                       recovery mode was requested by mistake, repeat this command with --lost \
+                       none.";
         refuse(Code::AlreadyBegun, begun, message)
     }
 
@@ -266,12 +268,12 @@ impl Judge<'_> {
         (!alive.is_empty()).then(|| Refusal::new(Code::LostNodeAlive, alive, message))
     }
 
-    /// Refuses a recovery while group 0 has a majority of voters, or can have one again. There is
-    /// one exception: if a member is lost while the schema or the topology is moving to Raft, that
-    /// move is stuck until a recovery.
+    /// Refuses a recovery if a majority of the voters of group 0 is up or can come back. There is
+    /// one exception: a recovery is allowed while the schema or the topology is moving to Raft. A
+    /// lost member blocks such a move, and only a recovery can unblock it.
     ///
-    /// If some members neither answer nor are declared lost, only the voters that answer count:
-    /// nobody knows whether the others can return.
+    /// Some members may be unresponsive without being declared lost. Nobody knows whether they can
+    /// come back, so in that case only the answering voters are counted.
     fn majority(&self, is_known: bool) -> Option<Refusal> {
         let lost = &self.situation.lost;
         let entered =
@@ -310,22 +312,22 @@ impl Judge<'_> {
         })
     }
 
-    /// Refuses to go on if all survivors are in recovery mode although only a minority is lost. In
-    /// this mode no node reports which members are voters, so all members count towards the
-    /// majority.
+    /// Refuses to continue if all survivors are in recovery mode although only a minority is lost.
+    /// A node in recovery mode does not report the voters, so every member is counted as a voter
+    /// here.
     fn entered_with_majority(&self) -> Option<Refusal> {
         let is_majority = self.survivors.len() > self.situation.lost.len();
         (is_majority && !self.has_forgotten()).then(|| {
             let message =
-                format!("These nodes are a majority, so no recovery is needed. {WAY_BACK}");
+                format!("The survivors form a majority, so no recovery is needed. {WAY_BACK}");
             Refusal::new(Code::AlreadyBegun, names(self.survivors), message)
         })
     }
 
-    /// Refuses to continue if a host was lost after a survivor had left recovery mode. To remove
-    /// that host, the survivor must be put back into recovery mode, which takes a restart. A person
-    /// must do this, because the node's answers do not show whether it has restarted since the
-    /// state `recovery` was stored.
+    /// Refuses to continue if a host was lost after a survivor had left recovery mode. Before that
+    /// host can be removed, the survivor must store the `recovery` state again and then restart. A
+    /// person must do this, because the survivor's answers do not show whether that restart has
+    /// happened.
     fn left_too_early(&self) -> Option<Refusal> {
         let is_lost = |member: &Member| {
             member.host_id.is_some_and(|host| self.situation.lost.contains(&host))
@@ -334,10 +336,10 @@ impl Judge<'_> {
             node.reached == Reached::Left && node.facts.members.iter().any(is_lost)
         };
         let message = "A lost host is still a member, but this node has already left recovery \
-                       mode. Put the node back into recovery mode. Run on it: UPDATE \
-                       system.scylla_local SET value = 'recovery' WHERE key = \
-                       'group0_upgrade_state' IF value = null; then restart it, and continue the \
-                       recovery.";
+                       mode. To put the node back into recovery mode, run this statement on it: \
+                       UPDATE system.scylla_local SET value = 'recovery' WHERE key = \
+                       'group0_upgrade_state' IF value = null; then restart the node, and continue \
+                       the recovery.";
         self.if_any(Code::AlreadyBegun, has_left, message)
     }
 
@@ -422,16 +424,16 @@ impl Judge<'_> {
         Ok(Procedure::RecoveryState)
     }
 
-    /// Refuses to choose a recovery leader unless every survivor reports its commit index. If a
-    /// survivor reports no index, a recovery may already be under way and have deleted the
-    /// survivor's group 0 data. The leader of that recovery must not change.
+    /// Refuses to choose a recovery leader unless every survivor reports its commit index. A
+    /// missing index may mean that a recovery is already under way and has deleted that survivor's
+    /// group 0 data. The leader of that recovery must not change.
     fn leader_can_be_chosen(&self) -> Option<Refusal> {
         let is_unknown = |node: &Survivor<'_>| {
             node.facts.group.is_none_or(|group| !node.details.committed.contains_key(&group))
         };
-        let message = "The node does not report its commit index of group 0, so no leader can be \
-                       chosen. If a recovery is under way, continue with the plan that was printed \
-                       earlier, because the recovery leader must not change.";
+        let message = "The node does not report its group 0 commit index, so no recovery leader \
+                       can be chosen. If a recovery is under way, continue with the plan that was \
+                       printed earlier, because the recovery leader must not change.";
         self.if_any(Code::AlreadyBegun, is_unknown, message)
     }
 
@@ -455,8 +457,9 @@ impl Judge<'_> {
             }
             _ => {
                 let message = format!(
-                    "The survivors run different releases: {}. A restart must not change the \
-                     release in the middle of a recovery: install the same release on all of them.",
+                    "The survivors run different releases: {}. Install the same release on all of \
+                     them first, because a restart during the recovery must not change a node's \
+                     release.",
                     versions.into_iter().collect::<Vec<_>>().join(", ")
                 );
                 Err(Refusal::new(Code::MixedReleases, vec![], message))

@@ -10,9 +10,9 @@ use crate::readiness::{
 /// The role whose password ScyllaDB reads with consistency level QUORUM.
 const DEFAULT_SUPERUSER: &str = "cassandra";
 
-/// The statements that check whether a later recovery would be possible. The first one tests
-/// whether the CQL role may write to the keyspace `system`: if not, the node refuses the statement.
-/// The statement never changes anything, because it uses a key that exists on no node.
+/// The statements that check whether a later recovery would be possible. The first statement is a
+/// write to the keyspace `system`, which the node refuses if the CQL role lacks the permission.
+/// This write never changes anything, because its key exists on no node.
 pub const QUESTIONS: [Question; 2] = [
     question(
         Table::Permission,
@@ -49,16 +49,16 @@ impl Rehearsal {
         let release = facts.version.parse::<Release>();
         if has_tablets && release.is_ok_and(|release| release < RECOVERY_LEADER_FROM) {
             return Some(
-                "some tables use tablets, and releases before 2025.2 cannot recover them: keep a \
-                 backup"
+                "some tables use tablets, and releases before 2025.2 cannot recover a cluster with \
+                 tablets: keep a backup"
                     .into(),
             );
         }
         let is_local = facts.topology == Progress::Raft;
         match &self.role {
             Some(role) if !is_local && role == DEFAULT_SUPERUSER => Some(format!(
-                "the role {role} cannot log in without a majority: use another role with SELECT \
-                 and MODIFY on the keyspace system"
+                "the role {role} cannot log in without a majority of the nodes: use another role \
+                 with SELECT and MODIFY on the keyspace system"
             )),
             Some(_) if !is_local => copies(facts),
             _ => None,
@@ -67,9 +67,9 @@ impl Rehearsal {
 }
 
 /// Returns a warning with its remedy if the keyspace `system_auth` has too few replicas. Until the
-/// topology is on Raft, a login needs one live replica of its role in this keyspace. Group 0 loses
-/// its majority when half of the nodes, rounded up, are lost. To survive that, the keyspace needs
-/// more replicas than this number, or a replica on every node.
+/// topology is on Raft, a login reads its role from this keyspace and needs one live replica. Group
+/// 0 loses its majority when half of the nodes, rounded up, are lost. For logins to survive such a
+/// loss, the keyspace needs more replicas than there are lost nodes, or a replica on every node.
 fn copies(facts: &Facts) -> Option<String> {
     let nodes = facts.peers.len() + 1;
     let lost = nodes.div_ceil(2);
@@ -86,8 +86,9 @@ fn copies(facts: &Facts) -> Option<String> {
         .iter()
         .find(|(place, copies)| **copies < in_place(place.as_str()).min(lost + 1))?;
     Some(format!(
-        "logins may fail without a majority, because system_auth has {} replicas ({}). Increase the \
-         number to {} with ALTER KEYSPACE system_auth, and repair this keyspace",
+        "logins may fail without a majority of the nodes, because system_auth has {} replicas \
+         ({}). Increase its replication factor to {} with ALTER KEYSPACE system_auth, and repair \
+         this keyspace",
         short.1,
         short.0,
         in_place(short.0).min(lost + 1)

@@ -2,8 +2,9 @@
 //!
 //! Most writes are conditional, so they do nothing if they are sent too late or twice. Two writes
 //! lack this protection. The write that empties a table has no condition. The write that stores the
-//! state `recovery` has a condition, but that condition is true again once the node has recovered.
-//! For this reason a plan names the group 0 for which it is valid.
+//! `recovery` state has a condition, but that condition becomes true again after the node has
+//! recovered. Either write would harm a recovered node. To detect such a node, each recovery plan
+//! records the id of the group 0 that it replaces.
 
 use super::{
     Procedure,
@@ -133,10 +134,10 @@ fn isolate(lost: &[String], has_begun: bool) -> Step {
     let order = |name: &String| Order { done: has_begun, ..Order::new(name, Request::Isolate) };
     Step::new(
         "Keep the lost nodes out",
-        "If a lost node returned later, clients that reach it would read and write its old data. \
-         Leave its disk or PersistentVolumeClaim as it is, so that no new node starts in its place \
-         yet. If you isolate a pod with a NetworkPolicy, check that no other policy allows its \
-         traffic: such traffic is not blocked.",
+        "If a lost node came back, clients could read and write its old data. Leave its disk or \
+         PersistentVolumeClaim as it is, so that no new node starts in its place yet. A \
+         NetworkPolicy cannot block traffic that another policy allows. If you isolate a pod that \
+         way, check the other policies.",
         lost.iter().map(order).collect(),
     )
 }
@@ -197,8 +198,8 @@ pub(super) fn recovery_state(
         Step::new(
             "Restart the survivors, one after the other",
             "Each survivor then runs in recovery mode: its log says RECOVERY. To cancel the \
-             recovery instead, run this on every survivor and restart it: UPDATE \
-             system.scylla_local SET value = 'use_post_raft_procedures' WHERE key = \
+             recovery instead, run this statement on every survivor and then restart the survivor: \
+             UPDATE system.scylla_local SET value = 'use_post_raft_procedures' WHERE key = \
              'group0_upgrade_state' IF value = 'recovery'.",
             restart(survivors, Reached::InRecovery, &Task::EnterRecovery),
         ),
@@ -213,13 +214,13 @@ pub(super) fn recovery_state(
         .irreversible(),
         Step::new(
             "Compare the schema versions",
-            "All survivors must report the same version. If the versions differ for more than a \
-             minute, restart the survivors once more.",
+            "All survivors must report the same schema version. If the versions differ for more \
+             than a minute, restart the survivors once more.",
             comparison,
         ),
         Step::new(
             "Leave recovery on every survivor",
-            "Do this on all of them: a node that stays in recovery mode never joins the new \
+            "Do this on every survivor: a node that stays in recovery mode never joins the new \
              group 0.",
             write(survivors, Reached::Left, Write::LeaveRecovery),
         )
@@ -249,8 +250,8 @@ pub(super) fn recovery_leader(
     let order = |node: &Survivor<'_>, request| Order::new(node.name, request);
     let setting = format!("recovery_leader: {}", leader.facts.host_id);
     let chosen = format!(
-        "The leader is {}, which has the largest commit index of group 0 now. Print this plan \
-         again after the restarts of step 2, because the choice of leader may change.",
+        "The recovery leader is {}, which currently has the highest group 0 commit index. Print \
+         this plan again after the restarts of step 2, because the choice of leader may change.",
         leader.name
     );
     let removal = format!(
@@ -262,8 +263,8 @@ pub(super) fn recovery_leader(
         isolate(names, false),
         Step::new(
             "Restart the survivors, one after the other",
-            "A node reports its exact commit index of group 0 only after a restart. The leader is \
-             chosen by this index.",
+            "A node reports its exact group 0 commit index only after a restart. The survivor with \
+             the highest index will lead the recovery.",
             survivors.iter().map(|node| order(node, Request::Restart)).collect(),
         ),
         Step::new(
@@ -281,15 +282,15 @@ pub(super) fn recovery_leader(
         .irreversible(),
         Step::new(
             "Restart the survivors, the leader first",
-            "The leader creates the new group 0 with the schema and topology that it has. The \
-             others join it.",
+            "The leader creates the new group 0 from its own schema and topology. The other \
+             survivors join that group.",
             leader_first().map(|node| order(node, Request::Restart)).collect(),
         )
         .irreversible(),
         Step::new("Remove the lost nodes from the cluster", &removal, remove(survivors, lost))
             .irreversible(),
         Step::new(
-            "Remove the setting from scylla.yaml on every survivor",
+            "Remove recovery_leader from scylla.yaml on every survivor",
             "The change takes effect at the next start of each node.",
             survivors
                 .iter()
@@ -307,7 +308,7 @@ pub(super) fn leave_recovery(survivors: &[Survivor<'_>]) -> Vec<Step> {
                 'group0_upgrade_state' IF value = 'recovery'";
     vec![
         Step::new(
-            "Withdraw the order to enter recovery mode",
+            "Withdraw the request to enter recovery mode",
             "Every node still belongs to its group 0. Only schema changes that were made in \
              recovery mode are lost.",
             survivors
@@ -356,8 +357,8 @@ pub(super) fn afterwards(
         if !on_raft && copies <= lost {
             left.push(
                 "Check the roles at once (`LIST ROLES`): a role is gone if all its replicas were \
-                 lost. If the role cassandra was lost, it is back as a superuser with the password \
-                 cassandra: change that password."
+                 lost. If the role cassandra was lost, ScyllaDB has recreated it as a superuser \
+                 with the password cassandra: change that password."
                     .into(),
             );
         }

@@ -67,7 +67,9 @@ fn step(number: usize, step: &Step, namespace: &str) -> Vec<String> {
 fn request(order: &Order) -> String {
     let what = match &order.request {
         Request::Isolate => {
-            "cut this node off and test the isolation, or make sure that its machine is off".into()
+            "cut this node off from the network and test that it is unreachable, or make sure that \
+             its machine is off"
+                .into()
         }
         Request::Cql(statements) => statements.join("; "),
         Request::Post(path) => format!("POST {path}"),

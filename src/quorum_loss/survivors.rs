@@ -24,8 +24,8 @@ pub fn suggest_recovery(facts: &Facts) -> bool {
         || facts.members.iter().any(|member| !member.up)
 }
 
-/// Returns the statement that shows whether any table uses tablets. If the release lacks
-/// `system.tablets`, no table does.
+/// Returns the statement that shows whether any table uses tablets. On a release without
+/// `system.tablets`, no table uses tablets.
 pub const fn tablets() -> Question {
     question(Table::Tablets, "SELECT table_id FROM system.tablets LIMIT 1", true)
 }

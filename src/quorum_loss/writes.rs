@@ -5,9 +5,9 @@ use crate::readiness::facts::{Facts, Progress};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-/// The tables with data of group 0, each with the key of its only partition. They are emptied with
-/// `DELETE`, which changes only one node. ScyllaDB 6.0 would send a `TRUNCATE` to all nodes,
-/// including those that have already recovered.
+/// The tables that hold group 0 data, each with the key of its only partition. They are emptied
+/// with `DELETE`, which affects only the node that receives the statement. ScyllaDB 6.0 would send
+/// a `TRUNCATE` to all nodes, including those that have already recovered.
 const PARTITIONS: [(&str, &str); 3] =
     [("topology", "topology"), ("discovery", "peers"), ("group0_history", "history")];
 

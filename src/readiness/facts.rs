@@ -161,7 +161,8 @@ pub struct Facts {
     /// How far the topology has moved.
     pub topology: Progress,
     /// How far the topology has moved to Raft, according to the node's tables. The field `topology`
-    /// has the same value, except in recovery mode, in which a node ignores these tables.
+    /// normally has the same value. The two can differ in recovery mode, because the node then
+    /// ignores these tables.
     pub stored_topology: Progress,
     /// How far roles and permissions have moved.
     pub auth: Progress,

@@ -1,7 +1,7 @@
 //! Decides which hosts are permanently lost. Two conditions must hold. First, the host has not
-//! answered for `recovery.deadAfter`, and no peer has seen it up in this time. Second, Kubernetes
-//! proves the loss, or a person has declared it. No proof is needed for a learner that was lost
-//! while it was joining, because it has no data.
+//! answered for `recovery.deadAfter`, and no peer has seen it up in this time. Second, either
+//! Kubernetes objects prove the loss, or a person has declared the host lost. The second condition
+//! does not apply to a learner that was lost while joining, because such a host has no data.
 
 use super::DeadHost;
 use crate::{
@@ -25,8 +25,9 @@ pub(in crate::plan) struct Liveness<'a> {
     pub removed: &'a BTreeSet<HostId>,
 }
 
-/// Updates the journal's records of unresponsive hosts. Since the last reconcile, a new host may
-/// have started in the pod of a former host. `moved` maps each such former host to its pod.
+/// Updates the journal's records of unresponsive hosts. `moved` contains the hosts whose pods have
+/// begun to answer with a different host id since the last reconcile. It maps each of these hosts
+/// to its former pod.
 pub(in crate::plan) fn update(
     liveness: &Liveness<'_>,
     journal: &mut Journal,
@@ -92,8 +93,8 @@ fn update_evidence(
     };
 }
 
-/// Returns what the pod proves to be lost: the host's volume or the host's Kubernetes node. Returns
-/// `None` if the pod proves neither.
+/// Returns the kind of loss that this pod is evidence of: the loss of the host's volume, or the
+/// loss of the host's Kubernetes node. Returns `None` if the pod shows neither.
 ///
 /// If another host now runs in the pod, the pod proves nothing about this host. If the pod was
 /// recreated after the host last answered, it may have moved to a different Kubernetes node. The
@@ -269,10 +270,10 @@ impl<'a> Liveness<'a> {
         })
     }
 
-    /// Whether it is certain that this host has no pod. If the journal knows the host's last pod,
-    /// this is certain once another host has answered in that pod. Otherwise it is certain only if
-    /// every pod is known to belong to another host. A pod that has never answered could still be
-    /// this host's.
+    /// Whether it is certain that this host has no pod. If the journal records the host's last pod,
+    /// another host must have answered from that pod. If the journal records no pod, every pod must
+    /// be known to belong to another host. A pod that has never answered could still belong to this
+    /// host.
     fn has_no_pod(&self, host: HostId, record: &UnresponsiveHost) -> bool {
         match &record.pod {
             Some(pod) => self.journal.node(pod).host != Some(host),
@@ -300,8 +301,8 @@ impl<'a> Liveness<'a> {
         let Some((record, since)) = record else { return "other nodes see it up".into() };
         if record.evidence.is_some() || self.is_declared(host) {
             return format!(
-                "it has been unresponsive for {} s, and spec.recovery.deadAfter requires {} s; \
-                 wait for the remaining time, or start this host again",
+                "it has been unresponsive for only {} s, but spec.recovery.deadAfter requires {} \
+                 s; wait for the remaining time, or start this host again",
                 self.now.duration_since(since).as_secs(),
                 self.dead_after().as_secs()
             );
@@ -315,9 +316,9 @@ impl<'a> Liveness<'a> {
                     .into()
             }
             Some(KubernetesNode::Deleted) => {
-                "its Node object was deleted, which does not prove that its containers have ended; \
-                 start this host again, or add it to spec.recovery.confirmDead if it can never \
-                 come back"
+                "the Node object of its Kubernetes node was deleted, but its containers may still \
+                 be running; start this host again, or add it to spec.recovery.confirmDead if it \
+                 can never come back"
                     .into()
             }
             Some(_) => "nothing proves that its volume or its Kubernetes node is lost; start this \

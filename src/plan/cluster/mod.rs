@@ -1,7 +1,7 @@
 //! Computes facts about the cluster: which hosts are members, which of them vote, and which are
 //! lost. Each reconcile computes these facts once, after it has updated the journal. The safety
-//! checks, the diagnosis and the recovery only read them. The audit computes such facts again by
-//! its own rules, to find mistakes made here.
+//! checks, the diagnosis and the recovery only read them. The [`audit`](super::audit) module
+//! computes such facts independently, to catch mistakes in this module.
 
 mod liveness;
 mod quorum;
@@ -27,9 +27,9 @@ pub(super) struct Cluster {
     pub dead: Vec<DeadHost>,
     /// Learners that were lost while they joined. They have no data yet.
     pub orphaned_learners: Vec<DeadHost>,
-    /// Members that have no pod: every pod answers with another host id, and no peer sees the
-    /// member up. Empty while any pod does not answer, because the member could be running in that
-    /// pod.
+    /// Members that have no pod. A member is listed if no pod answers with its host id and no peer
+    /// sees it up. The set is empty unless all pods answer, because a member could be running in an
+    /// unresponsive pod.
     pub missing: BTreeSet<HostId>,
     /// Members that have been unresponsive for `recovery.deadAfter`, and whose loss is neither
     /// proven nor declared by a person.
@@ -88,7 +88,7 @@ impl Cluster {
     }
 
     /// Whether group 0 works, which means that a majority of its voters answer and have completed
-    /// the upgrade. Such a group commits entries without the other members.
+    /// the upgrade. Such a group can commit log entries even if all its other members are down.
     pub fn has_working_group(&self) -> bool {
         self.quorum.as_ref().is_some_and(Quorum::is_working)
     }

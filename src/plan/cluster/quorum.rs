@@ -1,6 +1,7 @@
 //! Counts how many voters of group 0 answer. The planner and the status use this module to decide
-//! whether those voters form a majority. The audit counts again by its own rules. For ScyllaDB
-//! clusters, [`crate::readiness`] and [`crate::quorum_loss`] count the voters.
+//! whether those voters form a majority. The audit, which double-checks each plan, counts the
+//! voters independently. For ScyllaDB clusters, [`crate::readiness`] and [`crate::quorum_loss`] do
+//! the counting instead.
 
 use crate::observe::{HostId, ObservedNode, UpgradeState};
 use std::collections::BTreeSet;

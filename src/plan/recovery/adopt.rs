@@ -5,15 +5,15 @@
 use super::super::{Recovery, StallClass, input::PlanInput};
 use crate::observe::{PlanState, StoredPlan};
 
-/// Returns the recovery plan to adopt from the nodes, if there is one. Of the plans that the nodes
-/// have begun, this is the one with the highest number. Its number must be higher than that of the
-/// plan in the journal. A plan that a node has withdrawn is ignored, unless another node has
-/// already begun to delete its old group under that plan.
+/// Returns the recovery plan to adopt from the nodes, if there is one. Recovery plans are numbered.
+/// The result is the highest-numbered plan that the nodes have begun, provided that it is newer
+/// than the plan in the journal. A plan that one node has withdrawn is ignored, unless another node
+/// is already deleting its old group 0 as part of that plan.
 ///
-/// A plan counts as begun once a node has enabled the plan's fence (the node then ignores the
-/// excluded hosts). If a node has already deleted its old group under an earlier plan, the recovery
-/// can no longer be withdrawn. In that case a plan counts as begun as soon as a node has stored it.
-/// The text of the plan is copied without being parsed.
+/// Normally, a plan counts as begun when a node has enabled its fence, that is, has started to
+/// ignore the hosts that the plan excludes. But if a node has already deleted its old group 0 for
+/// an earlier plan, the recovery cannot be undone. A plan then counts as begun as soon as a node
+/// has stored it. The text of the plan is copied without being parsed.
 pub(super) fn from_nodes(input: &PlanInput<'_>) -> Option<Recovery> {
     let evidence = || {
         input

@@ -13,7 +13,8 @@ pub(super) fn missing(input: &PlanInput<'_>, recovery: &Recovery) -> Vec<Blocker
 
 /// Returns a blocker if this recovery plan still needs approval. Mode `Automatic` needs no approval
 /// if the loss of every excluded host is proven. There is one exception: a person must approve the
-/// plan if the previous plan's donor was lost. The donor is the survivor whose Raft log is kept.
+/// plan if an earlier plan had chosen a survivor as the source of the schema, and that survivor was
+/// then lost.
 pub(super) fn approval(input: &PlanInput<'_>, recovery: &Recovery) -> Option<Blocker> {
     let spec = &input.spec.recovery;
     let (hash, approved) = (plan_hash(&recovery.plan), spec.approved_plan_hash.as_ref());
@@ -30,8 +31,8 @@ pub(super) fn approval(input: &PlanInput<'_>, recovery: &Recovery) -> Option<Blo
         not_automatic: is_automatic.then_some(if recovery.needs_human {
             "the survivor that was chosen as the source of the schema is lost"
         } else {
-            "not every loss is proven by a lost volume or by a Kubernetes node that is out of \
-             service"
+            "the loss of at least one host is not proven (proof is a lost volume or an \
+             out-of-service Kubernetes node)"
         }),
     };
     is_missing.then(|| Blocker::AwaitingApproval { of: plan() })

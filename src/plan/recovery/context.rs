@@ -93,8 +93,8 @@ impl<'a> StepContext<'a> {
     }
 
     /// Whether the node reports the upgrade state `recovery`. A node reports this state as soon as
-    /// it is ordered to enter recovery mode. If the order is withdrawn, the node reports the state
-    /// until its next restart.
+    /// it is asked to enter recovery mode. Even if that request is withdrawn, the node keeps
+    /// reporting the state until its next restart.
     pub fn reports_recovery(member: &Member<'_>) -> bool {
         member.node.state == Ok(UpgradeState::Recovery)
     }
@@ -115,9 +115,9 @@ impl<'a> StepContext<'a> {
         members.iter().map(request_step).collect()
     }
 
-    /// Plans an in-place restart of the first of these survivors. The restart requires that all
-    /// survivors answer, and that each sees the current process of every other survivor as up. If
-    /// these conditions are not met, returns the blockers.
+    /// Plans an in-place restart of the first of these survivors. Before the restart, all survivors
+    /// must answer, see each other up, and have noticed each other's latest restart. If these
+    /// conditions are not met, returns the blockers.
     pub fn restart_one(&self, mut members: Vec<Member<'_>>) -> Option<Missing> {
         members.sort_by_key(|member| (member.name.rack, Reverse(member.name.ordinal)));
         let first = members.first()?;

@@ -95,8 +95,8 @@ pub(super) fn foreign_group<'a>(members: impl Iterator<Item = &'a Member<'a>>) -
     Some(Blocker::ForeignGroup { node: node.clone(), other: other.clone() })
 }
 
-/// Returns the blocker for a member that neither answers nor counts as lost. No recovery plan can
-/// be made while there is such a member.
+/// Returns the blocker for a member that does not answer but does not count as lost either. No
+/// recovery plan can be made while there is such a member.
 fn unknown(input: &PlanInput<'_>, host: HostId) -> Blocker {
     let record = input.journal.unresponsive.get(&host);
     let pod = record.and_then(|record| record.pod.as_ref()).or_else(|| input.journal.pod_of(host));

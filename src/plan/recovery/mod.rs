@@ -1,8 +1,8 @@
-//! Recovers a cluster if group 0 needs nodes that are permanently lost. A recovery plan is made,
-//! approved, carried out step by step, and verified.
+//! Recovers a cluster whose group 0 cannot work because nodes are permanently lost. A recovery plan
+//! is made, approved, carried out step by step, and verified.
 //!
-//! Each reconcile checks the steps in their order, and continues with the first one that is not
-//! complete on every survivor. So any operator can continue where another one stopped.
+//! Each reconcile checks the steps in sequence, and works on the first step that some survivor has
+//! not completed. This lets a new operator process continue where the previous one stopped.
 //!
 //! [`freeze`] decides which hosts survive and which are excluded. [`approval`] decides whether a
 //! person must approve the plan. [`steps`] defines the steps. [`withdraw`] withdraws a plan before
@@ -55,7 +55,7 @@ fn by_plan(input: &PlanInput<'_>) -> Option<Plan> {
 }
 
 /// Begins a recovery after the loss of hosts. Adds a recovery plan to the journal. If safety checks
-/// forbid a recovery, reports a blocker for each of them instead. No node receives an order yet.
+/// forbid a recovery, reports a blocker for each of them instead. Nothing is sent to the nodes yet.
 pub(super) fn begin(input: &PlanInput<'_>, plan: &mut Plan, trigger: StallClass) {
     match freeze::plan(input, trigger) {
         Ok(recovery) => {

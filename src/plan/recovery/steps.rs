@@ -99,7 +99,7 @@ fn approve(context: &mut StepContext<'_>) -> Option<Missing> {
     )
 }
 
-/// Makes the survivors ignore the excluded hosts, which is called the fence. This takes two phases:
+/// Sets up the fence, which makes the survivors ignore the excluded hosts. This takes two phases:
 /// first all survivors store the recovery plan, and only then do they enable the fence.
 fn fence(context: &mut StepContext<'_>) -> Option<Missing> {
     let unprepared = context
@@ -133,9 +133,9 @@ fn enter(context: &mut StepContext<'_>) -> Option<Missing> {
         .or_else(|| context.restart_one(outside))
 }
 
-/// Chooses the survivor with the longest log (the donor), and merges the schema of that log into
-/// all survivors. The donor is chosen only once. The choice is made in recovery mode, because the
-/// logs cannot grow in that mode.
+/// Chooses the survivor with the longest log (the donor), and has every survivor merge the schema
+/// from that log into its own schema. The donor is chosen only once. The choice is made in recovery
+/// mode, because the logs cannot grow in that mode.
 fn roll_forward(context: &mut StepContext<'_>) -> Option<Missing> {
     if context.recovery.reset_at.is_some() {
         return None;
@@ -198,8 +198,8 @@ fn missing_entries(context: &StepContext<'_>, longest: &Member<'_>) -> Option<Bl
         .then_some(Blocker::DonorBehindKnownCommit { donor, index: evidence.last.index, commit })
 }
 
-/// Orders every survivor to delete its old group. The recovery passes its point of no return when
-/// the journal stores the intent of the first such order.
+/// Asks every survivor to delete its old group 0. The recovery passes its point of no return when
+/// the operator records the first such request in the journal, just before sending it.
 fn reset(context: &mut StepContext<'_>) -> Option<Missing> {
     let not_reset = context.without(|member| context.has_reset(member));
     if not_reset.is_empty() && (context.absent.is_empty() || context.recovery.leaving_at.is_some())
@@ -325,10 +325,10 @@ fn answers(input: &PlanInput<'_>, pod: &PodName) -> bool {
     input.observed.nodes.get(pod).is_some_and(|view| input.fresh(&view.node).is_ok())
 }
 
-/// Returns the pods whose host id is unknown. If the pod of an excluded host is unknown, that host
-/// may have run in one of them. The result is empty if the pods of all excluded hosts are known. It
-/// is also empty while any member does not answer, because one of these pods could hold that
-/// member's volume.
+/// Returns the unresponsive pods whose host id is unknown. An excluded host without a recorded pod
+/// may have run in one of them. The result is empty if every excluded host has a recorded pod. It
+/// is also empty unless all members answer, because such a pod could hold the volume of an
+/// unresponsive member.
 fn pods_without_known_host<'a>(context: &StepContext<'a>) -> impl Iterator<Item = &'a PodName> {
     let input = context.input;
     let has_unknown_pod =

@@ -1,5 +1,6 @@
-//! Handles a recovery plan that cannot be finished. There are three reasons: a survivor was lost,
-//! an excluded host is alive, or a node has stored a plan that this `Group0Upgrade` does not have.
+//! Handles a recovery plan that cannot be finished. This happens if a survivor was lost or an
+//! excluded host is alive. It also happens if a node has stored a recovery plan that is not in the
+//! journal.
 
 use super::{
     super::{Blocker, Donor, Recovery, ReplanEvent, ReplanReason, health::Member, input::Plan},
@@ -70,8 +71,8 @@ fn lost_survivor(context: &StepContext<'_>) -> Option<ReplanReason> {
         Some(donor) => (
             ReplanEvent::DonorLost,
             format!(
-                "{} {was_lost}, and that plan had chosen it as the source of the schema: a new \
-                 recovery plan chooses another survivor, and a person must approve the new plan",
+                "{} {was_lost}, and it was that plan's source of the schema: a new recovery plan \
+                 chooses another survivor, and a person must approve the new plan",
                 donor.name
             ),
         ),
@@ -91,8 +92,8 @@ fn returned_host(context: &StepContext<'_>) -> Option<ReplanReason> {
     let alive = withdraw::alive(context.input, recovery)
         .filter(|_| recovery.forward_only && recovery.reset_at.is_none())?;
     let text = format!(
-        "{} (host {alive}), which recovery plan {} removes, is alive: a new recovery plan counts \
-         it as a survivor and needs its own approval",
+        "{} (host {alive}) is alive, although recovery plan {} excludes it as lost: a new recovery \
+         plan counts this host as a survivor and needs its own approval",
         recovery.name_of(alive),
         recovery.plan.number
     );

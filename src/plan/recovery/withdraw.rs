@@ -1,6 +1,7 @@
 //! Withdraws a recovery plan before its point of no return. Each node lifts its fence, which means
 //! that it no longer ignores the excluded hosts. Each node also deletes its stored `recovery`
-//! state. Nodes in recovery mode are then restarted to leave that mode. All nodes keep their group.
+//! state. Nodes in recovery mode are then restarted to leave that mode. Every node stays in its
+//! existing group 0.
 
 use super::{
     super::{
@@ -57,7 +58,8 @@ fn reason(context: &StepContext<'_>) -> Option<String> {
     }
     if input.cluster.has_working_group() {
         return Some(
-            "a majority of group 0 answers and has completed the upgrade, so no recovery is needed"
+            "a majority of the voters of group 0 answer and have completed the upgrade, so no \
+             recovery is needed"
                 .into(),
         );
     }
@@ -109,16 +111,16 @@ fn missing(context: &mut StepContext<'_>) -> Option<Missing> {
     context.restart_one(inside)
 }
 
-/// Whether `deadlines.noProgress` has passed since `since`. The operator then stops waiting for
-/// unresponsive nodes and restarts the nodes that are in recovery mode. It cannot wait longer,
+/// Whether `deadlines.noProgress` has passed since the given time. The operator then stops waiting
+/// for unresponsive nodes and restarts the nodes that are in recovery mode. It cannot wait longer,
 /// because group 0 may have no majority until those nodes have left recovery mode.
 fn has_waited_long_enough(input: &PlanInput<'_>, since: Timestamp) -> bool {
     input.now.duration_since(since) >= signed(input.spec.deadlines.no_progress.into())
 }
 
-/// Cleans up nodes that were unreachable when a recovery plan was withdrawn. Lifts the fence that
-/// makes such a node ignore the excluded hosts, and ends the recovery mode that the plan had
-/// ordered. The fence of a completed plan is never lifted.
+/// Cleans up nodes that were unreachable when a recovery plan was withdrawn. Lifts the fence, so
+/// that such a node no longer ignores the excluded hosts. Also takes the node out of recovery mode
+/// if the plan put it there. The fence of a completed plan is never lifted.
 pub(super) fn leftovers(input: &PlanInput<'_>) -> Option<Plan> {
     let nodes =
         input.observed.nodes.iter().filter_map(|(name, view)| input.answering(name, view).ok());
@@ -154,9 +156,8 @@ pub(super) fn leftovers(input: &PlanInput<'_>) -> Option<Plan> {
 }
 
 /// Restarts a node that is still in recovery mode because of a withdrawn plan. The restart ends
-/// that mode. The operator first waits until all other nodes serve clients. It does not wait for
-/// lost nodes. It stops waiting for unresponsive nodes after `deadlines.noProgress` without
-/// progress.
+/// that mode. The operator first waits until all other nodes, except lost ones, serve clients. It
+/// stops waiting for unresponsive nodes when there has been no progress for `deadlines.noProgress`.
 fn leave(input: &PlanInput<'_>) -> Option<Plan> {
     let dead = &input.cluster.dead;
     let since = input.journal.progress.as_ref().map_or(input.now, |progress| progress.since);
