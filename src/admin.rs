@@ -20,8 +20,8 @@ use tonic::{
 const KEEP_ALIVE: Duration = Duration::from_secs(1);
 
 /// The maximum size of a node's response, in bytes. The largest responses contain schema rows as
-/// text. One row can be as large as an entry in the log of group 0, and its text is larger than the
-/// row itself.
+/// text. One stored row can be as large as a whole log entry of group 0, and its text form is
+/// larger still.
 const MAX_MESSAGE_BYTES: usize = 64 << 20;
 
 /// A connection to one node.

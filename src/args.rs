@@ -15,8 +15,8 @@ use uuid::Uuid;
 #[derive(Parser, Debug)]
 #[command(name = "group0-operator", version)]
 pub struct Arguments {
-    /// The URL of a page of the manual, with {page} in place of the page's path. Status messages
-    /// then link to pages of the manual instead of naming them.
+    /// A URL template for the pages of the manual, in which {page} stands for a page's path. If it
+    /// is set, status messages link to these pages instead of only naming them.
     #[arg(long, env = "GROUP0_DOCS_URL", value_name = "URL", value_parser = manual::parse_url)]
     pub docs_url: Option<String>,
     /// The command to run.
@@ -157,8 +157,9 @@ fn setting(text: &str) -> Result<(String, String), String> {
 #[derive(Args, Debug)]
 #[command(group = ArgGroup::new("cluster").required(true).args(["hosts", "namespace"]))]
 #[command(
-    after_help = "Exit code: 0 if nothing is left to do on this release, 1 if something must be \
-                  done first, 2 if the check failed or readiness is unknown."
+    after_help = "Exit code: 0 if nothing is left to do on the cluster's current ScyllaDB release, \
+                  1 if work remains on that release, 2 if the check failed or readiness is \
+                  unknown."
 )]
 pub struct CheckArguments {
     /// The address of one node, through which the others are found. If you give several addresses,
@@ -209,9 +210,9 @@ pub struct CheckArguments {
 /// Arguments of `recovery-plan`.
 #[derive(Args, Debug)]
 #[command(
-    after_help = "Run this command again after each step, unless the plan says otherwise: it \
-                        marks the steps that are done.\n\nExit code: 0 if there is a plan, 1 if \
-                        nothing is to be recovered, 2 if something forbids a plan."
+    after_help = "Unless the printed plan says otherwise, run this command again after each step \
+                  of the plan. The command marks the steps that are done.\n\nExit code: 0 if there \
+                  is a plan, 1 if no recovery is needed, 2 if a safety check refuses the recovery."
 )]
 pub struct RecoveryPlanArguments {
     /// How to reach the nodes.

@@ -10,7 +10,7 @@ pub fn raise() {
         return;
     }
     if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }) {
-        tracing::warn!(target: "config", ?current, ?maximum, %error, "the limit of open files cannot be raised");
+        tracing::warn!(target: "config", ?current, ?maximum, %error, "cannot raise the limit on open files; keeping the current limit");
     }
 }
 

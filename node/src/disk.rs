@@ -5,8 +5,8 @@
 //! The node refuses a database that fails its checksums. It also refuses a database that has lost
 //! transactions. A counter in a separate file ([`witness`]) reveals such a loss. The node never
 //! repairs a database. A Raft member that has lost durable entries must not continue under the same
-//! identity, because other members may have counted its votes or acknowledgements. The error tells
-//! people what to do instead.
+//! identity, because other members may have counted its votes or acknowledgements. The error
+//! message therefore asks the user to replace the node.
 
 mod space;
 mod tables;
@@ -38,8 +38,9 @@ const UNFINISHED: &str = "group0.redb.new";
 const CACHE_BYTES: usize = 16 << 20;
 /// The format of a database without a write-ahead log. Release 0.1.0 writes it.
 const FORMAT_WITHOUT_WAL: u64 = 1;
-/// The format of a database whose latest transactions are in the write-ahead log. The tables are
-/// the same as in [`FORMAT_WITHOUT_WAL`], so a migration only creates the log.
+/// The current database format, in which the latest transactions are in a write-ahead log. The
+/// tables are the same as in [`FORMAT_WITHOUT_WAL`], so a migration from that format just creates
+/// the log.
 const FORMAT: u64 = 2;
 
 /// The name prefix of threads that open a database.
@@ -62,8 +63,8 @@ pub enum DiskError {
     },
     /// Another process has the database open.
     #[error(
-        "the database {path} is in use by another process: is a node already running on this work \
-         directory? Stop it first"
+        "the database {path} is in use by another process. If another node runs in this work \
+         directory, stop that node first"
     )]
     Locked {
         /// The file.
@@ -204,10 +205,10 @@ impl Disk {
 
     /// Verifies the database, and moves the transactions of the write-ahead log into it.
     ///
-    /// Refuses a store with fewer transactions than `witnessed`, the count from a separate file. If
-    /// a transaction fails its checksums, both the database and the log silently drop it, as if a
-    /// crash had interrupted the write. But the node may already have acknowledged that transaction
-    /// to others.
+    /// Refuses a store that contains fewer transactions than a separate file has counted
+    /// (`witnessed`). This check is needed because the database and the log silently drop a
+    /// transaction that fails its checksums. They assume that a crash interrupted the write, but
+    /// the node may already have acknowledged that transaction to clients or peers.
     fn recover(
         database: Database,
         wal: Option<Box<dyn StorageBackend>>,
@@ -249,8 +250,9 @@ impl Disk {
         tables::load(&self.database).map_err(|error| self.error(error))
     }
 
-    /// Makes a transaction and all earlier ones durable. With [`Persist::is_deferred`], the
-    /// transaction survives the end of the process, but a power failure may lose it.
+    /// Makes a transaction and all earlier ones durable. If [`Persist::is_deferred`] is set, the
+    /// guarantee is weaker: the transaction survives a crash of the process, but may be lost in a
+    /// power failure.
     pub fn commit(&self, persist: &Persist) -> Result<(), DiskError> {
         self.try_commit(&mut self.progress(), persist).map_err(|error| self.error(error))
     }
@@ -343,8 +345,8 @@ fn open_error(path: &Path, error: DatabaseError) -> DiskError {
     }
 }
 
-/// Whether this I/O error means that the database is damaged. redb also uses I/O errors to report a
-/// file that is truncated or is not a database.
+/// Whether this I/O error means that the database is damaged. redb uses I/O errors not only for
+/// failures of the disk, but also for a file that is truncated or is not a database.
 fn is_damage(error: &io::Error) -> bool {
     matches!(error.kind(), ErrorKind::InvalidData | ErrorKind::UnexpectedEof)
 }

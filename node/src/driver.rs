@@ -34,9 +34,10 @@ use tokio_util::sync::CancellationToken;
 /// share one disk transaction, which saves time. But the first input must wait until the whole turn
 /// is processed.
 const TURN: usize = 256;
-/// Once the answers to CQL clients in one turn have this many rows, the remaining inputs wait for
-/// the next turn. Otherwise 256 queries of a large table would fill the memory with their answers:
-/// `system.group0_history` has up to 100,000 rows. A long row counts as one row for each KiB.
+/// Limits the rows that one turn of the driver loop returns to CQL clients. At this limit, the
+/// remaining inputs wait for the next turn. Otherwise the answers to a full turn of 256 queries
+/// could exhaust the memory: `system.group0_history` has up to 100,000 rows. A long row counts as
+/// one row for each KiB.
 const ROWS_MAX: usize = 10_000;
 /// The shortest time between two [`Input::Measured`].
 const MEASURED_EVERY: Duration = Duration::from_millis(200);
@@ -242,9 +243,9 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
         turn.unwrap_or_else(|| Effects { wake_at: self.wake_at, ..Effects::default() })
     }
 
-    /// Returns whether to pass the input to the state machine. The only input that is skipped is an
-    /// [`Input::Gone`] (the sender no longer waits) for a request that was already answered. For a
-    /// new request, this function also records where to send the answers.
+    /// Returns whether to pass the input to the state machine. Every input is passed, with one
+    /// exception: [`Input::Gone`] (the sender no longer waits) is skipped if its request was
+    /// already answered. For a new request, this function also records where to send the answers.
     fn is_wanted(&mut self, input: &Input, asker: Option<Asker>) -> bool {
         if let Some(asker) = asker {
             self.askers.insert(asker.id, asker);

@@ -105,7 +105,7 @@ impl Health {
         {
             Some(elapsed) => Err(format!(
                 "the disk does not answer: a transaction has not returned for {} s. The node is \
-                 blocked until it does. Check the volume of the work directory",
+                 blocked until the transaction returns. Check the volume of the work directory",
                 elapsed.as_secs()
             )),
             None => state.ready.clone(),

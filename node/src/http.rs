@@ -1,6 +1,5 @@
-//! The REST API and the metrics endpoint. This file has the routes that read the node's status.
-//! Routes that change something, and routes for specific topics, are in [`ring`], [`raft`],
-//! [`scylla`], [`nodetool`], [`logger`] and [`injection`].
+//! The REST API and the metrics endpoint. This file has the routes that read the node's status. All
+//! other routes are in [`ring`], [`raft`], [`scylla`], [`nodetool`], [`logger`] and [`injection`].
 //!
 //! If a route also exists in ScyllaDB, it returns ScyllaDB's status codes and error texts. As in
 //! ScyllaDB, each path may end with `/`. An unknown path or a wrong method is answered with 404.
@@ -160,12 +159,12 @@ fn address(text: &str) -> Result<IpAddr, Failed> {
 }
 
 /// Sends a request that changes the node, and waits until the node has carried it out. There is no
-/// time limit here, because the node itself limits the duration.
+/// time limit here, because the node applies its own time limit to the request.
 async fn change(sources: &Sources, request: AdminRequest) -> Result<(), Failed> {
     match sources.ask(request)?.next().await {
         Some(AdminReply::Done) => Ok(()),
         Some(AdminReply::Refused(why)) => Err(Failed(StatusCode::INTERNAL_SERVER_ERROR, why)),
-        _ => Err(Failed::unavailable("the node is stopping; ask another node for the outcome")),
+        _ => Err(Failed::unavailable("the node is stopping; check the outcome on another node")),
     }
 }
 
@@ -202,8 +201,8 @@ type Answer = Result<Json<Value>, Failed>;
 
 /// Answers the readiness probe. If the node knows that its schema is out of date, it reports itself
 /// as not ready, so that Kubernetes sends clients to other nodes. If schemas differ but it is
-/// unclear which node is behind, the node stays ready and adds a warning. Otherwise Kubernetes
-/// might take all nodes out of service.
+/// unclear which node is behind, the node stays ready and adds a warning. If every node with a
+/// differing schema reported itself as not ready, Kubernetes might take all nodes out of service.
 async fn readyz(State(sources): State<Sources>) -> Response {
     let lagging = sources.health.lagging();
     let ready = sources.health.ready().and_then(|()| match &lagging {

@@ -1,6 +1,6 @@
-//! Error injection for tests. Most injections kill the process right before or after a step of a
-//! procedure becomes durable. One injection makes the upgrade procedure fail right before the state
-//! `synchronize`, while the process stays alive.
+//! Error injection for tests. Most injections kill the process right before or right after the disk
+//! transaction that records a step of a procedure. One injection leaves the process alive: it makes
+//! the upgrade procedure fail right before the node enters the state `synchronize`.
 //!
 //! Injections are enabled by the configuration or the REST API. The driver loop of the node checks
 //! them at each transaction.

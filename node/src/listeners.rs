@@ -1,5 +1,5 @@
-//! Opens the listeners of a node, except the one for CQL. The REST listener opens first, so that
-//! the node can report the reason there if its startup gets stuck.
+//! Opens the listeners of a node, except the one for CQL. The REST listener opens first, so that a
+//! node whose startup is stuck can report why.
 
 use crate::config::Config;
 use futures::StreamExt as _;
@@ -14,8 +14,8 @@ pub const CQL_KEYS: &str = "rpc_address and native_transport_port";
 /// The node cannot listen on an address.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "cannot listen on {address} ({keys}): {cause}. Is another process using it, or is it not an \
-     address of this machine?"
+    "cannot listen on {address} ({keys}): {cause}. Check that the address belongs to this machine, \
+     and that no other process uses the port"
 )]
 pub struct ListenError {
     /// The address.

@@ -30,8 +30,8 @@ const WORKDIR: &str = "GROUP0_WORKDIR";
 #[derive(Debug, Parser)]
 #[command(version)]
 struct Arguments {
-    /// Path of the configuration file. Default: conf/scylla.yaml in the work directory, else
-    /// /etc/group0/node.yaml, if they exist
+    /// Path of the configuration file. The default is conf/scylla.yaml in the work directory or, if
+    /// that file does not exist, /etc/group0/node.yaml. Both are optional
     #[arg(long)]
     config: Option<PathBuf>,
 }
@@ -160,13 +160,13 @@ fn read_again(path: Option<&Path>, old: Config) -> Config {
         Ok(new) => {
             let changed = old.changed_keys(&new).join(", ");
             if !changed.is_empty() {
-                tracing::warn!(target: "config", keys = changed, "changed keys take effect at the next start");
+                tracing::warn!(target: "config", keys = changed, "the configuration has changed; restart the node to apply the changed keys");
             }
             tracing::info!(target: "config", "completed re-reading configuration file");
             new
         }
         Err(error) => {
-            tracing::error!(target: "config", %error, "failed to re-read the configuration: correct it and send SIGHUP again; until then the previous one stays in effect");
+            tracing::error!(target: "config", %error, "failed to re-read the configuration; the previous configuration stays in effect. Correct the error and send SIGHUP again");
             old
         }
     }

@@ -93,7 +93,7 @@ macro_rules! gauges {
 }
 gauges! {
     ready: "Whether CQL is usable",
-    upgrade_step: "Current or failed step of the upgrade procedure, 0 to 9; otherwise -1",
+    upgrade_step: "Upgrade step that is running or has failed (0 to 9), or -1 if there is none",
     upgrade_step_seconds: "How long the upgrade procedure has been in its current step",
     upgrade_failed: "Whether the upgrade procedure has failed",
     raft_term: "Term of group 0",
@@ -140,8 +140,9 @@ impl Default for Metrics {
             Unit::Seconds,
             metrics.fsync.clone(),
         );
-        let text = "Steps made durable, by name. For example, group0_command counts the applied \
-                    schema commands, and group0_snapshot the adopted snapshots";
+        let text = "Steps of the node's procedures that were stored on disk, by name. For example, \
+                    group0_command counts applied schema commands, and group0_snapshot counts \
+                    installed snapshots";
         registry.register("steps", text, metrics.steps.clone());
         let text = "Schema changes of clients, by result";
         registry.register_with_unit(
@@ -231,8 +232,8 @@ impl Metrics {
         self.schema_changes.get_or_create(&ResultLabels { result }).observe(took.as_secs_f64());
     }
 
-    /// Returns the metrics as text. If there is no status, the gauges that are computed from it
-    /// keep their last values.
+    /// Returns the metrics as text. If `status` is `None`, the gauges that depend on the node's
+    /// status keep their last values.
     pub fn text(&self, status: Option<&Status>, is_ready: bool) -> String {
         self.cql.show();
         self.gauges.ready.set(i64::from(is_ready));

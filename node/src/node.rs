@@ -65,9 +65,9 @@ pub enum Ended {
     Drained,
     /// It was asked to stop, but could not announce its shutdown.
     Undrained,
-    /// The process must start again, for one of two reasons. Either a restart was requested and the
-    /// node has announced its shutdown, or the store failed because the disk was full, and space is
-    /// now available.
+    /// The process must start again, for one of two reasons. In the first case, a restart was
+    /// requested and the node has announced its shutdown. In the second, the store failed on a full
+    /// disk, which now has free space again.
     Restart,
     /// The core stopped it, for this reason.
     Fatal(String),

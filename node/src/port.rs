@@ -2,9 +2,9 @@
 //! of the node itself.
 //!
 //! The queue for requests is bounded. While it is full, requests are refused immediately, and
-//! one-way messages are dropped, as a network may drop them. The queue for the node's own events is
-//! unbounded, so that no reply to one of its calls is lost. It cannot grow without end, because the
-//! number of calls is limited.
+//! one-way messages are dropped, just as a network might drop them. The queue for the node's own
+//! events is unbounded, so that the node never loses a peer's reply to a call. In practice this
+//! queue stays small, because the node makes only a limited number of calls at a time.
 
 use group0_core::{
     io::{
@@ -123,8 +123,9 @@ pub fn open() -> (Port, Inbox) {
 }
 
 impl Port {
-    /// Sends one of the node's own events to the driver loop. Examples are the reply to a call, the
-    /// resolved addresses of the seeds, and the shutdown. Does nothing if the loop has stopped.
+    /// Sends one of the node's own events to the driver loop. Examples are a peer's reply to a
+    /// call, the resolved addresses of the seeds, and the request to shut down. Does nothing if the
+    /// loop has stopped.
     pub fn tell(&self, input: Input) {
         drop(self.own.send(Delivery { input, asker: None }));
     }

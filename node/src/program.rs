@@ -20,9 +20,9 @@ pub struct Program {
 }
 
 impl Program {
-    /// Records how the running program was started. Must be called at the start of the process: if
-    /// the program's file is replaced later, the operating system reports the path of the deleted
-    /// file.
+    /// Records how the running program was started. Call this at the start of the process, before
+    /// the program's file can be replaced. After a replacement, the operating system would report
+    /// the path of the old, deleted file.
     pub fn present() -> Self {
         let mut arguments = env::args_os();
         let name = arguments.next().unwrap_or_default();

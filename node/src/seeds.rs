@@ -26,8 +26,8 @@ const AGAIN: Duration = Duration::from_millis(500);
 pub struct Seeds {
     /// All addresses, in the configured order, without duplicates.
     pub addresses: Vec<SocketAddr>,
-    /// Whether the first configured seed is this node. This is so only if the name of the seed
-    /// resolves to the address of this node, and to no other address of the same IP family.
+    /// Whether the first configured seed is this node. True only if the seed's name resolves to
+    /// this node's address, and to no other address of the same IP family.
     pub is_first: bool,
     /// The names without an address.
     pub unresolved: Vec<String>,
@@ -65,16 +65,16 @@ pub async fn await_all(resolve: impl AsyncFn() -> Seeds) -> Seeds {
             return seeds;
         }
         if told != seeds.unresolved {
-            tracing::info!(target: "config", unresolved = seeds.unresolved.join(", "), "first boot: waiting for addresses of seeds");
+            tracing::info!(target: "config", unresolved = seeds.unresolved.join(", "), "first boot: waiting until the names of all seeds resolve");
             told.clone_from(&seeds.unresolved);
         }
         sleep(AGAIN).await;
     }
 }
 
-/// Returns an error if this node boots for the first time and a seed has no address. Two new nodes
-/// that do not find each other would create two clusters. A later start does not need the seeds,
-/// because the node has stored the addresses of its peers.
+/// Returns an error if this node boots for the first time and a seed has no address. If two new
+/// nodes started without finding each other, they would create two clusters. A later start does not
+/// need the seeds, because the node has stored the addresses of its peers.
 pub fn check(seeds: &Seeds, image: &Image) -> Result<(), ConfigError> {
     if seeds.unresolved.is_empty() {
         return Ok(());

@@ -57,8 +57,8 @@ pub fn check_schema_commit_log(config: &Config, image: &Image) -> Result<(), Con
 }
 
 /// Returns an error if a new node is configured with a security or safety feature that this release
-/// lacks. If the node already has data, it logs a warning instead, so that it can still start after
-/// an update from release 0.1.0.
+/// lacks. For a node that already has data, logs a warning instead. Release 0.1.0 accepted such a
+/// configuration, and the node must still start after an update.
 pub fn check_protection(config: &Config, image: &Image) -> Result<(), ConfigError> {
     match config.missing.first() {
         Some(missing) if image.is_empty() => Err(ConfigError::Bad(missing.clone())),

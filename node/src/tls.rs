@@ -40,8 +40,8 @@ impl Tls {
     }
 }
 
-/// Reads a certificate with its private key. If several listeners use the same files, the files are
-/// read only once. An invalid file is then logged only once.
+/// Reads a certificate with its private key. Files that several listeners share are read only once,
+/// so that an invalid file causes only one log message.
 fn identity<'a>(
     read: &mut Vec<(&'a Files, Identity)>,
     key: &str,

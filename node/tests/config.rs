@@ -124,7 +124,8 @@ fn the_environment_wins() {
 }
 
 /// If the node cannot check whether its configuration file exists, it must report an error. It must
-/// not treat the file as missing. Not even root can look up the path in this test.
+/// not treat the file as missing. The test uses a symbolic link to itself, which not even root can
+/// resolve.
 #[test]
 fn a_file_that_may_not_be_seen_is_not_taken_for_none() {
     let workdir = tempfile::tempdir().expect("a directory");

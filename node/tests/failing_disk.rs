@@ -1,10 +1,10 @@
 //! Runs a real node on a disk that is full, fails or hangs. The node must report the failure and
-//! confirm no further change. It must still answer reads, unless the disk hangs. After its next
-//! start it must have every confirmed change.
+//! acknowledge no further change. It must still answer reads, unless the disk hangs. After its next
+//! start it must still have every acknowledged change.
 //!
 //! The full disk is a small tmpfs in a separate mount namespace. The failing disk is simulated by
 //! `strace`, which makes system calls of the node fail. The tests are skipped with a message if the
-//! machine does not permit this or has no `strace`.
+//! machine does not permit such a mount or such tracing, or has no `strace`.
 
 #![expect(clippy::panic, reason = "a test fails by a panic that says what it saw")]
 
@@ -36,8 +36,8 @@ const CHANGES_MAX: usize = 400;
 const KEYSPACE: &str =
     "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}";
 
-/// Returns a command that runs `program` through a wrapper such as `strace`. If `through` is empty,
-/// the command runs the program directly.
+/// Returns a command that runs `program` under a wrapper such as `strace`. If the wrapper
+/// (`through`) is empty, the command runs the program directly.
 fn command(through: &[&str], program: &str) -> Command {
     let line: Vec<_> = through.iter().copied().chain([program]).collect();
     let mut command = Command::new(line[0]);
@@ -250,9 +250,9 @@ async fn a_node_does_not_start_on_a_full_disk_and_says_why() {
         .expect("what the first start had begun is in nobody's way");
 }
 
-/// Returns the `strace` command line that runs the node with a failing disk. The system call `call`
-/// succeeds `after` times. Later calls fail or hang, depending on `fate`. The node remains the
-/// direct child of the test.
+/// Returns the `strace` command line that runs the node with a failing disk. The given system call
+/// first succeeds a number of times (`after`). Later calls fail or hang, depending on `fate`. The
+/// node remains the direct child of the test.
 fn failing(call: &'static str, fate: &str, after: usize) -> Vec<String> {
     let inject = format!("inject={call}:{fate}:when={}+", after + 1);
     let trace = format!("trace={call}");

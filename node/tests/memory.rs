@@ -1,4 +1,4 @@
-//! Tests the memory use of a node with the maximum number of tables. It must stay within the limit
+//! Tests a node that holds the maximum number of tables. Its memory use must stay within the limit
 //! set by the Helm chart `group0-cluster`.
 
 use group0_core::{

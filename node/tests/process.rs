@@ -54,9 +54,9 @@ fn a_port_that_is_taken_is_named() {
     says(&output, 1, &format!("cannot listen on 127.23.0.2:{port} (api_address and api_port)"));
 }
 
-/// If another process occupies the CQL port, a new node must report that before it founds a
-/// cluster. Otherwise the node would notice the problem only when it is in the ring and starts to
-/// listen for CQL clients.
+/// If another process occupies the CQL port, a new node must report the conflict before it founds a
+/// cluster. Without this early check, the node would notice the conflict only after joining the
+/// ring, when it starts to listen for CQL clients.
 #[test]
 fn a_port_of_clients_that_is_taken_is_named_before_the_node_founds_anything() {
     let taken = TcpListener::bind("127.23.0.5:0").expect("a port");

@@ -1,8 +1,8 @@
-//! Carries out the actions of a plan in their order. Makes no decisions.
+//! Carries out the actions that the planner has chosen, one after the other. Makes no decisions.
 //!
-//! [`Platform`] stands for the cluster on which the operator acts. Kubernetes, the local processes
-//! and the simulation each implement [`Platform`]. They share the loop over the actions in
-//! [`perform`].
+//! [`Platform`] stands for the cluster on which the operator acts. It has implementations for
+//! Kubernetes, for local processes and for the simulation. [`perform`] runs the actions on any of
+//! them.
 
 use crate::{
     crd::{Group0Upgrade, Group0UpgradeStatus},
@@ -12,9 +12,9 @@ use crate::{
 use k8s_openapi::jiff::Timestamp;
 use std::fmt;
 
-/// Names the run to which an action belongs, and the epoch of the operator that requests the
-/// action. Each operator process that takes over claims a higher epoch. A node refuses any request
-/// with a lower epoch than the highest one it has seen.
+/// Says who requests an action: the upgrade run, and the epoch of the operator. Whenever another
+/// operator process takes over, it claims a higher epoch. A node refuses any request with a lower
+/// epoch than the highest one it has seen.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Order {
     /// The id of the run.
@@ -106,7 +106,8 @@ pub async fn perform(
         let elapsed = platform.now().duration_since(observed_at).abs();
         let outcome = if action.begin_within().is_some_and(|limit| elapsed > limit) {
             Err(Failure::Refused(format!(
-                "the nodes were last observed {} s ago, which is too long ago for this action",
+                "the nodes were last observed {} s ago, but this action needs a more recent \
+                 observation",
                 elapsed.as_secs()
             )))
         } else {

@@ -14,7 +14,7 @@ pub const AT_ONCE: usize = 32;
 
 /// Finds and queries all nodes of a cluster. Begins with the first of `hosts` that answers, and
 /// continues with every node that a queried node knows. All nodes must use the same port. If none
-/// of `hosts` answers, returns all of `hosts` with their errors.
+/// of the given hosts answers, returns each of them with its error.
 pub async fn from_hosts(access: &mut Access, hosts: &[Host]) -> Vec<Node> {
     let (mut silent, port) = (Vec::new(), access.cql_port);
     for host in hosts {
@@ -44,8 +44,8 @@ async fn from_node(access: &Access, first: Node) -> Vec<Node> {
     }
 }
 
-/// Returns the nodes that appear in the answers so far but have not been queried yet. The result
-/// maps the host id of each such node to its address for clients.
+/// Returns the nodes that have not been queried yet, but that a queried node lists as members. The
+/// result maps the host id of each such node to its CQL address.
 pub fn unasked(nodes: &[Node]) -> BTreeMap<Uuid, IpAddr> {
     let mut known = BTreeMap::new();
     for facts in nodes.iter().filter_map(|node| node.answer.as_ref().ok()) {

@@ -63,8 +63,8 @@ impl Namespace {
         Ok(Self::new(connect().await?, name, None))
     }
 
-    /// Refers to the namespace `name` in the Kubernetes cluster that `client` connects to. `sets`
-    /// are the StatefulSets to check, if they are known.
+    /// Creates a handle for the given namespace in the Kubernetes cluster that `client` connects
+    /// to. If `sets` is given, only the StatefulSets with these names are checked.
     pub fn new(client: Client, name: &str, sets: Option<Vec<String>>) -> Self {
         Self { client, name: name.to_owned(), sets }
     }
@@ -93,9 +93,9 @@ impl Namespace {
         if candidates.is_empty() {
             let port = access.cql_port;
             let message = format!(
-                "no StatefulSet of the namespace {} has a container that is named {CONTAINER} or \
-                 exposes the port {port}; correct the namespace, or give the CQL port with \
-                 --cql-port",
+                "no StatefulSet of the namespace {} has a container named {CONTAINER} or a \
+                 container that exposes port {port}. Check the namespace, or give the CQL port \
+                 with --cql-port",
                 self.name
             );
             return Err(Error::mistake(message));
@@ -124,9 +124,9 @@ impl Namespace {
     }
 }
 
-/// Returns the obstacles to restarting the pods whose nodes answer. There are two kinds. First, a
-/// restart would also apply a changed pod template. Second, Kubernetes would not recreate the pod,
-/// because a pod with a lower ordinal is not ready.
+/// Returns the reasons why pods cannot be restarted safely. Considers only pods whose database node
+/// answers. One reason is that a restart would also apply a changed pod template. The other is that
+/// Kubernetes would not recreate the pod, because a pod with a lower ordinal is not ready.
 fn obstacles(asked: &[(Candidate, Node)], running: &[Pod]) -> Vec<Refusal> {
     let is_up = |(_, node): &&(Candidate, Node)| node.answer.is_ok();
     let is_outdated = |(pod, _): &&(Candidate, Node)| {
@@ -150,8 +150,8 @@ fn obstacles(asked: &[(Candidate, Node)], running: &[Pod]) -> Vec<Refusal> {
 
 /// Returns the pod of each replica that this StatefulSet should have, even if the pod does not
 /// exist. Returns no pods if the StatefulSet runs no database. The database container is recognized
-/// by its name or its CQL port. If no container matches but `is_known` is set, the first container
-/// is used.
+/// by its name or its CQL port. If no container matches, but the StatefulSet is known to run the
+/// database (`is_known`), the first container is used.
 fn candidates(set: &StatefulSet, port: u16, is_known: bool) -> Vec<Candidate> {
     let Some(spec) = &set.spec else { return Vec::new() };
     let containers =
@@ -235,7 +235,7 @@ fn known(node: &Node) -> BTreeSet<Uuid> {
 /// queried. Such members exist if the cluster spans several Kubernetes clusters.
 ///
 /// If a pod did not answer, its host id is unknown, so the pod may be running one of these members.
-/// Therefore, each such pod reduces the number of added members by one.
+/// To avoid counting a member twice, this function adds one member fewer for each such pod.
 fn with_strangers(hosts: BTreeSet<Uuid>, mut found: Found) -> Found {
     let silent = found.nodes.iter().filter(|node| node.answer.is_err()).count();
     let strangers: Vec<_> = hosts

@@ -80,7 +80,7 @@ pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
         let mut left = Vec::new();
         if code_of(&outcome, 1) == 1 && !situation.lost.is_empty() && is_over(&situation) {
             left = remaining_work(&situation, cluster.namespace.as_deref());
-            text += "\nGroup 0 has no lost host. If you just recovered it, these tasks remain:\n";
+            text += "\nNo member of group 0 is lost. After a recovery, these tasks remain:\n";
             text.extend(left.iter().map(|line| wrapped(line, "- ", "  ", WIDTH)));
         }
         texts.push(text);
@@ -98,9 +98,9 @@ pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
     Ok(code)
 }
 
-/// Combines the exit code of the clusters so far with the outcome for one more cluster. The result
-/// is 0 if any cluster has a recovery plan. If none has, the result is 2 if a safety check refused
-/// a recovery, and 1 otherwise.
+/// Updates the exit code for the clusters checked so far (`before`) with the outcome for one more
+/// cluster. The result is 0 if any cluster has a recovery plan. If none has, the result is 2 if a
+/// safety check refused a recovery, and 1 otherwise.
 fn code_of(outcome: &Result<Plan, Vec<Refusal>>, before: u8) -> u8 {
     match outcome {
         Ok(_) => 0,
@@ -172,13 +172,13 @@ impl Writer<'_> {
                  recovery mode,\nforget the former group, and leave recovery mode again.\n"
             }
             Procedure::RecoveryLeader => {
-                "Group 0 has lost its majority. One survivor can create a new group for the \
-                 others.\nThis procedure follows ScyllaDB's manual. It was not tested with this \
-                 program.\n"
+                "Group 0 has lost its majority. One survivor can create a new group, which the \
+                 others join.\nThis procedure follows ScyllaDB's manual. It was not tested with \
+                 this program.\n"
             }
             Procedure::LeaveRecovery => {
-                "Every member answers, and some are in recovery mode. These steps end recovery \
-                 mode.\n"
+                "Every member answers, but some are in recovery mode. The steps below return them \
+                 to normal mode.\n"
             }
         };
         if !plan.lost.is_empty() {
@@ -188,16 +188,17 @@ impl Writer<'_> {
             }
         }
         if !plan.losses.is_empty() && !plan.lost.is_empty() {
-            *text += "\nThe table shows how many replicas a row has lost in the worst case, and \
-                      the strongest\nconsistency level that still works for every row:\n";
+            *text += "\nThe table shows how many replicas of your data are lost in the worst \
+                      case.\nIt also shows the strongest consistency level that still works for \
+                      all data:\n";
             *text += &table(&plan.losses);
         }
         if let Some(group) = plan.group {
             let again = if plan.procedure == Procedure::RecoveryLeader {
                 "Save this output: from step 3 on, this command cannot print the plan again."
             } else {
-                "Run this command again after each step: it marks what is done, and notices what \
-                 has changed."
+                "Run recovery-plan again after each step. It marks the completed steps, and \
+                 detects changes in the cluster."
             };
             let _ = writeln!(
                 text,

@@ -10,8 +10,9 @@ const PLAN: [&str; 3] = ["f:spec", "f:recovery", "f:approvedPlanHash"];
 
 impl Group0Upgrade {
     /// Maps each approval (a run id or the hash of a recovery plan) to the field manager that set
-    /// it. The API server records only the manager of a field, not the user. To find the user, look
-    /// up the manager and the time of its write in the API server's audit log, if it is enabled.
+    /// it. The API server records only the manager of a field, not the user. If the API server
+    /// keeps an audit log, you can find the user there by the manager's name and the time of the
+    /// write.
     pub fn approvals(&self) -> BTreeMap<String, String> {
         let run = self
             .spec

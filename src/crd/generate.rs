@@ -26,9 +26,9 @@ fn definition() -> CustomResourceDefinition {
         .filter_map(|version| version.schema.as_mut()?.open_api_v3_schema.as_mut());
     for schema in schemas {
         forget_unsigned(schema);
-        // Flux, Argo CD and Helm treat an object as ready if it has no `observedGeneration`. A
-        // default value for that field makes them wait until the operator has reconciled the
-        // object.
+        // Flux, Argo CD and Helm treat an object as ready if it has no `observedGeneration`. So
+        // give that field a default value that matches no generation. These tools then wait until
+        // the operator has reconciled the object.
         if let Some(status) =
             schema.properties.as_mut().and_then(|properties| properties.get_mut("status"))
         {
@@ -38,8 +38,9 @@ fn definition() -> CustomResourceDefinition {
     definition
 }
 
-/// Removes the formats of unsigned numbers, such as `uint32`. Kubernetes does not define these
-/// formats, and warns about them from release 1.34 on. The minimum and maximum of each number stay.
+/// Removes the OpenAPI `format` of unsigned numbers, such as `uint32`. Kubernetes does not define
+/// these formats, and warns about them from release 1.34 on. The minimum and maximum of each number
+/// stay.
 fn forget_unsigned(schema: &mut JSONSchemaProps) {
     schema.format = schema.format.take().filter(|format| !format.starts_with("uint"));
     schema

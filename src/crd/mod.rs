@@ -2,8 +2,8 @@
 //! writes.
 //!
 //! The doc comment of a field is its description in the CRD. `group0-operator crd` prints the CRD,
-//! and `crds/` holds the output. Rules that the API server can check are attributes here; all
-//! others are in [`crate::validate`].
+//! and `crds/` holds the output. Validation rules that the API server can check are attributes of
+//! these types. All other rules are in [`crate::validate`].
 
 mod approvals;
 mod generate;

@@ -16,8 +16,8 @@ const NOT_AUTOMATIC: &str = "self.clusterRef.dialect != 'ScyllaDB' || !has(self.
 /// Moves the schema of one cluster from gossip to Raft (group 0), once, and monitors that group
 /// afterwards.
 ///
-/// The object names StatefulSets that somebody else manages. If the object is deleted, the operator
-/// stops acting on this cluster and leaves it as it is.
+/// A Group0Upgrade refers to existing StatefulSets, which you or another tool manage. If the
+/// Group0Upgrade is deleted, the operator stops acting on this cluster and leaves it as it is.
 #[derive(CustomResource, KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq)]
 #[kube(
     group = "group0.dev",
@@ -69,12 +69,13 @@ pub struct Group0UpgradeSpec {
     pub dry_run: bool,
     /// Cancel the upgrade. Before the point of no return, the operator removes the setting
     /// consistent_cluster_management from all nodes by another rolling restart. A later run then
-    /// starts fresh. After the point of no return the upgrade continues, and status says so.
+    /// starts fresh. After the point of no return, cancelling is impossible: the upgrade continues,
+    /// and the status reports this.
     #[serde(default)]
     pub cancel: bool,
-    /// To allow a run to pass the point of no return, copy its id from status.runID into this
-    /// field. Needed with mode Supervised, and always for ScyllaDB clusters. The approval is valid
-    /// for that run only.
+    /// To allow an upgrade run to pass the point of no return, copy its id from status.runID into
+    /// this field. This approval is needed in mode Supervised, and always for ScyllaDB clusters.
+    /// The approval is valid for that run only.
     #[serde(default, rename = "approvedRunID", skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub approved_run_id: Option<String>,

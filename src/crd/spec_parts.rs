@@ -42,9 +42,9 @@ pub struct ClusterRef {
     #[serde(default = "admin_port")]
     #[schemars(range(min = 1, max = 65535))]
     pub admin_port: u16,
-    /// A Secret with the client certificate for the Admin service (tls.crt, tls.key, ca.crt).
-    /// Absent means no TLS. For ScyllaDB clusters the certificate is for CQL, and ca.crt alone is
-    /// enough if the nodes ask for no client certificate.
+    /// A Secret with the client certificate for the Admin service (tls.crt, tls.key, ca.crt). If
+    /// absent, the operator connects without TLS. For ScyllaDB clusters, the certificate is used
+    /// for CQL. If the ScyllaDB nodes require no client certificate, ca.crt alone is enough.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub tls_secret_ref: Option<String>,
@@ -98,7 +98,7 @@ pub struct ScyllaAccess {
     #[schemars(range(min = 1, max = 65535))]
     pub api_port: u16,
     /// A Secret with the username and password of a CQL role that may read the `system` keyspace.
-    /// Absent means that the nodes need no login.
+    /// Leave it out if the nodes need no login.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub credentials_secret_ref: Option<String>,
@@ -145,8 +145,8 @@ pub struct Pacing {
     #[schemars(range(max = 86400))]
     pub min_seconds_between_nodes: u32,
     /// How long the cluster must stay continuously healthy, in seconds. The operator waits for this
-    /// before the next restart and before the point of no return. Healthy means that all nodes see
-    /// each other up and have exchanged their schemas.
+    /// period before it restarts the next node, and before the point of no return. Healthy means
+    /// that all nodes see each other as up and have exchanged their schemas.
     #[serde(default)]
     #[schemars(range(max = 86400))]
     pub bake_seconds: u32,
@@ -284,13 +284,14 @@ fn yes() -> bool {
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct Recovery {
-    /// Disabled: only report the loss. Approve: prepare a plan and wait for approval. Automatic:
-    /// carry the plan out once every loss is proven.
+    /// What the operator does when nodes are permanently lost. Disabled: only report the loss.
+    /// Approve: prepare a recovery plan and wait for approval. Automatic: carry out the plan as
+    /// soon as the loss of each node is proven.
     #[serde(default)]
     pub mode: RecoveryMode,
-    /// How long a host must be unresponsive before it can count as permanently lost. After this
-    /// time, the loss still needs evidence. Either its volume and pod are both gone, or its
-    /// Kubernetes node is out of service. A person can also declare the loss in confirmDead.
+    /// How long a host must be unresponsive before it can count as permanently lost. Even after
+    /// this time, the operator needs evidence: either the host's volume and pod are both gone, or
+    /// its Kubernetes node is out of service. A person can also declare the loss in confirmDead.
     #[serde(default = "dead_after")]
     #[x_kube(validation = Rule::new("duration(self) >= duration('1s')").message("must be at least 1s"))]
     #[schemars(with = "String", regex(pattern = DURATION), length(max = 32))]
@@ -304,8 +305,8 @@ pub struct Recovery {
     #[schemars(length(min = 1, max = 128))]
     pub approved_plan_hash: Option<String>,
     /// After a recovery, delete the volume claims and the pod of each removed host. The StatefulSet
-    /// then starts a new member in place of that host. With mode Automatic, also do this after a
-    /// lost host was removed without a recovery.
+    /// then starts a new member in place of that host. In mode Automatic, this also applies to a
+    /// lost host that was removed without a recovery.
     #[serde(default = "yes")]
     pub replace_lost_nodes: bool,
     /// For ScyllaDB clusters only: carry out the recovery plan after its approval. If this is
@@ -339,8 +340,8 @@ pub enum RecoveryMode {
     /// Prepare the plan and wait until a person approves its hash.
     #[default]
     Approve,
-    /// Carry the plan out once the loss of every excluded host is proven. Remove a lost host
-    /// without a recovery if group 0 does not need that host, or if there is no group 0 yet. If
+    /// Carry out the recovery plan as soon as every host that it removes is proven lost. If group 0
+    /// does not need a lost host, or does not exist yet, remove that host without a recovery. If
     /// somebody has left a node in recovery mode, restart it in normal mode.
     Automatic,
 }

@@ -1,6 +1,7 @@
-//! `status`: what the operator reports to people. Its field `journal` is the operator's own memory.
+//! `status`: what the operator reports to people. The field `journal` holds the operator's own
+//! persistent state.
 //!
-//! Release 0.1.0 stored its memory in the fields that are marked as deprecated. Later releases read
+//! Release 0.1.0 stored that state in the fields that are marked as deprecated. Later releases read
 //! these fields only from objects that release 0.1.0 wrote.
 
 use super::status_parts::{
@@ -48,8 +49,9 @@ pub struct Group0UpgradeStatus {
     #[serde(default, rename = "runID")]
     #[schemars(length(max = 64))]
     pub run_id: String,
-    /// The epoch that the acting operator has claimed on the nodes. Nodes refuse orders of an
-    /// operator with an older epoch.
+    /// The epoch that the acting operator has claimed on the nodes. The epoch grows whenever
+    /// another operator process takes over. Nodes refuse requests from an operator with an older
+    /// epoch.
     #[serde(default)]
     pub epoch: i64,
     /// The generation of the object (metadata.generation) that this status is based on.
@@ -65,8 +67,8 @@ pub struct Group0UpgradeStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_restart_at: Option<Time>,
     /// The time since which the cluster has been continuously healthy. The operator checks this
-    /// between two restarts. Healthy means that all nodes see each other up and have exchanged
-    /// their schemas.
+    /// time before it restarts the next node. Healthy means that all nodes see each other as up and
+    /// have exchanged their schemas.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub gate_held_since: Option<Time>,
     /// When the run last made progress. Starting or ending an intended wait, such as a pause,
@@ -103,13 +105,13 @@ pub struct Group0UpgradeStatus {
     /// action that failed. Absent once the operator no longer plans this action.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub undone: Option<FailedActionStatus>,
-    /// The last restart of a node by the operator. Absent once the operator has observed its
-    /// effect. No other node is restarted before that.
+    /// The most recent node restart that the operator requested. The operator clears this field
+    /// when it observes the restart, and restarts no other node until then.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub taken: Option<IntentStatus>,
-    /// Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The newest
-    /// version of each StatefulSet that the operator has observed. The operator ignores older
-    /// versions.
+    /// Deprecated: only release 0.1.0 writes this field, later releases use `journal`. For each
+    /// StatefulSet, the newest resource version that the operator has observed. The operator
+    /// ignores older versions.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 16))]
     #[x_kube(merge_strategy = ListMerge::Map(vec!["name".into()]))]
@@ -130,8 +132,8 @@ pub struct Group0UpgradeStatus {
     /// When the last node had completed the upgrade.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub completed_at: Option<Time>,
-    /// The hashes of the pod templates of all StatefulSets when the rolling restart began. The
-    /// hashes do not include the variables that the operator itself sets.
+    /// The hash of each StatefulSet's pod template, taken when the rolling restart began. The
+    /// hashes do not include the environment variables that the operator itself sets.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 1100))]
     pub template_hash: Option<String>,
@@ -147,8 +149,8 @@ pub struct Group0UpgradeStatus {
     /// Why the upgrade is stalled. Absent if the upgrade is not stalled.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stall: Option<Stall>,
-    /// The steps to come, in order, one per line. Before the first restart the list begins with the
-    /// result of each safety check.
+    /// The remaining steps of the upgrade, in order, one per line. Before the first restart the
+    /// list begins with the result of each safety check.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 160), inner(length(max = 256)))]
     pub plan: Vec<String>,

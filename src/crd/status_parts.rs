@@ -85,9 +85,9 @@ pub struct NodeStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 11), inner(length(max = 64)))]
     pub does_not_see: Vec<String>,
-    /// The step of the upgrade that the node has reached, or its state, such as starting or down.
-    /// In state held, the node waits until the operator allows it to begin the upgrade. In state
-    /// final, it has completed the upgrade.
+    /// The upgrade step that the node has reached, or the node's state, such as "starting" or
+    /// "down". The value "held" means that the node waits for the operator's permission to begin
+    /// the upgrade. The value "final" means that it has completed the upgrade.
     #[schemars(length(max = 128))]
     pub step: String,
     /// Since when the upgrade procedure has been in this step.
@@ -102,8 +102,8 @@ pub struct NodeStatus {
     /// How often the operator has restarted the node to end a stall.
     #[serde(default)]
     pub restarts: u32,
-    /// Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The newest
-    /// version of the pod that the operator has observed. The operator ignores older versions.
+    /// Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The pod's
+    /// newest resource version that the operator has observed. The operator ignores older versions.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub pod_version: u64,
     /// Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The sequence
@@ -382,8 +382,8 @@ pub struct IntentStatus {
     pub at: Time,
 }
 
-/// Why the operator halted the rolling restart: the first pod with the setting
-/// consistent_cluster_management did not become ready.
+/// Records that the operator halted the rolling restart, because the first pod that it restarted
+/// with the setting consistent_cluster_management did not become ready.
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct HaltStatus {

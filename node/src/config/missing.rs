@@ -1,7 +1,7 @@
 //! This release lacks some of ScyllaDB's security and safety features. This module finds
 //! configuration keys that ask for them. The node must not ignore these keys: people would wrongly
-//! believe that clients need a password, or that a dead node is being replaced. An empty `seeds`
-//! string is reported in the same way.
+//! believe that clients need a password, or that a dead node is being replaced. The module also
+//! reports an empty `seeds` string, which would make a new node create its own cluster.
 
 use super::keys::{ConfigError, Keys};
 
@@ -15,9 +15,10 @@ pub fn protection(keys: &mut Keys) -> Result<Vec<String>, ConfigError> {
         let class = keys.optional::<String>(key)?.unwrap_or_default();
         if !class.is_empty() && class.rsplit('.').next() != Some(open) {
             found.push(format!(
-                "{key} is {class}, but this node does not support roles or passwords. Leave the \
-                 key out, and restrict who can connect: set enabled and require_client_auth to \
-                 true in client_encryption_options, or use a firewall or a NetworkPolicy"
+                "{key} is {class}, but this node does not support roles or passwords. Remove the \
+                 key, and restrict who can connect with a firewall, a NetworkPolicy or client \
+                 certificates. To require certificates, set the options 'enabled' and \
+                 'require_client_auth' of client_encryption_options to true"
             ));
         }
     }
@@ -25,8 +26,8 @@ pub fn protection(keys: &mut Keys) -> Result<Vec<String>, ConfigError> {
         if let Some(address) = keys.optional::<String>(key)? {
             found.push(format!(
                 "{key} is {address}, but this release needs the host id of the dead node, not its \
-                 address. Set replace_node_first_boot to that id; GET /storage_service/host_id of \
-                 a live node lists it"
+                 address. Set replace_node_first_boot to that id. To find the id, send \
+                 GET /storage_service/host_id to a live node"
             ));
         }
     }

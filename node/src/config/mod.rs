@@ -46,8 +46,9 @@ const FAILURE_DETECTOR_TIMEOUT_MS: u64 = 20_000;
 const RAFT_OPERATION_TIMEOUT_MS: u64 = 60_000;
 /// The default length of a Raft tick. A voter starts an election after 10 to 20 ticks without a
 /// leader, which is half a second to a second. A leader sends no heartbeat during a disk
-/// transaction, so 10 ticks must last longer than a transaction. Even on a busy disk, the slowest
-/// measured transactions took much less than 10 ticks.
+/// transaction. To avoid needless elections, 10 ticks must therefore last longer than a
+/// transaction. Even on a busy disk, the slowest measured transactions took much less than 10
+/// ticks.
 const RAFT_TICK_MS: u64 = 50;
 
 /// The configuration of a node. Its values have been checked.
@@ -184,7 +185,7 @@ impl Config {
     /// Logs one warning that lists all ignored keys.
     pub fn warn_of_unknown(&self) {
         if !self.unknown.is_empty() {
-            tracing::warn!(target: "config", keys = self.unknown.join(", "), "unknown keys of the configuration are ignored");
+            tracing::warn!(target: "config", keys = self.unknown.join(", "), "ignoring unknown configuration keys");
         }
     }
 

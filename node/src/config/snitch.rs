@@ -9,8 +9,8 @@ use std::path::Path;
 /// The file that the property-file snitch reads, beside the configuration.
 const PROPERTIES: &str = "cassandra-rackdc.properties";
 
-/// Returns the data center and the rack. The keys `data_center` and `rack` take precedence over the
-/// values from `endpoint_snitch`.
+/// Returns the data center and the rack of this node. The configuration keys `data_center` and
+/// `rack` take precedence over the values from `endpoint_snitch`.
 pub fn place(keys: &mut Keys, directory: &Path) -> Result<(String, String), ConfigError> {
     let snitch: String = keys.take("endpoint_snitch", "SimpleSnitch".to_owned())?;
     let (data_center, rack) = match snitch.rsplit('.').next().unwrap_or_default() {

@@ -39,9 +39,9 @@ impl Share {
         Self { all, free: Arc::new(Semaphore::new(CLIENT_ANSWERS_BYTES_MAX)) }
     }
 
-    /// Reserves memory for an answer of this size. Small answers need no reservation. If an answer
-    /// is larger than this connection's memory quota, it reserves the whole quota. Fails if not
-    /// enough memory is free.
+    /// Reserves memory for an answer of this size. Small answers need no reservation. An answer
+    /// that exceeds this connection's memory quota uses up the whole quota. Fails if not enough
+    /// memory is free.
     pub fn take(&self, bytes: usize) -> Result<Option<Taken>, ErrorBody> {
         if bytes <= SMALL_FRAME_MAX {
             return Ok(None);

@@ -19,8 +19,8 @@ use tokio_util::codec::FramedRead;
 /// The stream id of events. Events answer no request.
 const NO_STREAM: i16 = -1;
 
-/// A client's connection to a node. It cannot be used any more after a transport error, or after
-/// one of its futures was dropped before it completed. In either case, open a new connection.
+/// A client's connection to a node. It cannot be used any more after a transport error, or after a
+/// call was cancelled by dropping its future. In either case, open a new connection.
 #[derive(Debug)]
 pub struct CqlClient {
     frames: FramedRead<OwnedReadHalf, FrameDecoder>,

@@ -36,9 +36,9 @@ use tracing::debug;
 /// refuses a client's version of the protocol, CQL drivers expect the error under this id.
 const CONNECTION_STREAM: i16 = 0;
 
-/// An uncompressed frame that is waiting to be written. It holds a memory reservation. The answer
-/// to a read also holds that read's concurrency permit. Both are released once the frame is
-/// written.
+/// An uncompressed frame that is waiting to be written. A large frame holds a memory reservation.
+/// If the frame answers a read, it holds one of the connection's permits for concurrent reads. The
+/// reservation and the permit are released after the frame is written.
 struct Outgoing {
     frame: Vec<u8>,
     _taken: Option<Taken>,

@@ -90,7 +90,7 @@ fn permits(bytes: usize) -> u32 {
 }
 
 /// Receives the next frame of a client. The body of a large frame must arrive within
-/// [`BODY_TIME_MAX`], because it takes a part of the memory that all clients share.
+/// [`BODY_TIME_MAX`], because the frame meanwhile occupies memory that all clients share.
 async fn receive(
     parts: &mut FramedRead<impl AsyncRead + Unpin, Announcing>,
     room: &Arc<Semaphore>,
@@ -139,8 +139,8 @@ impl Decoder for Announcing {
         let Some(header) = head(bytes)? else { return Ok(None) };
         if header.length > SMALL_FRAME_MAX && !mem::replace(&mut self.is_announced, true) {
             // The length of the decompressed body is unknown until the compressed body has arrived.
-            // So reserve the maximum now. If frames reserved more memory later, two of them could
-            // wait for each other forever.
+            // So reserve the maximum now. Reserving in two steps could deadlock: two frames could
+            // each wait for the other's memory.
             let decompressed = if header.flags & flags::COMPRESSION == 0 { 0 } else { BODY_MAX };
             return Ok(Some(Part::Announced(permits(header.length + decompressed))));
         }

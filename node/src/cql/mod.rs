@@ -44,7 +44,7 @@ pub const IN_FLIGHT_MAX: usize = 1024;
 /// The maximum total size in bytes of the large requests that the node is reading or answering.
 /// Further large requests wait. The limit is several times the size of the largest frame, so that
 /// one schema change cannot block all other large requests. A schema change counts towards the
-/// limit until a majority has stored it, which may take a minute.
+/// limit until a majority of the nodes has stored it, which may take a minute.
 const LARGE_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// The maximum size in bytes of the body of a small frame, also after decompression. Small frames
@@ -64,9 +64,9 @@ const ANSWERS_QUEUED_MAX: usize = 64;
 const READS_MAX: usize = 64;
 
 /// The maximum total size in bytes of the answers that clients have not read yet. A request whose
-/// answer does not fit is refused. Answers of at most [`SMALL_FRAME_MAX`] bytes do not count. So a
-/// client that is slow to read large results cannot keep other clients from connecting. The limit
-/// allows two results of the maximum size.
+/// answer does not fit is refused. Answers of at most [`SMALL_FRAME_MAX`] bytes do not count. The
+/// connection handshake needs only such small answers, so new clients can connect even when this
+/// limit is reached. The limit allows two results of the maximum size.
 const ANSWERS_BYTES_MAX: usize = 2 * group0_core::cql::select::RESULT_BYTES_MAX;
 
 /// The same limit for the answers of one connection. A single answer may be larger.
@@ -101,14 +101,15 @@ const PLACE_FREED_MAX: std::time::Duration = std::time::Duration::from_secs(1);
 /// The time limit for sending the error to a client that is refused at the connection limit.
 const REFUSAL_MAX: std::time::Duration = std::time::Duration::from_secs(2);
 
-/// The maximum number of refused clients to which the node sends an "overloaded" error at the same
-/// time. The connections of further clients are closed without an answer.
+/// At its connection limit, the node refuses new clients with an "overloaded" error. This is the
+/// maximum number of such errors that it sends concurrently. Further clients are disconnected
+/// without an answer.
 const REFUSALS_MAX: usize = 256;
 
 /// The time after which the node sends TCP keep-alive probes on an idle connection. If the client's
 /// machine answers none of the probes, the connection is closed.
 const SILENCE_MAX: std::time::Duration = std::time::Duration::from_mins(2);
 
-/// The time limit for completing pending requests when the node shuts down. Writing the last
-/// answers afterwards has the same limit.
+/// The time limit for completing pending requests when the node shuts down. Afterwards, the node
+/// allows the same time again for writing the last answers.
 const DRAIN_MAX: std::time::Duration = std::time::Duration::from_secs(5);

@@ -1,6 +1,6 @@
 //! Limits the number of client connections. Each connection occupies a slot ([`Place`]). If all
-//! slots are taken, a new connection replaces the oldest connection that is overdue with its
-//! STARTUP message. If there is no such connection, the new client gets an "overloaded" error.
+//! slots are taken, a new connection replaces the oldest connection that has not sent its STARTUP
+//! message in time. If there is no such connection, the new client gets an "overloaded" error.
 
 use super::{PLACE_FREED_MAX, REFUSAL_MAX, REFUSALS_MAX, START_MAX};
 use group0_api::{log_limit::LogLimit, tls};

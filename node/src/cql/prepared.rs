@@ -1,8 +1,8 @@
 //! Stores the prepared statements of all connections, and determines the types of their bind
 //! markers and results.
 //!
-//! The types come from CQL queries to the backend. To learn the columns of a result, a SELECT of
-//! the same columns is run with a limit of one row. The partition key comes from
+//! The types come from CQL queries to the backend. To learn the column types of a result, this
+//! module selects those columns with a limit of one row. The partition key comes from
 //! `system_schema.columns`, and user types come from `system_schema.types`.
 
 use super::{Backend, PREPARED_BYTES_MAX, PREPARED_MAX};
@@ -42,9 +42,10 @@ const TOKEN_BYTES: usize = 128;
 /// The memory of a column of the result, in bytes: its type, and two strings on the heap.
 const COLUMN_BYTES: usize = size_of::<(String, CqlType)>() + 64;
 
-// Checks that `TOKEN_BYTES` covers the worst case, which is the column list of a `SELECT`. Each
-// column has only two tokens (its name and a comma), but needs a whole `SelectItem`. The vector of
-// items may have twice the capacity that it needs, and each name is on the heap.
+// `TOKEN_BYTES` estimates the memory per token of a parsed statement. Check that it covers the
+// worst case, which is the column list of a `SELECT`. Each column has only two tokens (its name and
+// a comma), but needs a whole `SelectItem`. The vector of items may have twice the capacity that it
+// needs, and each name is on the heap.
 const _: () = assert!(2 * size_of::<SelectItem>() + 32 <= 2 * TOKEN_BYTES);
 
 impl Remembered {

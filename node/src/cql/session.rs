@@ -26,7 +26,7 @@ use std::{
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// The options that the node offers. The `SCYLLA…` options make drivers treat the node as a
-/// ScyllaDB node with one shard. Drivers then open one connection to it.
+/// ScyllaDB node with one shard. Drivers then open only one connection to the node.
 const SUPPORTED: [(&str, &[&str]); 8] = [
     ("COMPRESSION", &Compression::NAMES),
     ("CQL_VERSION", &["3.4.5"]),
@@ -145,8 +145,9 @@ impl<B: Backend> Session<B> {
         }
     }
 
-    /// Waits until this connection may begin another read. Every statement waits before it is
-    /// parsed, because a parsed statement may take a hundred times the memory of its text.
+    /// Waits until this connection may begin another read. Every statement, even one that is not a
+    /// read, waits here before it is parsed. This limits memory use: a parsed statement may take a
+    /// hundred times the memory of its text.
     async fn begin_read(&self) -> Option<Read> {
         self.reads.clone().acquire_owned().await.ok()
     }

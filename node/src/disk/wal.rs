@@ -22,8 +22,9 @@ use std::io;
 
 /// The name of the file in the work directory.
 pub const FILE: &str = "group0.wal";
-/// The size of the file in bytes. The file holds a few hundred schema changes, so a checkpoint
-/// takes a few milliseconds. The size is part of the format.
+/// The size of the file in bytes. The file holds only a few hundred schema changes, so moving them
+/// into the database (a checkpoint) takes a few milliseconds. The size is part of the on-disk
+/// format.
 const BYTES: usize = 256 << 10;
 const HEADER_BYTES: usize = 16;
 
@@ -67,8 +68,9 @@ impl Wal {
     /// Reads the records that follow `checkpoint`, and returns the log and the number of these
     /// records.
     ///
-    /// The caller must make a checkpoint before it appends. A power failure may have left intact
-    /// records after a torn one, and a new record would make them part of the log again.
+    /// The caller must make a checkpoint before it appends. A power failure may have left a torn
+    /// record, followed by intact records that no longer belong to the log. If a new record
+    /// overwrote the torn one, those records could become part of the log again.
     pub fn open(file: Box<dyn StorageBackend>, checkpoint: u64) -> io::Result<(Self, u64)> {
         if file.len()? != BYTES as u64 {
             let cause = format!("its write-ahead log {FILE} is missing or has the wrong size");

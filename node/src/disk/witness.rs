@@ -3,10 +3,10 @@
 //!
 //! If the last transaction fails its checksums, redb assumes that a crash interrupted it, and rolls
 //! back to the previous transaction. But the node may already have acknowledged the lost
-//! transaction to others. In that case, the node must not continue.
+//! transaction to clients or peers. In that case, the node must not continue.
 //!
 //! The count is written after each transaction, without waiting for the disk. After a power failure
-//! the count may be too low, so that a loss goes unnoticed. It is never too high.
+//! the count may therefore be too low, and a loss may go unnoticed. The count is never too high.
 
 use std::{
     fs::{File, OpenOptions, TryLockError},
@@ -27,8 +27,8 @@ pub struct Witness(File);
 impl Witness {
     /// Opens or creates the file, and returns the recorded count of transactions. The count is
     /// `None` if the file is new or damaged. Fails with [`ErrorKind::WouldBlock`] while another
-    /// process has the file open. So if two nodes start in one directory, only one of them creates
-    /// the database.
+    /// process has the file open. This lock keeps two nodes that start in one directory from both
+    /// creating the database.
     pub fn open(workdir: &Path) -> io::Result<(Self, Option<u64>)> {
         let file = OpenOptions::new()
             .read(true)

@@ -23,7 +23,7 @@ pub(super) fn routes() -> Router<Sources> {
 impl Sources {
     fn injections(&self) -> Result<&Injections, Failed> {
         let why = "error injections are not enabled on this node: set enable_error_injections to \
-                   true, for tests only";
+                   true. Do this only in tests";
         if self.injections.is_open() {
             Ok(&self.injections)
         } else {
@@ -91,8 +91,8 @@ async fn disable_all(State(sources): State<Sources>, _: FromHere) -> Result<(), 
 }
 
 /// Enables an injected error, or disables it if `strikes` is `None`. Updates the list of enabled
-/// injections before it informs the core. In the other order, the core could use up a one-shot
-/// injection first, and the list would then show this injection as enabled.
+/// injections first, and informs the core afterwards. Otherwise the core could use up a one-shot
+/// injection before the update, and the list would wrongly show that injection as enabled.
 async fn set(sources: &Sources, name: &str, strikes: Option<InjectedFault>) -> Result<(), Failed> {
     let injections = sources.injection(name)?;
     injections.set(name, strikes);

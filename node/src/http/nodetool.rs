@@ -175,8 +175,8 @@ fn shares(tokens: &BTreeMap<i64, IpAddr>) -> BTreeMap<IpAddr, f64> {
     shares
 }
 
-/// Reports that each node owns the whole keyspace. Each node has the whole schema, whatever the
-/// replication of the keyspace is.
+/// Reports that each node owns the whole keyspace. A metadata node stores only the schema, and
+/// every node has all of it, regardless of the keyspace's replication settings.
 async fn effective_ownership(
     State(sources): State<Sources>,
     Path(keyspace): Path<String>,
@@ -213,8 +213,8 @@ async fn removal_status() -> Json<Value> {
 }
 
 async fn force_removal() -> Failed {
-    let why = "a removal cannot be forced to complete: repeat nodetool removenode HOST_ID, and \
-               name other dead nodes with --ignore-dead-nodes";
+    let why = "the removal of a node cannot be forced to complete. Run nodetool removenode HOST_ID \
+               again. If other nodes are dead too, list them with --ignore-dead-nodes";
     Failed(StatusCode::INTERNAL_SERVER_ERROR, format!("std::runtime_error ({why})"))
 }
 

@@ -16,8 +16,8 @@ use serde::Deserialize;
 use serde_json::json;
 use std::time::Duration;
 
-/// The longest time limit that a client may set for a read barrier. If the node finds no majority
-/// within this time, it is unlikely to find one soon.
+/// The longest time limit that a client may set for a read barrier. Waiting longer is pointless: a
+/// node that reaches no majority of group 0 within this time is unlikely to reach one soon.
 const TIMEOUT_MAX: Duration = Duration::from_mins(10);
 
 pub(super) fn routes() -> Router<Sources> {

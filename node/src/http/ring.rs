@@ -33,8 +33,8 @@ impl<S: Sync> FromRequestParts<S> for FromHere {
             return Ok(Self);
         }
         let why = "this request is accepted only from the node's own machine; nothing was changed. \
-                   Send it to localhost there, or use kubectl port-forward. In both cases, \
-                   api_address must be 127.0.0.1, 0.0.0.0 or ::";
+                   Send the request to localhost on that machine, or use kubectl port-forward. In \
+                   both cases, api_address must be 127.0.0.1, 0.0.0.0 or ::";
         Err(Failed(StatusCode::FORBIDDEN, why.into()))
     }
 }

@@ -119,7 +119,7 @@ async fn topology(State(sources): State<Sources>) -> Answer {
 }
 
 /// ScyllaDB up to 2025.4 crashes if it receives this request while it starts. A node that imitates
-/// ScyllaDB does the same, so that tests notice a tool that sends the request too early.
+/// ScyllaDB crashes too, so a test fails if a tool sends the request too early.
 async fn upgrade_topology(State(sources): State<Sources>, _: FromHere) -> Result<(), Failed> {
     let status = sources.status().await?;
     if status.topology_has_moved.is_none() {
@@ -160,9 +160,9 @@ fn seconds_silent(status: &Status, host: HostId) -> u64 {
     status.evidence.heard.get(&host).map_or(u64::MAX, std::time::Duration::as_secs)
 }
 
-/// Returns the heartbeat version of a host for tools that expect ScyllaDB: the Unix time, in
-/// seconds, of the last message that this node received from the host. The version stops growing as
-/// soon as the host stops.
+/// Imitates ScyllaDB's gossip heartbeat counter ("heartbeat version") of a host. The value is the
+/// Unix time, in seconds, at which this node last received a message from the host. It stops
+/// growing as soon as the host stops.
 fn heartbeat_version(status: &Status, silent_seconds: u64) -> u64 {
     u64::try_from(status.clock.0 / 1_000_000).unwrap_or_default().saturating_sub(silent_seconds)
 }

@@ -26,8 +26,8 @@ fn texts<const N: usize>(row: Vec<Option<Value>>) -> Option<[String; N]> {
 }
 
 impl Sources {
-    /// Returns the rows of a `SELECT` or `DESCRIBE` whose columns contain strings or addresses.
-    /// Skips rows that contain a null.
+    /// Runs a `SELECT` or `DESCRIBE` and returns its rows. All columns must contain strings or
+    /// addresses. Skips rows that contain a null.
     async fn rows<const N: usize>(&self, text: &str) -> Result<Vec<[String; N]>, Failed> {
         let port = self.port.get().ok_or_else(Failed::not_found)?;
         let statement = parse(text).map_err(|error| Failed::unavailable(&error))?;

@@ -1,5 +1,5 @@
-//! Sends the core's calls and messages to peers. Each call is a task that can be aborted, and
-//! always ends with exactly one [`Input::Answer`].
+//! Sends the core's calls and messages to peers. Each call runs in a task that can be aborted. A
+//! call always ends with exactly one [`Input::Answer`].
 
 use super::{
     SCHEMA_BYTES,
@@ -27,7 +27,8 @@ use tonic::{Status, transport::Channel};
 type Reply = (PeerReply, Path);
 
 /// The time limit for each further chunk of a schema or snapshot after the first chunk. The whole
-/// transfer has no time limit, because its duration depends on size and network.
+/// transfer has no time limit, because its duration depends on the amount of data and the speed of
+/// the network.
 const CHUNK_LIMIT: Duration = Duration::from_secs(5);
 
 /// The maximum number of concurrent calls. The core has a few for each of its at most 100 peers.

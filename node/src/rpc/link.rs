@@ -3,7 +3,7 @@
 //!
 //! Messages wait while the connection is being made. If it cannot be made, they are dropped, which
 //! is safe because gossip and Raft send them again. If the queue is full, a new message is dropped.
-//! The stream opens when there is a message to send. After a failure it reopens, following a pause
+//! The stream opens when there is a message to send. If the stream fails, it reopens after a pause
 //! of at most [`LONGEST_PAUSE`].
 
 use super::pool::{Lane, Line, Pool, is_broken};
@@ -179,8 +179,8 @@ async fn connect_and_send<M: Carried>(
         Some((packet, waiting))
     });
     // End the stream of messages explicitly when its connection fails. The failed connection may
-    // keep the stream alive for a while. The old stream would then take messages from the queue
-    // that only the next stream can deliver.
+    // keep the stream alive for a while. The old stream would then keep taking messages from the
+    // queue, although it can no longer deliver them.
     let packets = stream::once(async { first }).chain(rest).take_until(ended.cancelled_owned());
     M::send(client, packets).await
 }

@@ -19,12 +19,12 @@ use group0_core::{group0, raft::MAX_PART_BYTES, schema};
 use std::time::Duration;
 
 /// The maximum size of a gRPC message in bytes. The largest gRPC message is a batch of Raft
-/// messages. One Raft message contains up to [`MAX_PART_BYTES`] of commands. The limit allows the
-/// same amount again for the rest of the batch.
+/// messages. One Raft message contains up to [`MAX_PART_BYTES`] of commands. The limit is twice
+/// that size, to leave room for the rest of the batch.
 pub const MESSAGE_BYTES: usize = 2 * MAX_PART_BYTES;
-/// The maximum size in bytes of a schema pulled from a peer, including the history of group 0. It
-/// exceeds the largest schema that clients may create ([`schema::BYTES_MAX`]), because earlier
-/// releases did not limit the size of the schema.
+/// The maximum size in bytes of a schema pulled from a peer, including the history of group 0. This
+/// limit is higher than the limit for clients ([`schema::BYTES_MAX`]). Earlier releases had no
+/// limit for clients, so a larger schema may already exist.
 pub const SCHEMA_BYTES: usize = 256 << 20;
 const _: () = assert!(schema::BYTES_MAX + group0::HISTORY_BYTES_MAX <= SCHEMA_BYTES);
 /// The size of a chunk of a schema in bytes.
@@ -32,8 +32,8 @@ pub const CHUNK_BYTES: usize = 1 << 20;
 /// The interval of keep-alive pings on an idle connection. The reply must arrive within the same
 /// time, so a dead connection is detected within 2 s.
 pub const KEEP_ALIVE: Duration = Duration::from_secs(1);
-/// The HTTP/2 flow-control window of a stream in bytes. A schema chunk fits into it, and so do most
-/// batches of Raft messages. They can therefore be sent without waiting for a window update.
+/// The HTTP/2 flow-control window of a stream in bytes. It is large enough for a schema chunk and
+/// for most batches of Raft messages, so sending them does not wait for a window update.
 pub const STREAM_WINDOW: u32 = 2 << 20;
 /// The flow-control window of a connection in bytes; see [`STREAM_WINDOW`].
 pub const CONNECTION_WINDOW: u32 = 8 << 20;

@@ -1,5 +1,5 @@
-//! Connections to peers: one for each address and purpose ([`Lane`]). A connection is made when it
-//! is first needed, and again after it has failed.
+//! Connections to peers: one for each combination of address and purpose ([`Lane`]). A connection
+//! is made when it is first needed, and again after it has failed.
 
 use super::{CONNECTION_WINDOW, KEEP_ALIVE, MESSAGE_BYTES, STREAM_WINDOW};
 use group0_api::{tls::Client, v1::peer_client::PeerClient};

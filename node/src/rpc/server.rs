@@ -58,7 +58,7 @@ impl Peer {
         Ok(self.port.peer(wire::header_from(header)?, request)?)
     }
 
-    /// Returns the next message of a peer's stream. Ends the stream when this node's driver loop
+    /// Returns the next message from a peer's stream. Ends the stream when this node's driver loop
     /// stops, because the peer would otherwise keep the stream open.
     async fn next<M>(&self, messages: &mut Streaming<M>) -> Result<Option<M>, Status> {
         tokio::select! {

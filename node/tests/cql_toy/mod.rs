@@ -1,5 +1,5 @@
-//! A minimal CQL backend for tests with CQL drivers. It has the system tables that drivers read,
-//! and keeps all tables in memory. `CREATE` statements are the only schema changes that it
+//! A minimal CQL backend for tests with CQL drivers. It provides the system tables that drivers
+//! read, and keeps all tables in memory. `CREATE` statements are the only schema changes that it
 //! supports.
 #![allow(clippy::unwrap_used, clippy::panic)]
 

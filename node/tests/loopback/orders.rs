@@ -1,4 +1,4 @@
-//! Tests the requests of the Admin service that change a node. Valid requests must reach the state
+//! Tests those Admin service requests that change a node. Valid requests must reach the state
 //! machine unchanged, and invalid ones must be refused before they reach it.
 
 use crate::toy::Toy;

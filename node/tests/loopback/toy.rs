@@ -1,6 +1,6 @@
 //! A node with a scripted state machine. The state machine passes every input to the test. The test
-//! controls its output: the test sets the effects, and supplies a [`Replies`] function that
-//! computes the replies.
+//! controls the state machine's output: it sets the effects, and supplies a [`Replies`] function to
+//! compute the replies.
 
 use group0_core::{
     ids::{HostId, Incarnation, Now},
@@ -60,8 +60,9 @@ impl Toy {
         Self::start_with(address, &keys, workdir, replies).await
     }
 
-    /// Starts a node on this address, with additional configuration keys. Tests that run at the
-    /// same time on one address need [`ANY_CQL_PORT`].
+    /// Starts a node on this address, with additional configuration keys. Tests that run
+    /// concurrently on one address must include [`ANY_CQL_PORT`] in these keys, to avoid a port
+    /// conflict.
     pub async fn start_with(
         address: &str,
         keys: &str,

@@ -11,9 +11,9 @@ use tokio::time::{Instant, sleep};
 
 const OWN: &str = "127.23.0.6";
 
-/// The commands of `nodetool`, each with its requests. The first word of a request is the shape of
-/// the answer, as `has_shape` checks it. For example, `[text]` is a list of texts, and `{text}` is
-/// a list of pairs whose values are texts.
+/// The commands of `nodetool`, each with the REST requests that it sends. Each request begins with
+/// the expected shape of its answer, which `has_shape` checks. For example, `[text]` is a list of
+/// strings, and `{text}` is a list of key-value pairs with string values.
 const COMMANDS: [(&str, &[&str]); 10] = [
     (
         "status",

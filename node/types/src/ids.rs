@@ -23,8 +23,9 @@ pub struct TimeUuid(pub Uuid);
 )]
 pub struct Micros(pub i64);
 
-/// The number of a group 0. Each recovery founds a new group, and numbers it higher than any group
-/// known to the founding node. A higher number therefore means a newer group.
+/// The sequence number of one incarnation of group 0. Each recovery founds a new group, whose
+/// number is higher than that of any group known to the founding node. A higher number therefore
+/// means a newer group.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]

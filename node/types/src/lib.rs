@@ -3,7 +3,7 @@
 //!
 //! The types are plain values without I/O. Nodes store them and exchange them in a binary encoding
 //! (postcard). This encoding identifies variants and fields by position, so their order must never
-//! change. In JSON and YAML an id is text and a variant is a name.
+//! change. In JSON and YAML, ids are written as strings and enum variants by their names.
 
 mod ids;
 mod recovery;

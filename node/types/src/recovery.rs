@@ -1,5 +1,5 @@
-//! The recovery of a cluster that permanently lost nodes: the facts on which a recovery plan is
-//! based, the plan itself, and its steps on each survivor.
+//! Types for recovering a cluster that has permanently lost nodes. They describe the facts on which
+//! a recovery plan is based, the plan itself, and its steps on each survivor.
 
 use crate::{GroupId, HostId, Incarnation};
 use serde::{Deserialize, Serialize};
@@ -32,9 +32,9 @@ pub struct Evidence {
     /// The plan that was stored last.
     pub plan: Option<StoredPlan>,
     /// Whether the recovery of this node is past its point of no return. Becomes true when the node
-    /// deletes its group (`ResetGroup0`). Stays true until the recovery is closed, even if the node
-    /// stores a newer recovery plan in between. During that time, the recovery cannot be withdrawn,
-    /// and the node cannot accept the excluded hosts again.
+    /// deletes its group (`ResetGroup0`). Stays true until the last step (`CloseRecovery`), even if
+    /// the node stores a newer recovery plan before then. While it is true, the recovery cannot be
+    /// withdrawn, and the node cannot accept the excluded hosts again.
     pub forward_only: bool,
 }
 
@@ -112,8 +112,9 @@ impl PlanState {
     }
 }
 
-/// The steps of a recovery, in their order. `LiftFence` is an exception: it withdraws the plan.
-/// Every survivor completes a step before the next step begins.
+/// The steps of a recovery, in the order in which they run. `LiftFence` is not part of this
+/// sequence: it withdraws the recovery plan. Every survivor completes a step before the next step
+/// begins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum RecoveryStep {
     /// Store the plan, which this request contains. Nothing else changes.

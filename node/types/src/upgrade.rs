@@ -4,9 +4,10 @@ use crate::{HostId, Micros};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// The state of a node's upgrade to group 0, stored as `group0_upgrade_state`. The upgrade changes
-/// the state only in this order, also across restarts: `use_pre_raft_procedures`, `synchronize`,
-/// `use_post_raft_procedures`. Only a person or the Kubernetes operator sets the state `recovery`.
+/// The state of a node's upgrade to group 0, stored as `group0_upgrade_state`. The upgrade moves
+/// from `use_pre_raft_procedures` to `synchronize` to `use_post_raft_procedures`. It never moves
+/// back, not even after a restart. Only a person or the Kubernetes operator sets the state
+/// `recovery`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum UpgradeState {
     /// `recovery`: schema changes go through gossip, and group 0 is not started.
@@ -66,8 +67,9 @@ pub enum UpgradeStep {
     SynchronizeSchema,
     /// 8: persist `use_post_raft_procedures`, which completes the upgrade.
     Finish,
-    /// Another member has already completed the upgrade. This node copies that member's schema,
-    /// submits its own additional schema rows to group 0, and completes its upgrade.
+    /// Another member has already completed the upgrade. This node copies that member's schema. It
+    /// then submits to group 0 any of its own schema rows that group 0 lacks, and completes its
+    /// upgrade.
     EarlyFinish,
 }
 
@@ -113,7 +115,7 @@ impl UpgradeStep {
 pub enum Procedure {
     /// The upgrade of this node has not started. Either the cluster feature
     /// `SUPPORTS_RAFT_CLUSTER_MANAGEMENT` is not enabled, or the node has not joined the ring yet,
-    /// or it is in recovery.
+    /// or the node is in recovery mode.
     Idle,
     /// Running.
     Running {

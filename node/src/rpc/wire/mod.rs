@@ -65,9 +65,9 @@ impl From<WireError> for tonic::Status {
 
 /// Serializes a type of the core, after one byte with the format version.
 pub fn versioned<T: Serialize>(value: &T) -> Bytes {
-    // Serialization cannot fail here. It fails only if the buffer is full or a sequence has an
-    // unknown length. A vector grows as needed, and these types have no such sequence. If it did
-    // fail, the result would be empty, which the receiver refuses.
+    // Serialization fails only if the buffer is full or a sequence has an unknown length. Neither
+    // can happen here: the vector grows as needed, and these types contain no such sequence. If
+    // serialization did fail, the result would be empty, which the receiver refuses.
     postcard::to_extend(value, vec![FORMAT]).map(Bytes::from).unwrap_or_default()
 }
 
@@ -86,8 +86,9 @@ pub fn from_versioned<T: DeserializeOwned>(
     }
 }
 
-/// Serializes schema rows and the history of group 0 in the same format as [`versioned`]. It is
-/// faster and allocates less, which matters because the rows may be a whole schema.
+/// Serializes schema rows and the history of group 0 in the same format as [`versioned`]. This
+/// function is faster and allocates less than `versioned`, which matters because the rows may be a
+/// whole schema.
 fn versioned_schema(rows: &Rows, history: &[HistoryRow]) -> Bytes {
     let history = postcard::to_allocvec(history).unwrap_or_default();
     let mut bytes = Vec::with_capacity(1 + rows.encoded_size_max() + history.len());
