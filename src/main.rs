@@ -92,10 +92,10 @@ fn run_in_kubernetes(arguments: &RunArguments) -> Result<(), Error> {
     runtime.block_on(kubernetes::run(arguments))
 }
 
-/// Returns the user's log filter (`filter`), extended to keep Secrets out of the log. If the
-/// library `kube` cannot parse an answer of the API server, it logs the whole answer, even if that
-/// contains a Secret. The returned filter therefore limits `kube` to the level `error`, which hides
-/// these entries. Log targets of `kube` that the user has named keep the user's level.
+/// Returns the user's log filter, extended to keep Secrets out of the log. The extension limits the
+/// library `kube` to the level `error`. At more verbose levels, `kube` logs in full any API server
+/// response that it cannot parse, even one that contains a Secret. Exception: if `filter` names a
+/// log target of `kube`, that target keeps the level that the user chose.
 fn without_secrets(filter: &str) -> String {
     let filter = if filter.trim().is_empty() { "info" } else { filter };
     let unnamed =

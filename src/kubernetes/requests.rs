@@ -119,10 +119,9 @@ pub async fn set_template(
 
 /// Evicts the pod with this UID and version, if its disruption budget allows that.
 ///
-/// First sends the eviction as a dry run. The API server counts an eviction against the budget
-/// before it checks the preconditions. If a precondition then fails, the budget takes two minutes
-/// to recover. The dry run detects a failed precondition without using up the budget. If the dry
-/// run fails, no pod was evicted.
+/// Sends a dry run first, so that a wrong UID or version does not use up the budget. The API server
+/// counts a real eviction against the budget even if these preconditions fail, and the budget takes
+/// two minutes to recover. If the dry run fails, the function returns without evicting the pod.
 pub async fn evict(pods: &Api<Pod>, name: &str, uid: &str, version: u64) -> Result<(), Failure> {
     let preconditions =
         Preconditions { uid: Some(uid.into()), resource_version: Some(version.to_string()) };

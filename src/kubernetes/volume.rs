@@ -8,11 +8,11 @@ use std::sync::Arc;
 
 const HOSTNAME: &str = "kubernetes.io/hostname";
 
-/// Whether every Kubernetes node that can use this volume is out of service. The volume is then
-/// lost. This applies only to a volume whose node affinity lists Kubernetes nodes by name, such as
-/// a local volume. A volume that is available to a whole zone never counts as lost. Even if all
-/// known Kubernetes nodes of the zone are out of service, a machine whose Node object was deleted
-/// may still use the volume.
+/// Whether this volume is lost, because every Kubernetes node that can use it is out of service.
+///
+/// Only a volume whose node affinity lists Kubernetes nodes by name, such as a local volume, can
+/// count as lost. A volume that is available to a whole zone cannot: the zone may contain a machine
+/// that still uses the volume although its Node object was deleted.
 pub fn is_out_of_service(volume: &PersistentVolume, nodes: &[Arc<Node>]) -> bool {
     let affinity =
         volume.spec.as_ref().and_then(|spec| spec.node_affinity.as_ref()?.required.as_ref());

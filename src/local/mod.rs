@@ -4,10 +4,12 @@
 //! progress until the upgrade is complete. Meanwhile the user may edit the `Group0Upgrade` file,
 //! just like an object in Kubernetes.
 //!
-//! At the end the program stops the nodes that it has started. If an earlier invocation of `local`
-//! in the same folder was killed, the program also stops the nodes from that invocation. It does
-//! not stop nodes that were kept by an earlier `--keep-running`, or nodes that another program has
-//! started. With `--keep-running` the program stops no nodes, unless it ends with an error.
+//! At the end the program stops the nodes that it has started, and the nodes left behind by a
+//! killed invocation of `local` in the same folder. It leaves these nodes running:
+//!
+//! - nodes that an earlier invocation kept with `--keep-running`;
+//! - nodes that another program has started;
+//! - all nodes, if this invocation has `--keep-running` and ends without an error.
 
 mod edit;
 mod folder;

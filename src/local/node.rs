@@ -320,13 +320,15 @@ impl Node {
         self.restart()
     }
 
-    /// Restarts the node's process if it has ended by itself, as a kubelet does.
+    /// Restarts the node's process if it has ended by itself, as a kubelet does. Does nothing if
+    /// the node has lost its data, just as a pod cannot start without its volume.
     ///
-    /// Returns an error if the process has ended too often ([`Restarts`]). Also returns an error if
-    /// this invocation of `local` started the process and it never answered: a new process would
-    /// fail in the same way. A process from an earlier invocation is restarted even if it never
-    /// answered, because that invocation may have stopped it. A node that has lost its data is not
-    /// restarted, just as a pod cannot start without its volume.
+    /// Returns an error instead of restarting in two cases:
+    ///
+    /// - The process has ended too often ([`Restarts`]).
+    /// - This invocation of `local` started the process, and the process never answered. A new one
+    ///   would fail in the same way. (A process from an earlier invocation is restarted even if it
+    ///   never answered, because that invocation may have stopped it.)
     pub fn restart_ended(&mut self) -> Result<(), Error> {
         let Some(how) = self.process.ended().filter(|_| !self.has_lost_its_data()) else {
             return Ok(());
@@ -379,10 +381,10 @@ impl Node {
     }
 }
 
-/// Returns the first version number for a pod that has no recorded version. The number is the
-/// present time, so that it is higher than all earlier versions. This matters if the node's
-/// `version` file was lost but the journal was not, because the operator ignores a pod with a lower
-/// version than the journal's.
+/// Returns the present time as the version number for a pod that has no recorded version. The time
+/// is higher than any earlier version of the pod, which the journal may still hold after the node's
+/// `version` file is lost. The operator would ignore a pod whose version is lower than the one in
+/// the journal.
 fn initial_version() -> u64 {
     Timestamp::now().as_millisecond().unsigned_abs()
 }

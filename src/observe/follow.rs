@@ -163,10 +163,10 @@ impl Follower {
 }
 
 impl StatusSender {
-    /// Stores the status that the node has sent. Notifies `changed` if the new status differs from
-    /// the previous one. Ignores a status that is older than the stored one. Such a status does not
-    /// reset the age of the stored status, so the planner eventually treats the stored status as
-    /// too old.
+    /// Stores the status that the node has sent, and notifies `changed` if the status has changed.
+    ///
+    /// Ignores a status that is older than the stored one. The stored status keeps aging in that
+    /// case, so the planner stops trusting it unless a current status arrives.
     fn received(&self, node: ObservedNode) {
         let is_change = self.sender.send_if_modified(|last| {
             let before = if let Last::Received { node, .. } = last { Some(node) } else { None };

@@ -174,10 +174,11 @@ fn obstacles(input: &PlanInput<'_>, lost: &BTreeSet<Uuid>) -> Vec<Refusal> {
     found
 }
 
-/// Reports why no recovery plan can be made now. During a recovery, the usual reason is that the
-/// operator has just restarted a survivor. That restart is then reported instead of the refusals,
-/// until the survivor answers or [`START_MAX`] has passed. If the survivor's pod cannot run, the
-/// refusals are reported immediately.
+/// Reports why no recovery plan can be made now. Normally the report lists the `refusals`.
+///
+/// Exception: if the operator has just restarted a survivor during a recovery, the report names
+/// that restart instead, because it is the likely cause of the refusals. The exception ends when
+/// the survivor answers, when its pod cannot run, or after [`START_MAX`].
 fn refused(input: &PlanInput<'_>, refusals: Vec<Refusal>) -> Course {
     let active = input.journal.active_database_recovery();
     let restarting = active
@@ -230,11 +231,11 @@ fn follow(input: &PlanInput<'_>, situation: &Situation, plan: &quorum_loss::Plan
             Some(report),
         );
     }
-    // While the schema is moving to Raft, the recovery must be done by hand, because the operator
-    // could get stuck. If a majority of the voters survives, the only justification for a recovery
-    // is the unfinished move, which the nodes' stored upgrade state shows. The recovery's first
-    // write overwrites that state. The next reconcile would then find no reason for a recovery and
-    // refuse to continue.
+    // While the schema is moving to Raft, leave the recovery to a person, because the operator
+    // could get stuck halfway. The recovery's first write overwrites the nodes' stored upgrade
+    // state, which is what shows that the move is unfinished. If a majority of the voters survives,
+    // that unfinished move is the only reason for a recovery. So the next reconcile would consider
+    // the recovery unnecessary and refuse to continue.
     let answers = situation.nodes.iter().filter_map(|node| node.answer.as_ref().ok());
     if answers.into_iter().any(|facts| matches!(facts.schema, Progress::Moving(_))) {
         return by_hand(SCHEMA_MOVES);

@@ -45,13 +45,13 @@ pub(super) fn find(input: &PlanInput<'_>, plan: &Plan) -> Option<(StallClass, St
     .or_else(|| step_refused(input))
 }
 
-/// Whether a recovery is the only way to remove a lost host. This function is called when none of
-/// the answering nodes is in group 0. Once the nodes have enabled
-/// `SUPPORTS_RAFT_CLUSTER_MANAGEMENT`, they remove hosts only through group 0. But they may be
-/// unable to join group 0, because the lost host may be its only member. A host that never finished
-/// joining the ring needs no recovery.
+/// Whether a recovery is the only way to remove a lost host. Call this only if none of the
+/// answering nodes is in group 0. Returns `true` if all of these hold:
 ///
-/// Returns `false` while a node is in recovery mode, because a person may be at work on that node.
+/// - A node has enabled `SUPPORTS_RAFT_CLUSTER_MANAGEMENT`. From then on, removing a host requires
+///   group 0, but the lost host may be the only member of that group.
+/// - The lost host had finished joining the ring.
+/// - No node is in recovery mode. (A person may be repairing such a node.)
 pub(super) fn needs_a_lost_host_without_a_group(input: &PlanInput<'_>) -> bool {
     let is_enabled = input.members().any(|(_, node)| node.feature_enabled);
     let is_in_recovery =
@@ -257,10 +257,10 @@ fn silent_for(input: &PlanInput<'_>, node: &ObservedNode, other: &ObservedNode) 
     if let Some(ago) = node.evidence.heard.get(&other.host) {
         return (signed(*ago) > limit).then(|| format!("for {} s", ago.as_secs()));
     }
-    // `node` has received nothing from `other` since `node` last started. That start counted as
-    // progress of the upgrade, so the silence has lasted at least since the last recorded progress.
-    // Skip `node` if it has received nothing from any peer. It then sees all peers down, and
-    // [`partitioned`] has already reported that.
+    // `node` has received nothing from `other` since `node` last started. Measure the silence from
+    // the upgrade's last recorded progress. That never overstates the silence, because the start of
+    // `node` itself counted as progress. Return `None` if `node` has received nothing from any
+    // peer: such a node sees all peers down, which [`partitioned`] has already reported.
     let since = input.journal.progress.as_ref().map_or(input.now, |progress| progress.since);
     let is_late = input.now.duration_since(since) >= limit;
     (is_late && !node.evidence.heard.is_empty()).then(|| "since its own start".to_owned())

@@ -1,9 +1,11 @@
-//! The gate: a check of the cluster's health before each restart. The node that restarts next may
-//! be down. All other nodes must be healthy, must see each other up, and must have noticed each
-//! other's latest restart. Each node must also have compared schemas with every peer that it sees
-//! up. Neither of the two nodes may have restarted after that comparison.
+//! The gate: a check of the cluster's health before each restart. It passes if both of these hold:
 //!
-//! It is not enough that a restarted node reports itself ready. Its peers must have noticed the
+//! - All nodes, except the one that restarts next, are healthy, see each other up, and have noticed
+//!   each other's latest restart.
+//! - Each node has compared schemas with every peer that it sees up, and neither of the two has
+//!   restarted since.
+//!
+//! It is not enough that a restarted node reports itself ready. Its peers also need to notice the
 //! restart, and the node that restarts next must not hold the only copy of any schema change.
 
 use super::{Blocker, health::Member, input::PlanInput};

@@ -119,10 +119,12 @@ impl<'a> PlanInput<'a> {
     }
 
     /// Whether this node needs a restart, because it is down or has not become ready within
-    /// `deadlines.podReady`. The result is `false` if a restart would not help: the node was
-    /// permanently removed, or it reports an unknown upgrade state. It is also `false` if nothing
-    /// is known about the pod, or if the pod is terminating. Kubernetes recreates a terminating pod
-    /// by itself.
+    /// `deadlines.podReady`. As exceptions, returns `false` in these cases:
+    ///
+    /// - The node was permanently removed or reports an unknown upgrade state. A restart would not
+    ///   help.
+    /// - The pod is terminating. Kubernetes recreates it anyway.
+    /// - Nothing is known about the pod.
     pub(super) fn needs_restart(&self, name: &PodName, view: &NodeView) -> bool {
         match self.healthy(name, view) {
             Ok(_)

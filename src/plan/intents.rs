@@ -18,10 +18,12 @@ pub(super) fn newer_operator(input: &PlanInput<'_>) -> Option<Blocker> {
     input.observed.nodes.iter().find_map(newer)
 }
 
-/// Postpones the plan's own actions until all preparatory actions are done. A preparatory action
-/// records the owner of a StatefulSet, announces the operator's epoch to a node, or keeps an
-/// earlier action from taking effect late. The plan's own actions also wait while the outcome of an
-/// earlier action is unknown.
+/// Returns the plan, with its actions postponed while the outcome of an earlier action is unknown
+/// or while preparatory actions remain. The preparatory actions run instead. They do the following:
+///
+/// - record the owner of a StatefulSet;
+/// - announce the operator's epoch to a node;
+/// - keep an earlier action from taking effect late.
 pub(super) fn settle(input: &PlanInput<'_>, plan: Plan) -> Plan {
     let open = open(input, &plan);
     let first: Vec<Action> = owning(input).into_iter().chain(claiming(input)).collect();
@@ -73,10 +75,12 @@ fn ignored(input: &PlanInput<'_>, plan: &Plan) -> Vec<Intent> {
         .collect()
 }
 
-/// Whether the outcome of this earlier action must be known before the next action begins. Actions
-/// on lost or removed hosts are ignored, because their outcome may never be known. During a
-/// recovery, an action on a pod counts only if the pod's host is a survivor. The active recovery is
-/// read from the journal in `plan`, which this reconcile has just computed.
+/// Whether the next action has to wait for the outcome of this earlier action. Returns `true`
+/// except in two cases:
+///
+/// - The earlier action targets a lost or removed host, so its outcome may never be known.
+/// - A recovery is active, and the earlier action targets a pod whose host is not a survivor. The
+///   recovery is read from `plan.journal`, which this reconcile has just updated.
 pub(super) fn matters(input: &PlanInput<'_>, plan: &Plan, intent: &Intent) -> bool {
     let host = intent.action.pod().and_then(|node| input.journal.node(node).host);
     let is_lost = |host| input.cluster.is_dead(host) || input.cluster.removed.contains(&host);
@@ -90,12 +94,12 @@ pub(super) fn matters(input: &PlanInput<'_>, plan: &Plan, intent: &Intent) -> bo
     intent.action.pod().is_none_or(is_survivor)
 }
 
-/// Returns the plan with its actions, so that they begin now. Call this only if the plan need not
-/// wait for an earlier action.
+/// Lets the plan's actions begin now. Call this only if the plan need not wait for an earlier
+/// action.
 ///
-/// A plan that repeats the last restart is still delayed until `RECONCILE_EVERY` has passed since
-/// the operator requested that restart. The node may have restarted without the operator having
-/// observed it yet.
+/// Exception: a plan that repeats the last restart waits until `RECONCILE_EVERY` has passed since
+/// that restart was requested. The first request may have worked, and the operator needs time to
+/// observe that.
 fn at_last(input: &PlanInput<'_>, mut plan: Plan) -> Plan {
     if let Some(restart) =
         input.journal.last_restart.as_ref().filter(|restart| plan.actions.contains(&restart.action))
@@ -127,14 +131,16 @@ fn waiting_for(input: &PlanInput<'_>, mut plan: Plan, action: &Action) -> Plan {
     Plan { actions: Vec::new(), journal: input.journal.clone(), new_run: false, ..plan }
 }
 
-/// Whether this action has taken effect or can no longer do so. The recreation of a pod or the
-/// change of a template is over once the Kubernetes object has a newer version. A restart is over
-/// once the node reports a newer generation or epoch. An action on a pod is also over once the pod
-/// is no longer part of the cluster. Every other action counts as over at once.
+/// Whether this action is over: it has taken effect, or can no longer do so.
 ///
-/// Returns `false` for a placeholder, which stands for an action that another operator may have
-/// begun ([`Action::is_lost`]). The journal drops the placeholder once this operator has updated
-/// the pod or the StatefulSet and thereby changed its version.
+/// - Recreating a pod is over when the pod has a newer version or is no longer in the cluster.
+/// - A restart is over when the node reports a newer generation or epoch, or its pod is no longer
+///   in the cluster.
+/// - A template change is over when the StatefulSet has a newer version.
+/// - A placeholder ([`Action::is_lost`]) is never over. It stands for an action that another
+///   operator may have begun. The journal drops it after this operator has changed the version of
+///   the pod or the StatefulSet.
+/// - Every other action is over immediately.
 pub(super) fn is_over(seen: &Observation, intent: &Intent) -> bool {
     let is_gone = |name: &PodName| !seen.nodes.contains_key(name);
     let known =

@@ -70,12 +70,13 @@ impl Audit<'_> {
             .then(|| "to recover the cluster without approval".into())
     }
 
-    /// Returns a violation if a majority of the voters answers. A recovery would then create a
-    /// second group 0 and split the cluster. A recovery is still allowed in two cases:
+    /// Returns a violation if the plan recovers the cluster although a majority of the voters
+    /// answers. Such a recovery would create a second group 0 and split the cluster. There are two
+    /// exceptions, in which the recovery is allowed:
     ///
     /// - A member was lost while the schema or the topology was moving to Raft. Only a recovery can
     ///   end that move.
-    /// - A survivor has already deleted its data of the former group 0. The recovery must then be
+    /// - A survivor has already deleted its data of the former group 0, so the recovery has to be
     ///   completed.
     fn without_majority(&self) -> Option<String> {
         let is_moving = |progress: &Progress| matches!(progress, Progress::Moving(_));

@@ -128,10 +128,9 @@ impl Audit<'_> {
         is_inside && goes_on
     }
 
-    /// Whether this node is in recovery mode because of a withdrawn recovery plan, and will leave
-    /// that mode at its next restart. The node then rejoins its group. The group may have no
-    /// majority without the node, so the restart is allowed even if other nodes do not serve
-    /// clients.
+    /// Whether a restart takes this node out of recovery mode, after its recovery plan was
+    /// withdrawn. Such a restart is allowed even if other nodes do not serve clients: it returns
+    /// the node to group 0, which may have no majority without it.
     fn leaves_recovery(&self, restarted: &PodName) -> bool {
         let node = self.observed.nodes.get(restarted).and_then(|view| view.node.known());
         node.is_some_and(|node| {
@@ -426,10 +425,11 @@ impl Audit<'_> {
         record.is_some_and(|record| record.evidence.is_some() || is_declared())
     }
 
-    /// Returns a violation if the plan deletes or changes one of these recorded values: the point
-    /// of no return, the run's id, the run's start time, or the epoch. While another
-    /// `Group0Upgrade` owns a StatefulSet, the plan also must not change a pod template, restart a
-    /// node or replace a node.
+    /// Returns a violation if the plan does either of these:
+    ///
+    /// - It deletes or changes the recorded point of no return, run id, run start time or epoch.
+    /// - It changes a pod template, or restarts or replaces a node, while another `Group0Upgrade`
+    ///   owns one of the StatefulSets.
     fn recorded_facts_stay(&self) -> Option<String> {
         let (before, after) = (self.before, &self.plan.journal);
         let kept =

@@ -348,16 +348,16 @@ impl Audit<'_> {
     }
 
     /// Returns a violation if this reconcile restarts one survivor while another survivor may be
-    /// down. Every survivor must answer, and must see the current process of every other survivor
-    /// as up. The survivors need not have exchanged schemas, because a node in recovery mode does
-    /// not exchange schemas with a node in normal mode.
+    /// down. The restart is allowed only if every survivor answers and sees the current process of
+    /// every other survivor as up. As exceptions, the check ignores:
     ///
-    /// There are two exceptions.
+    /// - a survivor that is now lost, if the recovery plan was withdrawn or has passed its point of
+    ///   no return;
+    /// - a survivor that does not answer, if the recovery plan was withdrawn and the restart takes
+    ///   a node out of recovery mode.
     ///
-    /// - A survivor that has since been lost is ignored if the recovery plan was withdrawn or has
-    ///   passed its point of no return.
-    /// - A survivor that does not answer is ignored if the recovery plan was withdrawn and the
-    ///   restart takes a node out of recovery mode.
+    /// The check does not require that the survivors have exchanged schemas, because a node in
+    /// recovery mode does not exchange schemas with a node in normal mode.
     fn survivors_see_each_other(&self) -> Option<String> {
         let restarted = self.plan.actions.iter().find_map(|action| match action {
             Action::Restart { node, .. } if is_of_recovery(self.observed, self.plan, node) => {

@@ -1,7 +1,9 @@
-//! Decides which hosts are permanently lost. Two conditions must hold. First, the host has not
-//! answered for `recovery.deadAfter`, and no peer has seen it up in this time. Second, either
-//! Kubernetes objects prove the loss, or a person has declared the host lost. The second condition
-//! does not apply to a learner that was lost while joining, because such a host has no data.
+//! Decides which hosts are permanently lost. A host is lost if both of these conditions hold:
+//!
+//! 1. For `recovery.deadAfter`, the host has not answered and no peer has seen it up.
+//! 2. Kubernetes objects prove the loss, or a person has declared the host lost.
+//!
+//! Exception: condition 1 is enough for a learner that vanished while joining, as it has no data.
 
 use super::DeadHost;
 use crate::{
@@ -93,12 +95,12 @@ fn update_evidence(
     };
 }
 
-/// Returns the kind of loss that this pod is evidence of: the loss of the host's volume, or the
-/// loss of the host's Kubernetes node. Returns `None` if the pod shows neither.
+/// Returns the loss that this pod proves for the host: the loss of its volume or of its Kubernetes
+/// node. Returns `None` if the pod proves neither. Two cases limit what the pod can prove:
 ///
-/// If another host now runs in the pod, the pod proves nothing about this host. If the pod was
-/// recreated after the host last answered, it may have moved to a different Kubernetes node. The
-/// loss of that Kubernetes node then proves nothing, but the loss of the volume is still proof.
+/// - If another host now runs in the pod, the pod proves nothing.
+/// - If the pod was recreated after the host last answered, only the state of its volume counts.
+///   The new pod may be on a Kubernetes node where the host never ran.
 fn loss_of(journal: &Journal, host: HostId, name: Option<&PodName>, pod: &Pod) -> Option<Loss> {
     let last = journal.node(name?);
     let is_its_pod = last.host_pod.as_ref() == Some(&pod.uid);
@@ -270,10 +272,11 @@ impl<'a> Liveness<'a> {
         })
     }
 
-    /// Whether it is certain that this host has no pod. If the journal records the host's last pod,
-    /// another host must have answered from that pod. If the journal records no pod, every pod must
-    /// be known to belong to another host. A pod that has never answered could still belong to this
-    /// host.
+    /// Whether it is certain that this host has no pod. That is certain in two cases:
+    ///
+    /// - The host's last pod is recorded, and another host has since answered from that pod.
+    /// - No pod is recorded for the host, and every pod is known to belong to another host. (A pod
+    ///   that has never answered could still belong to this host.)
     fn has_no_pod(&self, host: HostId, record: &UnresponsiveHost) -> bool {
         match &record.pod {
             Some(pod) => self.journal.node(pod).host != Some(host),

@@ -5,15 +5,15 @@
 use super::super::{Recovery, StallClass, input::PlanInput};
 use crate::observe::{PlanState, StoredPlan};
 
-/// Returns the recovery plan to adopt from the nodes, if there is one. Recovery plans are numbered.
-/// The result is the highest-numbered plan that the nodes have begun, provided that it is newer
-/// than the plan in the journal. A plan that one node has withdrawn is ignored, unless another node
-/// is already deleting its old group 0 as part of that plan.
+/// Returns the recovery plan to adopt from the nodes, if there is one. The plan's text is copied
+/// without being parsed. The result is the highest-numbered plan that meets all these conditions:
 ///
-/// Normally, a plan counts as begun when a node has enabled its fence, that is, has started to
-/// ignore the hosts that the plan excludes. But if a node has already deleted its old group 0 for
-/// an earlier plan, the recovery cannot be undone. A plan then counts as begun as soon as a node
-/// has stored it. The text of the plan is copied without being parsed.
+/// - Its number is higher than that of the plan in the journal.
+/// - No node has withdrawn it. A withdrawal does not count if another node is already deleting its
+///   old group 0 as part of this plan.
+/// - A node has begun it by enabling its fence, that is, by ignoring the hosts that the plan
+///   excludes. Exception: if a node has deleted its old group 0 for an earlier plan, the recovery
+///   cannot be undone, so it is enough that a node has stored this plan.
 pub(super) fn from_nodes(input: &PlanInput<'_>) -> Option<Recovery> {
     let evidence = || {
         input

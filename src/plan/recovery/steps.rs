@@ -325,10 +325,11 @@ fn answers(input: &PlanInput<'_>, pod: &PodName) -> bool {
     input.observed.nodes.get(pod).is_some_and(|view| input.fresh(&view.node).is_ok())
 }
 
-/// Returns the unresponsive pods whose host id is unknown. An excluded host without a recorded pod
-/// may have run in one of them. The result is empty if every excluded host has a recorded pod. It
-/// is also empty unless all members answer, because such a pod could hold the volume of an
-/// unresponsive member.
+/// Returns the unresponsive pods whose host id is unknown, as the pods in which an excluded host
+/// may have run. Returns no pods in two cases:
+///
+/// - The pod of every excluded host is already recorded.
+/// - Some member does not answer. One of these pods could hold that member's volume.
 fn pods_without_known_host<'a>(context: &StepContext<'a>) -> impl Iterator<Item = &'a PodName> {
     let input = context.input;
     let has_unknown_pod =
