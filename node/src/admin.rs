@@ -118,10 +118,10 @@ fn order(epoch: u64, run_id: String) -> Result<Order, Status> {
     Ok(Order { run_id, epoch })
 }
 
-/// Checks the generation in a restart request. The generation identifies the process that must end.
-/// The value 0 is refused, because it means that the client omitted the field. If 0 were accepted,
-/// the node would mistake it for the generation of an earlier process, and report that the restart
-/// is already done.
+/// Refuses a restart request whose generation is 0, which means that the client omitted the field.
+///
+/// The generation identifies the process that must end. If 0 were accepted, the node would mistake
+/// it for an earlier process, and would wrongly report that the restart is already done.
 fn generation(asked: u64) -> Result<Generation, Status> {
     let forgotten = || {
         Status::invalid_argument(

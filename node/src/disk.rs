@@ -2,11 +2,11 @@
 //! write-ahead log ([`wal`]). The node reads the whole store at startup. After that, it only
 //! writes.
 //!
-//! The node refuses a database that fails its checksums. It also refuses a database that has lost
-//! transactions. A counter in a separate file ([`witness`]) reveals such a loss. The node never
-//! repairs a database. A Raft member that has lost durable entries must not continue under the same
-//! identity, because other members may have counted its votes or acknowledgements. The error
-//! message therefore asks the user to replace the node.
+//! The node refuses to open a database that fails its checksums or has lost transactions. A counter
+//! in a separate file ([`witness`]) reveals such a loss. The node never repairs the database, and
+//! instead asks the user to replace the node. A Raft member that has lost durable entries must not
+//! continue under the same identity, because other members may have counted its votes or
+//! acknowledgements.
 
 mod space;
 mod tables;
@@ -205,10 +205,10 @@ impl Disk {
 
     /// Verifies the database, and moves the transactions of the write-ahead log into it.
     ///
-    /// Refuses a store that contains fewer transactions than a separate file has counted
-    /// (`witnessed`). This check is needed because the database and the log silently drop a
-    /// transaction that fails its checksums. They assume that a crash interrupted the write, but
-    /// the node may already have acknowledged that transaction to clients or peers.
+    /// Fails if the store has lost a transaction, which the node may already have acknowledged. The
+    /// database and the log do not report such a loss: they treat a transaction with a bad checksum
+    /// as interrupted by a crash, and drop it. So this function compares the number of stored
+    /// transactions with `witnessed`, a count that is kept in a separate file.
     fn recover(
         database: Database,
         wal: Option<Box<dyn StorageBackend>>,

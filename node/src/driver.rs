@@ -34,10 +34,11 @@ use tokio_util::sync::CancellationToken;
 /// share one disk transaction, which saves time. But the first input must wait until the whole turn
 /// is processed.
 const TURN: usize = 256;
-/// Limits the rows that one turn of the driver loop returns to CQL clients. At this limit, the
-/// remaining inputs wait for the next turn. Otherwise the answers to a full turn of 256 queries
-/// could exhaust the memory: `system.group0_history` has up to 100,000 rows. A long row counts as
-/// one row for each KiB.
+/// The number of rows returned to CQL clients at which one turn of the driver loop stops taking
+/// inputs. The remaining inputs wait for the next turn. Long rows count as one row per KiB.
+///
+/// The limit protects the node's memory. Without it, one turn could answer 256 queries of
+/// `system.group0_history`, each with up to 100,000 rows.
 const ROWS_MAX: usize = 10_000;
 /// The shortest time between two [`Input::Measured`].
 const MEASURED_EVERY: Duration = Duration::from_millis(200);

@@ -199,10 +199,11 @@ impl IntoResponse for Failed {
 
 type Answer = Result<Json<Value>, Failed>;
 
-/// Answers the readiness probe. If the node knows that its schema is out of date, it reports itself
-/// as not ready, so that Kubernetes sends clients to other nodes. If schemas differ but it is
-/// unclear which node is behind, the node stays ready and adds a warning. If every node with a
-/// differing schema reported itself as not ready, Kubernetes might take all nodes out of service.
+/// Answers the readiness probe. A schema that differs from a peer's affects the answer as follows:
+///
+/// * If this node knows that it is behind, it is not ready, so Kubernetes sends clients elsewhere.
+/// * If it is unclear which node is behind, this node stays ready and adds a warning. Otherwise all
+///   nodes might report that they are not ready, and none would serve clients.
 async fn readyz(State(sources): State<Sources>) -> Response {
     let lagging = sources.health.lagging();
     let ready = sources.health.ready().and_then(|()| match &lagging {

@@ -79,10 +79,10 @@ fn places(length: usize) -> impl Iterator<Item = (usize, u8)> {
     (0..HEADER).chain(rest).map(|place| (place, 1 << (place % 8)))
 }
 
-/// Returns true if the node reports the flipped bit as damage at its first start. In production, a
-/// supervisor would restart the node after such an error, so this function also tests a second
-/// start. The second start must either report the damage again or load exactly the last durable
-/// state.
+/// Flips one bit in a copy of the database, and returns true if the first start reports damage.
+///
+/// In that case, also tries a second start, as a supervisor would in production. Panics if either
+/// start loads anything other than the last durable state.
 fn is_noticed(whole: &TempDir, image: &Image, place: usize, bit: u8) -> bool {
     let workdir = copied(whole);
     let path = workdir.path().join(FILE);

@@ -148,10 +148,11 @@ fn obstacles(asked: &[(Candidate, Node)], running: &[Pod]) -> Vec<Refusal> {
     refusal::of_pods(outdated, blocked)
 }
 
-/// Returns the pod of each replica that this StatefulSet should have, even if the pod does not
-/// exist. Returns no pods if the StatefulSet runs no database. The database container is recognized
-/// by its name or its CQL port. If no container matches, but the StatefulSet is known to run the
-/// database (`is_known`), the first container is used.
+/// Returns one candidate pod for each replica of this StatefulSet, whether or not the pod exists.
+/// Returns nothing if the StatefulSet has no database container.
+///
+/// The database container is recognized by its name or its CQL port. As a fallback, the first
+/// container is used if the caller knows that the StatefulSet runs the database (`is_known`).
 fn candidates(set: &StatefulSet, port: u16, is_known: bool) -> Vec<Candidate> {
     let Some(spec) = &set.spec else { return Vec::new() };
     let containers =
@@ -231,11 +232,11 @@ fn known(node: &Node) -> BTreeSet<Uuid> {
         .collect()
 }
 
-/// Adds those members of a cluster that have no pod in this namespace, and therefore cannot be
+/// Adds to `found` the cluster members that have no pod in this namespace, and therefore cannot be
 /// queried. Such members exist if the cluster spans several Kubernetes clusters.
 ///
-/// If a pod did not answer, its host id is unknown, so the pod may be running one of these members.
-/// To avoid counting a member twice, this function adds one member fewer for each such pod.
+/// Skips one of these members for each pod that did not answer. The host id of such a pod is
+/// unknown, so the pod may be running one of them, and that member would be counted twice.
 fn with_strangers(hosts: BTreeSet<Uuid>, mut found: Found) -> Found {
     let silent = found.nodes.iter().filter(|node| node.answer.is_err()).count();
     let strangers: Vec<_> = hosts

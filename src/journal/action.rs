@@ -195,18 +195,21 @@ impl Action {
         request
     }
 
-    /// Returns a placeholder for a request to recreate this pod. If the journal is lost, an earlier
-    /// operator process may have sent such a request, and no record of it remains. To be safe, the
-    /// operator gives the pod a new `resourceVersion` (`TouchPod`), so that the API server refuses
-    /// the earlier request.
+    /// Returns a placeholder for a request to recreate this pod, for use when the journal is lost.
+    ///
+    /// An earlier operator process may have sent such a request, and it could still take effect.
+    /// The placeholder makes the operator change the pod's `resourceVersion` (`TouchPod`), so that
+    /// the API server refuses the earlier request.
     pub fn lost_recreate(node: &PodName) -> Self {
         Self::Recreate { node: node.clone(), uid: String::new(), version: 0 }
     }
 
-    /// Returns a placeholder for a request to change the pod template. If the journal is lost, an
-    /// earlier operator process may have sent such a request, and no record of it remains. To be
-    /// safe, the operator gives the StatefulSet a new `resourceVersion` (`TouchSet`), so that the
-    /// API server refuses the earlier request.
+    /// Returns a placeholder for a request to change the pod template, for use when the journal is
+    /// lost.
+    ///
+    /// An earlier operator process may have sent such a request, and it could still take effect.
+    /// The placeholder makes the operator change the StatefulSet's `resourceVersion` (`TouchSet`),
+    /// so that the API server refuses the earlier request.
     pub fn lost_template(set: &str) -> Self {
         Self::SetTemplate { set: set.into(), version: 0, flag: false }
     }

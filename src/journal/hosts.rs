@@ -1,9 +1,10 @@
 //! Records the hosts that all peers consider down, and the hosts whose loss is proven.
 //!
-//! Each record belongs to a host, not to a pod. The StatefulSet may start a new host in a pod of
-//! the same name before the operator has dealt with the loss of the old host. A loss is proven if
-//! the pod's Kubernetes node is out of service, or if the pod's volume is gone. The operator cannot
-//! observe this proof after the pod is deleted, so the record keeps it.
+//! A host's loss is proven if its Kubernetes node is out of service, or if its volume is gone. The
+//! record keeps this proof, because the operator cannot observe it after the pod is deleted.
+//!
+//! Records are kept per host, not per pod, because a pod name can be reused. The StatefulSet may
+//! start a new host under that name before the operator has dealt with the loss of the old host.
 
 use crate::observe::PodName;
 use k8s_openapi::jiff::Timestamp;

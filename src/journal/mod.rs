@@ -193,11 +193,12 @@ impl Journal {
         Self { run_id, started_at: Some(now), ..Self::default() }
     }
 
-    /// Returns the journal for the next run of the upgrade. The new journal keeps the epoch, the
-    /// last recovery, the highest committed log index, and the records of StatefulSets and
-    /// unresponsive hosts. It also records which host runs in which pod. Each node's counts of
-    /// retries and restarts are reset. The record of the last restart is kept until the operator
-    /// observes the effect of that restart.
+    /// Returns the journal for the next run of the upgrade. It keeps only:
+    ///
+    /// * the epoch, the last recovery and the highest committed log index
+    /// * the records of StatefulSets and of unresponsive hosts
+    /// * which host runs in which pod, with each node's counts of retries and restarts reset
+    /// * the record of the last restart, because the operator may not have observed its effect yet
     #[must_use]
     pub fn next(self, run_id: String, now: Timestamp) -> Self {
         let known = |node: KnownNode| KnownNode {

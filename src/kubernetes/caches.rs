@@ -168,9 +168,9 @@ where
 /// Reads all objects of one kind, and then follows their changes until the watch fails. Returns the
 /// error of the watch.
 ///
-/// After an error the caller must begin a new watch, which reads all objects again. A resumed watch
-/// would report nothing until an object changes, and until then the cache would count as
-/// incomplete.
+/// After an error, the caller must begin a new watch instead of resuming this one. The cache counts
+/// as incomplete until a watch reports again. A new watch reads all objects immediately, whereas a
+/// resumed watch would report nothing until an object changes.
 async fn watch_until_failure<K>(
     api: &Api<K>,
     writer: &mut Writer<K>,

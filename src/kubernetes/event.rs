@@ -12,9 +12,9 @@ const CUT: &str = "…";
 /// Converts an event of the operator into a Kubernetes event about the `Group0Upgrade`. If the
 /// event names a pod, the Kubernetes event also refers to that pod in this namespace.
 ///
-/// The field `action` contains a digest of the message. Without this digest, the event recorder
-/// would merge two events that differ only in their message. It would then show only the first
-/// message. For example, if two hosts were removed, people would see only the first removal.
+/// The field `action` contains a digest of the message, to keep events with different messages
+/// apart. The event recorder would otherwise merge them and show only the first message. For
+/// example, if two hosts were removed, people would see only the first removal.
 pub fn to_kubernetes(event: &Event, namespace: &str) -> ApiEvent {
     let pod = event.pod.as_ref().map(|name| ObjectReference {
         api_version: Some("v1".into()),

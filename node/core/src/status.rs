@@ -120,10 +120,10 @@ pub struct PeerStatus {
     /// The schema version of the host. `None` until this node has received it by gossip since its
     /// start.
     pub schema_version: Option<Uuid>,
-    /// The host's generation at the time of its last schema exchange with this node. A host's
-    /// generation grows with each restart. An exchange means that this node either pulled the
-    /// host's schema or found it equal to its own. `None` if there was no exchange since this node
-    /// started.
+    /// The generation that the host had when this node last pulled its schema, or found that both
+    /// schemas were equal. A host's generation grows with each restart, so a value below
+    /// `generation` means that the host has restarted since. `None` if this node has neither pulled
+    /// nor matched the host's schema since its own start.
     pub pulled_from_generation: Option<Generation>,
 }
 

@@ -27,8 +27,8 @@ pub struct Layers {
 /// Returns the path of the configuration file: `conf/scylla.yaml` under the work directory or, if
 /// that does not exist, `/etc/group0/node.yaml`. Returns `None` if neither exists.
 ///
-/// If the node lacks permission to check a path, this function returns that path, so that reading
-/// the file fails with an error. If the file were skipped instead, the node would start without its
+/// A path that the node has no permission to check is treated as existing, so that reading it fails
+/// with an error. Skipping the path would be dangerous: the node would start without its
 /// configuration and create a new cluster.
 pub fn default_path(workdir: &Path) -> Option<PathBuf> {
     [workdir.join("conf/scylla.yaml"), PathBuf::from(SYSTEM_PATH)]
@@ -90,10 +90,11 @@ impl Layers {
     }
 }
 
-/// Whether an environment variable with the prefix `GROUP0_` has a purpose other than setting a
-/// configuration key. This is true of the log settings `GROUP0_LOG` and `GROUP0_LOG_…`. It is also
-/// true of the variables that Kubernetes sets for each Service whose name begins with `group0`. Any
-/// other `GROUP0_` variable causes a warning unless it names a configuration key.
+/// Whether a `GROUP0_` environment variable is not meant as a configuration key, and so must not
+/// cause a warning about an unknown key. There are two kinds of such variables:
+///
+/// * the log settings `GROUP0_LOG` and `GROUP0_LOG_…`
+/// * the variables that Kubernetes sets for each Service whose name begins with `group0`
 fn is_of_others(key: &str, text: &str) -> bool {
     let is_of_service = key.starts_with("service_")
         || key.contains("_service_")

@@ -1,7 +1,8 @@
-//! This release lacks some of ScyllaDB's security and safety features. This module finds
-//! configuration keys that ask for them. The node must not ignore these keys: people would wrongly
-//! believe that clients need a password, or that a dead node is being replaced. The module also
-//! reports an empty `seeds` string, which would make a new node create its own cluster.
+//! Finds settings that would be dangerous to ignore:
+//!
+//! * Keys that ask for a ScyllaDB security or safety feature that this release lacks. Users would
+//!   wrongly believe that clients need a password, or that a dead node is being replaced.
+//! * An empty `seeds` string, which would make a new node create its own cluster.
 
 use super::keys::{ConfigError, Keys};
 

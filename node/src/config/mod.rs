@@ -44,11 +44,11 @@ const NUM_TOKENS: u16 = 16;
 const FAILURE_DETECTOR_TIMEOUT_MS: u64 = 20_000;
 /// The default time limit of a Raft operation, as in ScyllaDB.
 const RAFT_OPERATION_TIMEOUT_MS: u64 = 60_000;
-/// The default length of a Raft tick. A voter starts an election after 10 to 20 ticks without a
-/// leader, which is half a second to a second. A leader sends no heartbeat during a disk
-/// transaction. To avoid needless elections, 10 ticks must therefore last longer than a
-/// transaction. Even on a busy disk, the slowest measured transactions took much less than 10
-/// ticks.
+/// The default length of a Raft tick. It is chosen so that a slow disk causes no needless election.
+///
+/// A voter starts an election after 10 to 20 ticks (0.5 to 1 s) without hearing from the leader.
+/// The leader sends no heartbeat during a disk transaction, so a transaction must take less than 10
+/// ticks. The slowest measured transactions took much less, even on a busy disk.
 const RAFT_TICK_MS: u64 = 50;
 
 /// The configuration of a node. Its values have been checked.

@@ -32,9 +32,10 @@ mod traces;
 pub use server::{Backend, Counts, CqlServer};
 
 /// The maximum number of client connections of a node. Each connection takes a socket and a few
-/// kilobytes of memory, and a CQL driver opens a few connections. Client connections are also
-/// limited to half of the process's file descriptors. The other half is for connections to peers
-/// and operators, and for the database.
+/// kilobytes of memory, and a CQL driver opens a few connections.
+///
+/// A second limit also applies: clients may use only half of the process's file descriptors. The
+/// other half is reserved for the database and for connections to peers and operators.
 pub const CONNECTIONS_MAX: usize = 4096;
 
 /// The maximum number of unanswered requests on one connection. At this limit, the node stops
@@ -42,9 +43,11 @@ pub const CONNECTIONS_MAX: usize = 4096;
 pub const IN_FLIGHT_MAX: usize = 1024;
 
 /// The maximum total size in bytes of the large requests that the node is reading or answering.
-/// Further large requests wait. The limit is several times the size of the largest frame, so that
-/// one schema change cannot block all other large requests. A schema change counts towards the
-/// limit until a majority of the nodes has stored it, which may take a minute.
+/// Further large requests wait.
+///
+/// The limit is several times the size of the largest frame, so that one slow request cannot block
+/// all other large ones. For example, a schema change counts towards the limit until a majority of
+/// the nodes has stored it, which may take a minute.
 const LARGE_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// The maximum size in bytes of the body of a small frame, also after decompression. Small frames
@@ -63,10 +66,11 @@ const ANSWERS_QUEUED_MAX: usize = 64;
 /// answer is written. Further reads wait before they begin, because an answer may take megabytes.
 const READS_MAX: usize = 64;
 
-/// The maximum total size in bytes of the answers that clients have not read yet. A request whose
-/// answer does not fit is refused. Answers of at most [`SMALL_FRAME_MAX`] bytes do not count. The
-/// connection handshake needs only such small answers, so new clients can connect even when this
-/// limit is reached. The limit allows two results of the maximum size.
+/// The maximum total size in bytes of the answers that clients have not read yet. A request is
+/// refused if its answer would exceed this limit.
+///
+/// Answers of at most [`SMALL_FRAME_MAX`] bytes are exempt. The connection handshake needs only
+/// such small answers, so new clients can connect even when the limit is reached.
 const ANSWERS_BYTES_MAX: usize = 2 * group0_core::cql::select::RESULT_BYTES_MAX;
 
 /// The same limit for the answers of one connection. A single answer may be larger.

@@ -42,10 +42,10 @@ const TOKEN_BYTES: usize = 128;
 /// The memory of a column of the result, in bytes: its type, and two strings on the heap.
 const COLUMN_BYTES: usize = size_of::<(String, CqlType)>() + 64;
 
-// `TOKEN_BYTES` estimates the memory per token of a parsed statement. Check that it covers the
-// worst case, which is the column list of a `SELECT`. Each column has only two tokens (its name and
-// a comma), but needs a whole `SelectItem`. The vector of items may have twice the capacity that it
-// needs, and each name is on the heap.
+// Check that `TOKEN_BYTES`, the estimated memory per token, covers the worst case: a column in a
+// `SELECT` list. Such a column has only two tokens, its name and a comma. It takes up to two
+// `SelectItem`s of memory, because the vector may be half empty, plus 32 bytes for its name on the
+// heap.
 const _: () = assert!(2 * size_of::<SelectItem>() + 32 <= 2 * TOKEN_BYTES);
 
 impl Remembered {

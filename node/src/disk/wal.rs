@@ -68,9 +68,9 @@ impl Wal {
     /// Reads the records that follow `checkpoint`, and returns the log and the number of these
     /// records.
     ///
-    /// The caller must make a checkpoint before it appends. A power failure may have left a torn
-    /// record, followed by intact records that no longer belong to the log. If a new record
-    /// overwrote the torn one, those records could become part of the log again.
+    /// The caller must make a checkpoint before it appends, to invalidate leftover records. After a
+    /// power failure, the log may end at a torn record that has intact records behind it. Without a
+    /// checkpoint, overwriting the torn record could make them part of the log again.
     pub fn open(file: Box<dyn StorageBackend>, checkpoint: u64) -> io::Result<(Self, u64)> {
         if file.len()? != BYTES as u64 {
             let cause = format!("its write-ahead log {FILE} is missing or has the wrong size");

@@ -25,10 +25,11 @@ const BYTES: usize = 16;
 pub struct Witness(File);
 
 impl Witness {
-    /// Opens or creates the file, and returns the recorded count of transactions. The count is
-    /// `None` if the file is new or damaged. Fails with [`ErrorKind::WouldBlock`] while another
-    /// process has the file open. This lock keeps two nodes that start in one directory from both
-    /// creating the database.
+    /// Opens or creates the file, locks it, and returns the recorded count of transactions. The
+    /// count is `None` if the file is new or damaged.
+    ///
+    /// Fails with [`ErrorKind::WouldBlock`] if another process holds the lock. So if two nodes
+    /// start in the same directory, only one of them creates the database.
     pub fn open(workdir: &Path) -> io::Result<(Self, Option<u64>)> {
         let file = OpenOptions::new()
             .read(true)

@@ -31,10 +31,10 @@ pub struct Evidence {
     pub removed: BTreeSet<HostId>,
     /// The plan that was stored last.
     pub plan: Option<StoredPlan>,
-    /// Whether the recovery of this node is past its point of no return. Becomes true when the node
-    /// deletes its group (`ResetGroup0`). Stays true until the last step (`CloseRecovery`), even if
-    /// the node stores a newer recovery plan before then. While it is true, the recovery cannot be
-    /// withdrawn, and the node cannot accept the excluded hosts again.
+    /// Whether it is too late to withdraw the recovery, or to accept the excluded hosts again.
+    ///
+    /// Becomes true when this node deletes its group 0 data (`ResetGroup0`). Stays true until the
+    /// last step (`CloseRecovery`), even if the node stores a newer recovery plan in between.
     pub forward_only: bool,
 }
 

@@ -6,8 +6,8 @@ use std::fmt;
 
 /// The state of a node's upgrade to group 0, stored as `group0_upgrade_state`. The upgrade moves
 /// from `use_pre_raft_procedures` to `synchronize` to `use_post_raft_procedures`. It never moves
-/// back, not even after a restart. Only a person or the Kubernetes operator sets the state
-/// `recovery`.
+/// back, not even after a restart. The state `recovery` is outside this sequence: only a person or
+/// the Kubernetes operator sets it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum UpgradeState {
     /// `recovery`: schema changes go through gossip, and group 0 is not started.

@@ -3,13 +3,12 @@
 use super::{Rows, Schema};
 use crate::io::CqlError;
 
-/// The maximum size of a schema in bytes, as [`Rows::bytes`] counts it. Deletions count, too. A
-/// schema of 10,000 tables with eight columns each needs less than half of this limit. The limit
-/// exists because a joining or returning node must copy the whole schema and the history of group
-/// 0. That transfer has a maximum size.
+/// The maximum size of a schema in bytes, including its deletions, as [`Rows::bytes`] counts it. A
+/// schema of 10,000 tables with eight columns each needs less than half of this limit.
 ///
-/// The limit applies only to schema changes from clients. Rows from other nodes are always merged,
-/// because the nodes would otherwise have different schemas.
+/// The limit lets a joining or returning node copy the whole schema and the history of group 0 in a
+/// transfer of limited size. It applies only to schema changes from clients. Rows from other nodes
+/// are always merged, because the nodes would otherwise have different schemas.
 pub const BYTES_MAX: usize = 128 << 20;
 
 impl Schema {

@@ -99,10 +99,11 @@ pub enum JoinDecision {
     Group,
 }
 
-/// Decides whether and how a host may join the ring, based on the upgrade state of this node. While
-/// the upgrade runs, a host may join only if this node had recorded it as a peer before the Raft
-/// feature was enabled. Refusing such a host would block the upgrade, whose first step waits for
-/// all recorded peers.
+/// Decides whether and how a host may join the ring, based on the upgrade state of this node.
+///
+/// While the upgrade runs, hosts must wait. The exception is a host that this node recorded as a
+/// peer before the Raft feature was enabled (`is_recorded`). The first step of the upgrade waits
+/// for all recorded peers, so making that host wait would block the upgrade.
 pub const fn decide_join(
     is_enabled: bool,
     state: UpgradeState,

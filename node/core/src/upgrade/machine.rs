@@ -79,10 +79,12 @@ pub struct Confirm {
     logged: Logged,
 }
 
-/// Whether the Raft log contains all schema rows that the members have compared. Rows that any
-/// member created in recovery mode bypassed the log, so this node may have to submit them. The
-/// missing rows matter only to a host that is joining the group. Such a host takes no part in the
-/// schema comparison, and receives only a snapshot and the log entries after it.
+/// Whether this node has submitted its schema to the Raft log, which it must do if a host is
+/// joining group 0.
+///
+/// The joining host takes no part in the members' schema comparison: it receives only a snapshot
+/// and the log entries after it. Rows that were created in recovery mode bypassed the log, so the
+/// host could miss them unless this node submits them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Logged {
     /// Not submitted: no joining node needs it so far.
@@ -434,11 +436,10 @@ impl Upgrade {
 
     fn compared(&mut self, host: HostId, comparison: Comparison, actions: &mut Actions) {
         if comparison == Comparison::Behind(UpgradeState::PostRaft) {
-            // `host` has completed the upgrade, so it no longer pulls the rows that it lacks. This
-            // node must submit those rows to group 0 in `Phase::Early`. That phase begins only if
-            // the set `upgraded` contains a host, and a failed attempt may have removed `host` from
-            // the set. Add it again here, because it will not report the same upgrade state a
-            // second time.
+            // Record `host` as upgraded, so that `Phase::Early` can begin. That phase submits the
+            // rows that `host` lacks to group 0, because an upgraded host no longer pulls them. A
+            // failed attempt may have removed `host` from `upgraded`, and `host` will not report
+            // its upgrade state a second time.
             self.upgraded.insert(host);
         }
         match (&mut self.phase, comparison) {

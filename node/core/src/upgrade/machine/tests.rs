@@ -356,9 +356,9 @@ fn a_restart_in_synchronize_continues_at_step_6() {
     assert_eq!(world.state.phase, Phase::AwaitMembers);
 }
 
-/// The upgrade must not wait for a host that is still joining, because that host itself waits for
-/// some member to complete the upgrade. Once the host is in the ring, the upgrade waits for it as
-/// well. (The simulator found this case with random seed 910499: the only upgraded member entered
+/// The upgrade must wait for a new host only after that host is in the ring. Until then, the host
+/// itself waits for some member to complete the upgrade, so waiting for it would be a deadlock.
+/// (The simulator found this case with random seed 910499: the only upgraded member entered
 /// recovery mode while it was adding a host.)
 #[test]
 fn the_upgrade_does_not_wait_for_a_joining_host() {
