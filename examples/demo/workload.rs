@@ -86,10 +86,11 @@ impl Workload {
         self.phase.send_replace(Order::Completed);
     }
 
-    /// Waits until two numbers of acknowledged schema changes are reached. The first number
-    /// (`each`) applies to every single node, and only changes sent after the upgrade count. The
-    /// second (`all`) is the total for the whole cluster, including changes before the upgrade.
-    /// Returns an error if a schema change has failed.
+    /// Waits until enough schema changes are acknowledged. Both conditions must hold:
+    /// - Every node has acknowledged at least `each` changes that were sent after the upgrade.
+    /// - The nodes together have acknowledged at least `all` changes, sent at any time.
+    ///
+    /// Returns an error if a schema change fails before that.
     pub async fn enough(&mut self, each: usize, all: usize) -> Result<(), Why> {
         loop {
             let changes: Vec<_> =
@@ -203,10 +204,10 @@ impl Worker {
     }
 }
 
-/// Classifies an error of the CQL protocol. If `message` says that the node is currently refusing
-/// schema changes, nothing was changed. Otherwise, a code of 0x2000 or higher means that the
-/// statement is wrong. A lower code means that the server failed, and the statement may have taken
-/// effect.
+/// Classifies an error of the CQL protocol. The first matching case applies:
+/// - `Refused`: `message` says that the node currently refuses schema changes. Nothing was changed.
+/// - `Error`: the code is 0x2000 or higher, which means that the statement is wrong.
+/// - `Unknown`: the code is lower, so the server failed. The statement may have taken effect.
 fn judge(code: i32, message: String) -> Outcome {
     match code {
         _ if message.starts_with(REFUSED) => Outcome::Refused,

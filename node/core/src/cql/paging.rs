@@ -34,11 +34,10 @@ pub struct Position {
 impl Page {
     /// Removes the rows that the client has already received, and keeps all others.
     ///
-    /// This method is for results whose rows have no key, such as those of `DESCRIBE`. This node
-    /// sends such a result as a single page, as ScyllaDB does, because a second page could not
-    /// continue exactly where the first one ended. But nodes of release 0.1.0 do split such
-    /// results. A client may get one page from a 0.1.0 node and request the next page from this
-    /// node.
+    /// This method is for results whose rows have no key, such as those of `DESCRIBE`. Usually it
+    /// removes nothing: like ScyllaDB, this node sends such a result as a single page, because
+    /// without a key it cannot tell exactly where a second page begins. The exception is a client
+    /// that got its first page from a node of release 0.1.0, which does split such results.
     pub fn skip(&self, set: &mut ResultSet) {
         set.rows.drain(..self.start.rows.min(set.rows.len()));
     }

@@ -12,10 +12,10 @@ use std::{collections::BTreeSet, net::SocketAddr, time::Duration};
 /// Without this limit, two processes with the same host id would outbid each other forever.
 const GENERATION_RAISES_MAX: u32 = 3;
 
-/// How long a dead host is remembered if it has not joined the ring (status `WAITING`). If a node
-/// fails to join and restarts without its data, it has a new host id each time. Without this limit,
-/// all these ids would be remembered. One hour leaves enough time for a Kubernetes node to return,
-/// and for people to find the cause.
+/// How long gossip remembers a dead host that never joined the ring (status `WAITING`). The limit
+/// keeps such hosts from piling up: a node that keeps failing to join gets a new host id whenever
+/// it restarts without its data. One hour leaves enough time for a Kubernetes node to return, and
+/// for people to find out why the join failed.
 const WAITING_KEPT: Duration = Duration::from_hours(1);
 
 impl Gossip {
@@ -275,9 +275,9 @@ impl Gossip {
     }
 
     /// Makes the current endpoint of this host newer than `remembered`, an endpoint that a peer has
-    /// kept from an earlier process of this host. Raises the version of the current endpoint. If
-    /// the remembered generation is higher, raises the generation as well, but at most
-    /// [`GENERATION_RAISES_MAX`] times.
+    /// kept from an earlier process of this host. To do so, raises the current endpoint's version,
+    /// and also its generation if the remembered generation is higher. One process raises its
+    /// generation at most [`GENERATION_RAISES_MAX`] times.
     fn supersede(&mut self, now: Duration, remembered: Entry) {
         if self.me.entry().is_newer_than(&remembered) {
             return;

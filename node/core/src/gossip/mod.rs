@@ -7,11 +7,12 @@
 //!   report. An identity holds the host's generation, its address, and a count that the host raises
 //!   whenever it is wrongly declared down.
 //! - Each host publishes one [`Endpoint`] about itself ([`exchange`]), and pushes each change to
-//!   every live peer at once. Such a push may get lost. Therefore, hosts also exchange digests of
-//!   all endpoints that they know. In each exchange period, a host sends its digest to one random
-//!   live peer. It also sends the digest to the seed addresses that seem dead. If other hosts seem
-//!   dead, at least one of them gets the digest too. A host that comes up gets a digest
-//!   immediately.
+//!   every live peer at once. To make up for lost pushes, hosts also exchange digests of all
+//!   endpoints that they know. A host sends its digest:
+//!   - periodically, to one random live peer;
+//!   - periodically, to the seed addresses that seem dead, and to at least one other host that
+//!     seems dead;
+//!   - immediately, to a host that comes up.
 //!
 //! This module does no I/O: [`Gossip::step`] takes the current time and an input. It returns
 //! datagrams, events, and the time at which to call it next. Datagrams may be lost, duplicated,

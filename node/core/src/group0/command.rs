@@ -11,10 +11,10 @@ use serde::{Deserialize, Serialize};
 pub struct Command {
     /// The changed rows.
     pub rows: Rows,
-    /// The id of the schema state on which the command is based (`system.group0_history`). The
-    /// command takes effect only if this is still the latest schema state when the command is
-    /// applied. `None` for a command that only merges schema rows. Such a command always takes
-    /// effect.
+    /// The id of the schema state on which the command is based (see `system.group0_history`). The
+    /// command takes effect only if that state is still the latest one when the command is applied.
+    /// The exception is a command that only merges schema rows: it has `None` here and takes effect
+    /// on any schema state.
     pub previous: Option<PreviousState>,
     /// The state id after the command.
     pub state: TimeUuid,

@@ -29,11 +29,12 @@ pub const BYTES_MAX: usize = ROWS_MAX * 1_100;
 pub struct History {
     rows: BTreeMap<u64, HistoryRow>,
     states: BTreeSet<TimeUuid>,
-    /// The highest state id whose row may have been dropped to stay within [`ROWS_MAX`]. A command
-    /// with this id or a lower one may have taken effect and still be missing from the history. The
-    /// field is set when this process drops rows. It is also set when an installed snapshot has so
-    /// many rows that its sender may have dropped some. Rows removed before the last restart do not
-    /// matter, because a process searches only for the ids of its own commands.
+    /// The highest state id whose row may have been dropped to stay within [`ROWS_MAX`]. Up to this
+    /// id, a missing row does not prove that the command had no effect. The field is set:
+    /// - when this process drops rows;
+    /// - when it installs a snapshot with so many rows that the sender may have dropped some.
+    ///
+    /// The field need not survive a restart: a process looks up only commands that it created.
     dropped: Option<TimeUuid>,
 }
 

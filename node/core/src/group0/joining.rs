@@ -1,10 +1,10 @@
 //! The state machine by which a node joins group 0. The node has joined when it appears in the Raft
 //! configuration that it has applied. Knowing the group id is not enough.
 //!
-//! Every node begins with discovery. A node without a group id adopts the id of the group that it
-//! finds, or founds a group. A node that already has a group id looks for members of exactly that
-//! group. It keeps asking them to add it until it appears in the applied configuration. If the node
-//! finds another group instead, joining fails.
+//! Every node begins with discovery. What follows depends on whether the node has a group id:
+//! - Without an id, the node adopts the id of the group that it finds, or founds a group.
+//! - With an id, the node looks for members of exactly that group, and asks them to add it until it
+//!   has joined. If the node finds another group instead, joining fails.
 
 use crate::{
     discovery::{self, Discovery},

@@ -1,16 +1,15 @@
 //! The state machine of one schema change through group 0. This node validates the change against
-//! its own schema. It then proposes the change to the group, as a command based on that schema. If
-//! another change comes first, the leader rebuilds the command on the newer schema. If the leader
-//! cannot do that, the command has no effect. This node then retries the change from the start,
-//! until the time limit has passed.
+//! its own schema, and proposes it to the group as a command based on that schema. If another
+//! change comes first, the leader rebuilds the command on the newer schema. If the leader cannot do
+//! that, the command has no effect, and this node starts over, as long as the time limit allows.
 //!
-//! The schema of this node may lag behind the group. A command that is based on an outdated schema
-//! is harmless, because it has no effect. But an answer that needs no command, such as "the table
-//! already exists", could be wrong. So before giving such an answer, the node waits for a read
-//! barrier and validates the change again.
+//! Before the node gives an answer that needs no command, such as "the table already exists", it
+//! waits for a read barrier and validates the change again. Otherwise the answer could be wrong,
+//! because this node's schema may lag behind the group. A command needs no such barrier: if it is
+//! based on an outdated schema, it has no effect.
 //!
-//! A proposal may get lost, or its outcome may be unknown. In both cases the identical command is
-//! submitted again. That is harmless: each command has an id, and a command whose id is already in
+//! If a proposal gets lost or its outcome is unknown, the node submits the identical command again.
+//! The change cannot be applied twice: each command has an id, and a command whose id is already in
 //! `system.group0_history` has no effect.
 
 /// The progress of a change.

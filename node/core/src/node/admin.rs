@@ -1,7 +1,9 @@
-//! Answers the requests of the Admin service. Some requests only read, others change this node. An
-//! operator sends its epoch with each request that changes the node; the code calls such a request
-//! an *order*. The epoch grows whenever another operator process takes over. The node refuses the
-//! request if any operator has claimed a higher epoch.
+//! Answers the requests of the Admin service. Some requests only read, others change this node.
+//!
+//! The node refuses a change from an operator that has been replaced. To detect this, it checks the
+//! *epoch* in the request, a number that grows whenever another operator process takes over. The
+//! epoch must be at least the highest one that an operator has claimed on this node. The code calls
+//! an operator's request for a change an *order*.
 
 use super::{Node, barrier::Waiter, local::key};
 use crate::{
@@ -142,10 +144,11 @@ impl Node {
         )))
     }
 
-    /// Carries out a request that changes something, and logs it. The parameter `order` contains
-    /// the run id and the epoch of the operator that sent the request. The request is refused if
-    /// another operator has claimed a higher epoch. `order` is `None` if a person sent the request,
-    /// because people need no epoch. Returns `None` if the answer follows later.
+    /// Carries out and logs a request that changes something. Returns the answer, or `None` if the
+    /// answer follows later. The parameter `order` identifies the sender:
+    /// - For an operator, it holds the run id and the epoch. The request is refused if another
+    ///   operator has claimed a higher epoch.
+    /// - For a person, it is `None`, and no epoch is checked.
     fn carry_out_order(
         &mut self,
         verb: &str,

@@ -1,7 +1,7 @@
 //! Delays the answer to a schema change until all live nodes have the change, or until a short time
-//! limit has passed. The delay saves the client time overall: right after a change, CQL drivers
-//! compare the schema versions of the nodes. If the versions differ, the drivers sleep before they
-//! check again.
+//! limit has passed. An earlier answer would make the client wait longer overall. Right after the
+//! answer, a CQL driver compares the schema versions of the nodes. If they still differ, the driver
+//! sleeps before it checks again.
 
 use super::{Node, Timer};
 use crate::{
@@ -82,10 +82,10 @@ impl Node {
     }
 }
 
-/// Whether a host has applied the command with this state id. `version` is the schema version that
-/// the host reports. After the upgrade, the version is the time-based id of the last command that
-/// the host applied. If the host has applied no command yet, the version is a digest of the schema,
-/// which contains no time.
+/// Whether a host that reports the schema version `version` has applied the command with the id
+/// `state`. That is the case if `version` is a time-based id and not older than `state`. After the
+/// upgrade, a host reports the id of the last command that it applied. Until its first command, the
+/// host reports a digest of its schema instead, and the result is `false`.
 fn has_applied(version: uuid::Uuid, state: TimeUuid) -> bool {
     version.get_version_num() == 1 && TimeUuid(version) >= state
 }

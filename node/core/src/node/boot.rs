@@ -27,16 +27,17 @@ use std::{
 /// The time between two rounds of join requests.
 const RETRY: Duration = Duration::from_millis(500);
 
-/// How long a new node waits for an unresponsive host before founding a ring. The value is a
-/// multiple of the failure detection timeout. The unresponsive host may belong to an existing ring
-/// that this node cannot reach at the moment. A host that has only crashed usually returns within
-/// this time. ScyllaDB waits 30 s in the corresponding phase, which it calls the shadow round.
+/// How long a new node waits for an unresponsive host before founding a ring, as a multiple of the
+/// failure detection timeout. The node waits because that host may belong to an existing ring,
+/// which the node should join instead. A host that has merely crashed usually returns within this
+/// time. ScyllaDB waits 30 s in the corresponding phase, which it calls the shadow round.
 const FOUNDING_DELAY: u32 = 2;
 
-/// How long a new node listens for messages of an existing ring before it founds a new ring. The
-/// node may be a seed that belonged to an existing ring and has lost its data. The members of that
-/// ring still contact the node's address once in each gossip exchange period. If the node founded a
-/// second ring, each ring would later have its own group 0, and hosts could not find out which
+/// How long a new node listens for messages of an existing ring before it founds a new ring.
+///
+/// The wait keeps a seed node that has lost its data from founding a second ring. Members of its
+/// former ring contact its address in each gossip exchange period, so the node hears from them in
+/// time. With two rings, each would later have its own group 0, and hosts could not find out which
 /// group is newer.
 const LISTENING: Duration = Timing::EXCHANGE_PERIOD.saturating_mul(3);
 
@@ -337,10 +338,11 @@ impl Node {
             && !ring_is_known
     }
 
-    /// Called when no host has reported an existing ring. Founds a ring or keeps waiting. Only the
-    /// first configured seed founds a ring. Before it does, it waits for the time `LISTENING`. It
-    /// waits longer if a host is unresponsive, because that host may be the last member of an
-    /// existing ring whose other members have lost their data.
+    /// Founds a ring or keeps waiting. Called when no host has reported an existing ring.
+    ///
+    /// Only the first configured seed founds a ring, and only after it has waited for `LISTENING`.
+    /// The seed waits longer if a host is unresponsive, because a ring may exist after all. That
+    /// host may be the ring's only member that has not lost its data.
     fn found_ring_or_wait(&mut self, address: SocketAddr) {
         let Boot::RequestingApproval { contacts, unresolved, since, .. } = self.boot.clone() else {
             return;
@@ -434,9 +436,11 @@ impl Node {
     }
 
     /// Completes the first boot once the other hosts of the ring see this node as up, or after a
-    /// time limit. If the host that approved the join is not in the ring by then, that host may
-    /// have left the cluster. This node then does not complete the boot, but asks for approval
-    /// again.
+    /// time limit.
+    ///
+    /// Exception: the boot does not complete while the host that approved the join is missing from
+    /// the ring. That host may have left the cluster, so at the time limit this node asks for
+    /// approval again.
     pub(super) fn settle_boot(&mut self) {
         let Boot::AwaitingPeers { until, by, .. } = self.boot else { return };
         if let Some(by) = by.filter(|by| !self.cluster.members().contains(by)) {

@@ -120,10 +120,10 @@ impl Node {
         }
     }
 
-    /// Asks the hosts of the ring for their upgrade state, to find out whether this host was
-    /// removed. A removed host cannot learn of its removal by gossip, because the other hosts
-    /// ignore its gossip. They do answer its calls, with a refusal that names the removal as the
-    /// reason.
+    /// Finds out whether this host was removed, by calling each host of the ring. The call asks for
+    /// the upgrade state, but only a refusal matters: hosts refuse the calls of a removed host and
+    /// name the removal as the reason. Gossip cannot reveal the removal, because hosts ignore the
+    /// gossip of a removed host.
     fn check_whether_removed(&mut self) {
         self.forget_calls(|purpose| matches!(purpose, Purpose::CheckRemoved));
         for host in self.cluster.hosts().clone() {

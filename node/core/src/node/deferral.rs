@@ -1,11 +1,11 @@
 //! Decides whether a step of the node may send its replies before its writes are durable: see
 //! [`crate::io::Persist::is_deferred`].
 //!
-//! A committed command is durable in the logs of a majority, so its client need not wait until the
-//! applied rows are durable too. Only the steps that process a schema change skip this wait. A read
-//! is answered only after all earlier writes are durable, so that no client sees a schema that a
-//! power failure could undo. Every Raft tick also makes earlier writes durable, which limits how
-//! long a write can remain non-durable.
+//! Only the steps that process a schema change may reply early. That is safe because a committed
+//! command is already durable in the logs of a majority, even if the applied rows are not.
+//!
+//! The deferred writes become durable at the next Raft tick at the latest. They also become durable
+//! before a read is answered, so that no client sees a schema that a power failure could undo.
 
 use crate::io::{AdminReply, Apply, Effects, Input, Point, Reply, Send, Table, Write};
 

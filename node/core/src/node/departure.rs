@@ -6,11 +6,11 @@
 //! same transaction. If the request for the departure is repeated after that, it succeeds at once.
 //!
 //! Before the upgrade and during a recovery, a departure does not go through group 0. Instead, each
-//! node records the departure locally. A recorded removal spreads by gossip and can never be
-//! undone, so all live nodes must agree first. This takes two rounds of requests to them:
+//! node records the departure locally. All live nodes must agree first, because a recorded removal
+//! spreads by gossip and can never be undone. This takes two rounds of requests to them:
 //! - In the first round, each live node must agree to the removal. No node stores anything.
-//! - In the second round, each live node checks again that the removal may bypass group 0. The node
-//!   then records the removal.
+//! - In the second round, each live node checks again that the removal may bypass group 0, and
+//!   records the removal if so.
 //!
 //! Nodes that are down learn of the removal later.
 //!
@@ -302,10 +302,9 @@ impl Node {
             && self.group0.joining.group().is_none()
     }
 
-    /// Whether the host went down before it had completed its join. This includes hosts whose join
-    /// was not approved yet. The upgrade begins only when every known host is up, so such a host
-    /// could block the upgrade indefinitely. To unblock the upgrade, the host may be removed
-    /// without group 0.
+    /// Whether the host went down before it had finished joining the ring, with or without a join
+    /// approval. Such a host may be removed without group 0. Otherwise it could block the upgrade
+    /// indefinitely, because the upgrade begins only when every known host is up.
     fn died_while_joining(&self, host: HostId) -> bool {
         let has_begun = match self.cluster.peers.rows().get(&host) {
             Some(row) => {
@@ -427,10 +426,11 @@ impl Node {
         }
     }
 
-    /// Handles a peer's answer during a departure that does not go through group 0. An error ends
-    /// the departure, unless this host itself has already left. After such an error, a person or
-    /// the operator can request the departure again. Peers that have already handled the first
-    /// request confirm the new one at once.
+    /// Handles a peer's answer during a departure that does not go through group 0.
+    ///
+    /// An error ends the departure. A person or the operator can request it again, and peers that
+    /// have handled it before will confirm at once. Exception: if this host itself has already
+    /// left, the error is ignored and this host keeps asking the peer.
     pub(super) fn removal_recorded(&mut self, peer: HostId, outcome: &Result<(), String>) {
         let Some(departure) = &mut self.departures.current else { return };
         let host = departure.host;
@@ -510,10 +510,10 @@ impl Node {
         }
     }
 
-    /// Handles a peer's request for a removal that does not go through group 0. If `agreed` is
-    /// `false`, only checks whether this node agrees to the removal. If `agreed` is `true`, records
-    /// the removal. The peer sends `true` after all live hosts have agreed, or if the peer is
-    /// itself the departing host.
+    /// Handles a peer's request for a removal that does not go through group 0.
+    /// - If `agreed` is `false`, only checks whether this node agrees to the removal.
+    /// - If `agreed` is `true`, records the removal. The peer sends `true` after all live hosts
+    ///   have agreed, or if the peer is itself the departing host.
     pub(super) fn remove_host_as_requested(
         &mut self,
         host: HostId,
@@ -554,10 +554,11 @@ impl Node {
         Ok(())
     }
 
-    /// Handles another host's report that `host` was permanently removed. If `host` is this host,
-    /// the node stops taking part in the cluster. A report about any other host is ignored while
-    /// that host is in this node's Raft configuration, because only group 0 decides who its members
-    /// are.
+    /// Handles a peer's report that `host` was permanently removed.
+    /// - If `host` is this node, the node stops taking part in the cluster.
+    /// - If `host` is another host in this node's Raft configuration, the report is ignored. Only
+    ///   group 0 itself can remove its members.
+    /// - Otherwise, this node records the removal too.
     pub(super) fn removal_reported(&mut self, host: HostId) {
         if host == self.host {
             self.removed_by_peers();
@@ -639,10 +640,12 @@ impl Node {
         }
     }
 
-    /// Handles the leader's answer to the request to remove `host` from group 0. The group sends
-    /// nothing more to a removed member. So if this node itself is leaving, it may learn of its
-    /// removal only from this answer. An answer that belongs to the departure of another host is
-    /// ignored.
+    /// Handles the leader's answer to the request to remove `host` from group 0. Ignores the answer
+    /// unless `host` is the host that is currently departing.
+    ///
+    /// If this node itself is leaving and the answer confirms its removal, the node leaves at once.
+    /// It cannot wait for the new Raft configuration, because the group sends nothing more to a
+    /// removed member.
     pub(super) fn departure_answered(
         &mut self,
         host: HostId,

@@ -29,10 +29,9 @@ impl Node {
             self.apply_dormant_log();
             self.recovery.dormant = None;
             if self.upgrade_state() == UpgradeState::PostRaft {
-                // The node has already completed the upgrade, so its upgrade state does not change.
-                // Store it anyway: the write also records that the node has reached this state in
-                // the new group. After a later recovery, the node uses that record to decide where
-                // the upgrade resumes.
+                // Store the upgrade state although it does not change. The write also records that
+                // the node has completed the upgrade in the new group. After a later recovery, the
+                // node uses that record to decide where the upgrade resumes.
                 self.local.set_upgrade_state(&mut self.effects.persist, UpgradeState::PostRaft);
             }
             self.effects.persist.points.push(Point::Founded);
@@ -57,10 +56,10 @@ impl Node {
         }
     }
 
-    /// Returns this node to the state `synchronize`. The node had completed the upgrade in a former
-    /// group 0, and may have schema rows from there that the new group lacks. It submits these rows
-    /// and then completes the upgrade again. The upgrade state is stored on disk, so the node
-    /// resumes this work after a crash.
+    /// Moves this node back to the state `synchronize`, so that it submits the schema rows that the
+    /// new group 0 lacks and completes the upgrade again. The node may have such rows because it
+    /// had completed the upgrade in a former group 0. The upgrade state is stored on disk, so the
+    /// node resumes this work after a crash.
     fn complete_upgrade_again(&mut self) {
         self.local.set_upgrade_state(&mut self.effects.persist, UpgradeState::Synchronize);
         self.state_entered(UpgradeState::Synchronize);

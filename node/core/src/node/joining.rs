@@ -43,9 +43,10 @@ impl Node {
     }
 
     /// Handles the start of a node that has completed the upgrade but whose stored group id was
-    /// deleted. If `recovery_leader` names this node, the node founds a new group 0. If it names
-    /// another host, the node joins the group 0 of that host. If it is not set, the node only logs
-    /// an error.
+    /// deleted. The setting `recovery_leader` decides what happens:
+    /// - If the setting names this node, the node founds a new group 0.
+    /// - If it names another host, the node joins the group 0 of that host.
+    /// - If it is absent, the node only logs an error.
     pub(super) fn start_without_group_id(&mut self) {
         if self.settings.recovery_leader.is_some() {
             self.join_group();

@@ -98,9 +98,9 @@ impl Node {
 
     /// Returns the lag caused by failed schema pulls. Nodes pull schemas only before the upgrade.
     ///
-    /// If two schemas differ, the nodes usually cannot tell which one is out of date. A node
-    /// therefore sets `is_behind` only if it has not exchanged schemas with any peer since it
-    /// started. Such a node may have missed changes while it was down.
+    /// The result has `is_behind` set only if this node has not pulled any peer's schema since it
+    /// started, and so may have missed changes while it was down. Otherwise, the node usually
+    /// cannot tell whether its own schema or the peer's is out of date.
     fn pulls_lag(&mut self) -> Option<Lagging> {
         if self.lag.failed.is_empty() {
             return None;

@@ -168,10 +168,11 @@ impl Local {
         )
     }
 
-    /// Returns the stored upgrade state. If the stored value is not a known state, returns
-    /// `recovery`. If no state is stored, the result is normally `use_pre_raft_procedures`. But it
-    /// is `synchronize` if the node had already reached `synchronize` or a later state in its
-    /// current group 0.
+    /// Returns the stored upgrade state. If there is no valid one, returns:
+    /// - `recovery` if the stored value is not a known state;
+    /// - `synchronize` if nothing is stored, but the node had already reached `synchronize` or a
+    ///   later state in its current group 0;
+    /// - `use_pre_raft_procedures` otherwise.
     pub fn upgrade_state(&self) -> UpgradeState {
         let stored = self.get(key::UPGRADE_STATE);
         match stored.map(UpgradeState::parse) {

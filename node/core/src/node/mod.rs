@@ -24,9 +24,9 @@
 //!   measures the upgrade, [`inspect`] shows the state of the node to simulators, [`deferral`]
 //!   decides which steps need not wait for the disk.
 //!
-//! A node must not store the upgrade state `synchronize` while it is making a schema change through
-//! gossip. No lock is needed, because such a change is atomic. A single call of [`Node::step`]
-//! checks the upgrade state, validates the change and merges its rows.
+//! No lock is needed to keep a node from entering the upgrade state `synchronize` in the middle of
+//! a schema change through gossip. Such a change is atomic: a single call of [`Node::step`] checks
+//! the upgrade state, validates the change and merges its rows.
 
 mod admin;
 mod agreement;

@@ -341,10 +341,10 @@ impl Node {
 
     /// Returns the group 0 command for a schema change, if one is needed, and the client's reply.
     ///
-    /// The command is based on the applied schema, never on a command in flight. It carries the
-    /// current state id of group 0, and takes effect only if that id is still current. If another
-    /// command takes effect first, the id changes permanently, so this command can never take
-    /// effect.
+    /// The command is based on the schema that this node has applied, and ignores commands in
+    /// flight. It carries the state id of that schema, and takes effect only if that id is still
+    /// the latest. If another command takes effect first, this command has no effect unless the
+    /// leader rebases it (see [`super::ordering`]).
     fn make_command(&mut self, work: Work) -> (Option<Submitted>, ClientReply) {
         let at = self.next_timestamp(None);
         let (state, creator) = (self.random.time_uuid(at), self.host);

@@ -1,15 +1,14 @@
 //! Lets the leader of group 0 put the schema changes of all nodes in order.
 //!
-//! A command takes effect only if the schema has not changed since the command was built. If
-//! several commands were built concurrently, only the first would take effect. The leader therefore
-//! *rebases* the later commands: it validates each statement again, against the schema that the
-//! preceding commands produce.
+//! The leader *rebases* concurrent commands: it rebuilds each one from its statement, against the
+//! schema that the preceding commands produce. Without this, only the first of them would take
+//! effect, because a command has no effect if the schema has changed since the command was built.
 //!
-//! If the leader cannot rebase a command, it appends the command unchanged. The command then has no
-//! effect, and the proposing node validates the statement again and answers its client.
+//! If the leader cannot rebase a command, it appends the command unchanged, and the command has no
+//! effect. The proposing node validates the statement again and answers its client.
 //!
-//! Nodes resend their proposals, but each proposal must take effect only once. So the leader
-//! rebases a proposal only if it knows that the log has no command with the same [`Mark`].
+//! The leader rebases a proposal only if it knows that the log has no command with the same
+//! [`Mark`]. Otherwise a proposal that a node has resent could take effect twice.
 //!
 //! The leader waits until it has applied its whole log before it appends the next batch of
 //! commands. All commands of a batch share one write to disk and one round trip.
@@ -35,9 +34,9 @@ const WAITING_BYTES_MAX: usize = 16 << 20;
 const BATCH_BYTES: usize = 1 << 20;
 
 /// The number of recently applied commands whose [`Mark`] a node remembers, to detect resent
-/// proposals. This is enough for all commands that 100 nodes can have in flight. If a node lags
-/// behind by more than this many commands, the leader cannot detect that node's resent proposals,
-/// so it does not rebase any of that node's proposals.
+/// proposals. This is enough for all commands that 100 nodes can have in flight. The leader does
+/// not rebase the proposals of a node that lags by more commands than this, because it cannot rule
+/// out that they were already applied.
 const MARKS_KEPT: usize = 8_192;
 
 /// The proposals that wait at the leader, and the marks of recently applied commands.
