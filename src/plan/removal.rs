@@ -1,9 +1,9 @@
-//! Removes permanently lost members without a recovery. This is possible if group 0 does not exist
-//! yet, or if it has a majority without the lost members. The operator removes the hosts from the
-//! ring, and new members start in their places.
+//! Removes permanently lost members from the ring without a recovery, so that new members can start
+//! in their places. The operator removes a host only if all of these conditions hold:
 //!
-//! The operator does this only with `recovery.mode: Automatic`. It removes a host only if
-//! Kubernetes proves the loss, or if the host was lost while it was joining.
+//! - Group 0 does not exist yet, or it has a majority without the lost members.
+//! - `recovery.mode` is `Automatic`.
+//! - Kubernetes proves the loss, or the host was lost while it was joining.
 
 use super::{
     Action, Remover,

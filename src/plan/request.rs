@@ -21,10 +21,12 @@ use crate::{
 use k8s_openapi::jiff::SignedDuration;
 use std::collections::BTreeSet;
 
-/// A heartbeat proves that a member is alive only if it is at most this old (5 s). After observing
-/// the cluster, the operator begins the action that moves the topology within 3 s
-/// ([`Action::begin_within`]). That action's final checks take at most another 2 s. In total, a
-/// heartbeat is at most 10 s old when the node receives the request to move the topology.
+/// The maximum age of a heartbeat that counts as proof that a member is alive. The limit ensures
+/// that the heartbeat is at most 10 s old when a node receives the request to move the topology:
+///
+/// - Up to 5 s (this limit) have passed when the operator observes the cluster.
+/// - Up to 3 s more pass until the operator begins the action ([`Action::begin_within`]).
+/// - Up to 2 s more pass during the action's final checks.
 const PROOF_MAX: SignedDuration = SignedDuration::from_secs(5);
 /// The number of nodes that must have received recent heartbeats from each member. In a cluster
 /// with fewer nodes, all nodes must have received them.

@@ -125,11 +125,11 @@ pub(super) fn templates(input: &PlanInput<'_>, flag: bool) -> Vec<Action> {
 }
 
 /// Returns a plan that updates the pod templates and waits until Kubernetes has processed the
-/// update. Returns `None` if all templates are already up to date. Without this wait, a pod could
-/// be recreated from the old template and would have to be recreated again.
+/// update. Without this wait, a pod could be recreated from the old template and would need a
+/// second restart. Returns `None` if there is nothing to update or wait for.
 ///
-/// The plan also waits for each StatefulSet that cannot be read, because another `Group0Upgrade`
-/// may own it by now.
+/// If a StatefulSet cannot be read, the plan only waits and updates nothing, because another
+/// `Group0Upgrade` may own that StatefulSet by now.
 pub(super) fn templates_first(input: &PlanInput<'_>, phase: Phase, flag: bool) -> Option<Plan> {
     let sets: Vec<_> =
         (0..input.spec.cluster_ref.stateful_sets.len()).map(|rack| input.set_of(rack)).collect();

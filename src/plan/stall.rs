@@ -1,12 +1,14 @@
-//! Reacts when the upgrade is stalled, which means that it has made no progress for
-//! `deadlines.noProgress`. The total duration of the run does not matter. Two events count as a
-//! stall immediately: a node reports an unknown upgrade state, or nodes are permanently lost. The
-//! exception is the loss of a minority during the upgrade, for which the deadline still applies.
+//! Reacts to a stalled upgrade. An upgrade is stalled if it has made no progress for
+//! `deadlines.noProgress`, regardless of its total duration. It is stalled at once if a node
+//! reports an unknown upgrade state, or if nodes are permanently lost. As an exception, the
+//! deadline still applies if only a minority is lost during the upgrade.
 //!
-//! The class of the stall decides what the operator may do. If nodes are permanently lost, the
-//! operator may remove them or begin a recovery. If a node was left in recovery mode, the operator
-//! may end that mode. For a few other classes, the operator may restart each node once, one at a
-//! time. Otherwise it only reports the stall and waits.
+//! The class of the stall decides what the operator may do:
+//!
+//! - If nodes are permanently lost, it may remove them or begin a recovery.
+//! - If a node is still in recovery mode, it may end that mode.
+//! - For a few other classes, it may restart each node once, one at a time.
+//! - Otherwise it only reports the stall and waits.
 
 use super::{
     Action, Blocker, Intent, Progress, RecoveryStep, StallClass, cluster, diagnosis,
@@ -56,11 +58,11 @@ pub(super) fn answer(input: &PlanInput<'_>, plan: &mut Plan) {
     if is_halted && !found.as_ref().is_some_and(|(class, _)| class.is_loss()) {
         return;
     }
-    // A permanent loss is reported at once, because the operator has already waited for
-    // `recovery.deadAfter`. The exception is the loss of a minority during the upgrade. It is
-    // reported only after `deadlines.noProgress`, because the other nodes may still finish the
-    // upgrade. An upgrade state that this operator does not know is reported at once, because only
-    // a newer operator release can handle it.
+    // Two kinds of stall are reported at once, without waiting for `deadlines.noProgress`:
+    // - An unknown upgrade state, because only a newer operator release can handle it.
+    // - A permanent loss, because the operator has already waited for `recovery.deadAfter`. The
+    //   exception is the loss of a minority during the upgrade: the deadline still applies, because
+    //   the other nodes may yet finish the upgrade.
     let is_at_once = match found {
         Some((StallClass::UnknownNodeState | StallClass::NodeLost | StallClass::QuorumLost, _)) => {
             true
@@ -159,10 +161,10 @@ fn act_on(input: &PlanInput<'_>, plan: &mut Plan, class: StallClass, is_complete
 
 /// Reports a node that is in recovery mode while group 0 works without it.
 ///
-/// With `recovery.mode: Automatic` the operator also ends that mode. It deletes the node's stored
-/// `recovery` state and then restarts the node. The node stays in its group. A person may be
-/// working on the node, so the operator first waits until the stall has lasted for
-/// `recovery.deadAfter`.
+/// With `recovery.mode: Automatic`, the operator also ends recovery mode once the stall has lasted
+/// for `recovery.deadAfter`. It waits that long because a person may be working on the node. To end
+/// the mode, it deletes the node's stored `recovery` state and restarts the node. The node stays in
+/// its group.
 fn end_stray_recovery(
     input: &PlanInput<'_>,
     plan: &mut Plan,

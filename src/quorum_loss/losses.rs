@@ -116,11 +116,12 @@ pub fn of(
 /// Returns the worst case for a single row: how many replicas it has lost, and how many it has
 /// left.
 ///
-/// `NetworkTopologyStrategy` spreads the replicas of a row over as many racks as possible. If there
-/// are at least as many racks as replicas, no rack has two replicas of a row. So a row loses at
-/// most one replica in each rack with lost nodes. If there are fewer racks than replicas, every
-/// rack has a replica of each row. So a row keeps at least one replica in each rack without lost
-/// nodes.
+/// `NetworkTopologyStrategy` limits the loss by spreading a row's replicas across racks:
+///
+/// - With at least as many racks as replicas, no rack has two replicas of a row. So a row loses at
+///   most one replica in each rack with lost nodes.
+/// - With fewer racks than replicas, every rack has a replica of each row. So a row keeps at least
+///   one replica in each rack without lost nodes.
 fn at_worst(
     members: &BTreeMap<Uuid, Location>,
     lost: &BTreeSet<Uuid>,

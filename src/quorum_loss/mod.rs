@@ -131,10 +131,10 @@ pub fn is_over(situation: &Situation) -> bool {
     !survivors.is_empty() && survivors.iter().all(|node| node.reached == Reached::Joined)
 }
 
-/// Returns the manual work that remains once [`is_over`] is true. If `namespace` is given, the last
-/// lines are the commands that replace one lost pod in that namespace. The commands appear only
-/// while every remaining member answers. Otherwise a pod that seems lost could belong to a survivor
-/// or a joining node.
+/// Returns instructions for the manual work that remains once [`is_over`] is true. They end with
+/// the commands that replace one lost pod, provided that `namespace` is given and every remaining
+/// member answers. While a member does not answer, a pod that seems lost could belong to a survivor
+/// or a joining node, and the commands would delete its data.
 pub fn remaining_work(situation: &Situation, namespace: Option<&str>) -> Vec<String> {
     let survivors = survivors::of(situation);
     let is_on_raft = survivors.iter().all(|node| node.facts.stored_topology == Progress::Raft);

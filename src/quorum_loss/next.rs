@@ -22,9 +22,10 @@ pub enum Next<'a> {
 }
 
 /// Returns what to do or wait for next, or `None` if every step is done. Skips the step that
-/// isolates the lost nodes, because a person does that before approving the plan. `has_restarted`
-/// says whether a node has restarted since its stored `recovery` state was deleted. The node itself
-/// does not report this.
+/// isolates the lost nodes, because a person isolates them before approving the plan.
+///
+/// `has_restarted` says whether a node has restarted since its stored `recovery` state was deleted.
+/// The caller has to supply this, because the node does not report it.
 pub fn next(plan: &Plan, has_restarted: impl Fn(&str) -> bool) -> Option<Next<'_>> {
     let is_isolation =
         |step: &Step| step.orders.iter().all(|order| order.request == Request::Isolate);

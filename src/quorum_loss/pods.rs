@@ -11,9 +11,10 @@ pub fn is_pod(name: &str) -> bool {
 }
 
 /// Returns the command that creates a NetworkPolicy to block all traffic to and from a pod. The
-/// policy has no effect without a network plugin that enforces such policies. The JSON is the last
-/// part of the command and contains spaces. The command still works if a terminal wraps the line at
-/// those spaces.
+/// policy takes effect only if the network plugin enforces such policies.
+///
+/// The command still works if a terminal wraps it inside the policy's JSON. For that purpose, the
+/// JSON comes last and contains spaces at which the line can break.
 pub fn isolation(namespace: &str, pod: &str) -> String {
     let kind = r#""apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy""#;
     let pods = format!(r#"{{"matchLabels": {{"statefulset.kubernetes.io/pod-name": "{pod}"}}}}"#);

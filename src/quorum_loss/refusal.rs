@@ -268,12 +268,13 @@ impl Judge<'_> {
         (!alive.is_empty()).then(|| Refusal::new(Code::LostNodeAlive, alive, message))
     }
 
-    /// Refuses a recovery if a majority of the voters of group 0 is up or can come back. There is
-    /// one exception: a recovery is allowed while the schema or the topology is moving to Raft. A
-    /// lost member blocks such a move, and only a recovery can unblock it.
+    /// Refuses a recovery if group 0 still has a majority of its voters. Normally, every voter that
+    /// is not declared lost counts toward that majority. If some member is unresponsive but not
+    /// declared lost (`is_known` is false), only the voters that answer count. Nobody knows whether
+    /// such a member can come back.
     ///
-    /// Some members may be unresponsive without being declared lost. Nobody knows whether they can
-    /// come back, so in that case only the answering voters are counted.
+    /// As an exception, a recovery is allowed despite a majority while the schema or the topology
+    /// is moving to Raft. A lost member blocks such a move, and only a recovery can unblock it.
     fn majority(&self, is_known: bool) -> Option<Refusal> {
         let lost = &self.situation.lost;
         let entered =
@@ -324,10 +325,10 @@ impl Judge<'_> {
         })
     }
 
-    /// Refuses to continue if a host was lost after a survivor had left recovery mode. Before that
-    /// host can be removed, the survivor must store the `recovery` state again and then restart. A
-    /// person must do this, because the survivor's answers do not show whether that restart has
-    /// happened.
+    /// Refuses to continue if a survivor has already left recovery mode but still lists a lost host
+    /// as a member. The lost host can be removed only after that survivor is back in recovery mode.
+    /// A person has to put it back, by storing the `recovery` state and restarting the node. The
+    /// operator cannot, because the node's answers do not show whether it has restarted.
     fn left_too_early(&self) -> Option<Refusal> {
         let is_lost = |member: &Member| {
             member.host_id.is_some_and(|host| self.situation.lost.contains(&host))

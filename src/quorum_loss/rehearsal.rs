@@ -66,10 +66,12 @@ impl Rehearsal {
     }
 }
 
-/// Returns a warning with its remedy if the keyspace `system_auth` has too few replicas. Until the
-/// topology is on Raft, a login reads its role from this keyspace and needs one live replica. Group
-/// 0 loses its majority when half of the nodes, rounded up, are lost. For logins to survive such a
-/// loss, the keyspace needs more replicas than there are lost nodes, or a replica on every node.
+/// Returns a warning with its remedy if logins could fail after a quorum loss, because the keyspace
+/// `system_auth` has too few replicas. Until the topology is on Raft, a login needs one live
+/// replica of this keyspace to read its role.
+///
+/// The smallest quorum loss takes out half of the nodes, rounded up. So the keyspace needs one
+/// replica more than that number, or a replica on every node.
 fn copies(facts: &Facts) -> Option<String> {
     let nodes = facts.peers.len() + 1;
     let lost = nodes.div_ceil(2);

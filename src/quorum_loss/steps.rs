@@ -1,10 +1,12 @@
-//! The steps of each procedure, with the requests for every node.
+//! The steps of each recovery procedure, with the requests for every node.
 //!
-//! Most writes are conditional, so they do nothing if they are sent too late or twice. Two writes
-//! lack this protection. The write that empties a table has no condition. The write that stores the
-//! `recovery` state has a condition, but that condition becomes true again after the node has
-//! recovered. Either write would harm a recovered node. To detect such a node, each recovery plan
-//! records the id of the group 0 that it replaces.
+//! Most writes are conditional, so they do nothing if they are sent too late or twice. There are
+//! two exceptions, which would harm a node that has already recovered:
+//!
+//! - The write that empties a table has no condition.
+//! - The write that stores the `recovery` state has a condition that holds again after recovery.
+//!
+//! To detect a recovered node, each recovery plan records the id of the group 0 that it replaces.
 
 use super::{
     Procedure,
@@ -142,10 +144,10 @@ fn isolate(lost: &[String], has_begun: bool) -> Step {
     )
 }
 
-/// Returns one removal request for each lost host that a survivor still lists. ScyllaDB removes a
-/// host only if all other members are up, except those that the request tells it to ignore. So each
-/// request ignores the lost hosts that are removed later. ScyllaDB would refuse a request that
-/// lists a host that is already removed.
+/// Returns one removal request for each lost host that a survivor still lists. Each request tells
+/// ScyllaDB to ignore exactly those lost hosts that later requests remove. ScyllaDB refuses a
+/// removal if another member is down and not ignored, and also if an ignored host has already been
+/// removed.
 fn remove(survivors: &[Survivor<'_>], lost: &BTreeMap<Uuid, String>) -> Vec<Order> {
     let Some(first) = survivors.first() else { return Vec::new() };
     let members: BTreeSet<_> = survivors

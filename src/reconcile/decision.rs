@@ -268,13 +268,13 @@ impl Decision {
             }
             match outcome {
                 Ok(()) => record_success(journal, action),
-                // If a disruption budget refused an eviction, no pod was restarted. But the journal
-                // already records this eviction as the last restart. Restore the record of the
-                // previous restart, whose outcome may still be unknown.
+                // After a refused eviction, restore the journal's record of the previous restart,
+                // whose outcome may still be unknown. The journal already names the eviction as the
+                // last restart, but a disruption budget prevented it.
                 //
-                // If a node refuses to restart its process, the refused restart stays recorded.
-                // Otherwise the planner would repeat the request at once, and the node would refuse
-                // again.
+                // In contrast, keep the record if a node refused to restart its process. Without
+                // the record, the planner would repeat the request at once, and the node would
+                // refuse again.
                 Err(Failure::Refused(_)) => match action {
                     Action::Recreate { .. } => self.before.restore(journal),
                     // Nothing has begun, so the upgrade can still be cancelled.

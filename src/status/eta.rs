@@ -11,9 +11,11 @@ use k8s_openapi::jiff::Timestamp;
 /// between two restarts stays the same, and that the last pod becomes ready within that time. The
 /// estimate changes only when a pod is restarted.
 ///
-/// Returns `None` before the second restart, after the point of no return, and once the estimated
-/// time has passed. Also returns `None` during an intentional wait, such as a pause. Waits caused
-/// by `spec.pacing` do not suppress the estimate.
+/// Returns `None`:
+///
+/// - Before the second restart, and after the point of no return.
+/// - After the estimated time has passed.
+/// - During an intentional wait, such as a pause, unless `spec.pacing` causes the wait.
 pub(super) fn eta(plan: &Plan, observed: &Observation, now: Timestamp) -> Option<Timestamp> {
     let journal = &plan.journal;
     let (began, last) = (journal.preflight_passed_at?, journal.last_restart_at?);

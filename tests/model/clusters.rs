@@ -205,10 +205,10 @@ fn two_nodes_with_a_recovery() {
     holds("two nodes with a recovery", setup);
 }
 
-/// Two nodes have completed the upgrade. Then one of them is in recovery mode for a while, and a
-/// node crashes. Meanwhile clients change the schema on both nodes. The node in recovery mode uses
-/// gossip, and the other node uses group 0. At the end both nodes must have every acknowledged
-/// change.
+/// Checks that no acknowledged schema change is lost when one of two upgraded nodes spends some
+/// time in recovery mode. Clients change the schema on both nodes: through gossip on the node in
+/// recovery mode, and through group 0 on the other. In addition, either node may crash. At the end,
+/// both nodes must have every acknowledged change.
 #[test]
 fn a_recovery_after_the_upgrade() {
     let reaches = vec!["all are final", "missing rows merged", "recovery beside a final node"];

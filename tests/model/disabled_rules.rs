@@ -58,11 +58,10 @@ fn rows_missing_from_group_0_must_be_submitted() {
     );
 }
 
-/// A client changes the schema through group 0. The Raft command that carries the change takes
-/// effect only if the schema is still the same as when the command was prepared. Here another node
-/// adds schema rows to the log first, so the command has no effect and must be retried. This test
-/// deliberately makes the client's node skip the retry. The model checker must find an acknowledged
-/// change that is lost.
+/// Shows that an acknowledged schema change is lost unless its node retries a superseded Raft
+/// command. A command is superseded, and has no effect, if the schema has changed since the command
+/// was prepared. Here that happens because another node adds schema rows to the log first. The test
+/// makes the client's node report success instead of retrying.
 #[test]
 fn a_superseded_command_must_be_retried() {
     let peers = vec![BTreeSet::new(), BTreeSet::from([0])];

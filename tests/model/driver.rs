@@ -127,17 +127,18 @@ impl Driver<'_> {
         self.upgrade(at, machine::Event::Entered(to));
     }
 
-    /// Whether this node may complete the upgrade in the current state of the model. One of these
-    /// conditions must be true:
+    /// Whether this node may complete the upgrade now. It may in either of two cases:
     ///
     /// * Another member has completed the upgrade.
     /// * Every other member has reached `synchronize`, and this node has every schema row that was
     ///   acknowledged before group 0 was in use.
     ///
-    /// If a member reached `synchronize` and then entered recovery, it still counts as being in
-    /// `synchronize`. New nodes that are still joining do not matter, because they serve no clients
-    /// yet. If the setup allows recovery mode, the condition on schema rows is skipped. A node in
-    /// that mode acknowledges changes that the other nodes do not have.
+    /// The second case is relaxed in three ways:
+    ///
+    /// * A member that entered recovery after reaching `synchronize` still counts.
+    /// * New nodes that are still joining are ignored, because they serve no clients yet.
+    /// * The schema rows are not checked if the setup allows recovery mode, because a node in that
+    ///   mode acknowledges changes that the other nodes do not have.
     fn may_be_final(&self, at: NodeIndex) -> bool {
         let others = || {
             indexes(self.world.members(self.world.log.len()))
@@ -163,10 +164,11 @@ impl Driver<'_> {
         }
     }
 
-    /// Handles deferred schema rows: rows that other nodes pushed to this node during its upgrade
-    /// procedure. Does nothing while the procedure still defers such rows. If the node has
-    /// completed the upgrade, it submits the rows to the log of group 0. If the procedure has
-    /// failed and will be repeated, the node merges the rows into its tables.
+    /// Merges the schema rows that other nodes pushed to this node and that its upgrade procedure
+    /// set aside. Does nothing while the procedure still defers such rows. Afterwards, the rows go:
+    ///
+    /// * To the log of group 0, if the node has completed the upgrade.
+    /// * Directly into the node's tables, if the procedure has failed and will be repeated.
     fn merge_deferred_rows(&mut self, at: NodeIndex) {
         let process = self.world.process(at);
         let rows = process.deferred_rows;

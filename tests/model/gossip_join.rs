@@ -196,10 +196,11 @@ fn join(driver: &mut Driver<'_>, at: NodeIndex) {
     node.is_new = false;
 }
 
-/// Whether this lost node blocks the upgrade until a person removes it. That is the case if another
-/// node recorded it as joining, and it was lost before it finished joining. A real cluster refuses
-/// the removal while another node is down. The model need not check that, because in setups with a
-/// lost node no other node is ever down.
+/// Whether this node blocks the upgrade until a person removes it. A node does so if it was lost
+/// while joining, after another node had recorded it as joining.
+///
+/// A real cluster refuses the removal while another node is down. The model omits that check,
+/// because in setups with a lost node no other node is ever down.
 fn must_be_removed(setup: &Setup, world: &World, at: NodeIndex) -> bool {
     let is_lost = setup.lost & 1 << at != 0
         && world.node(at).is_new

@@ -74,8 +74,10 @@ pub fn perform(driver: &mut Driver<'_>, transition: Transition) {
 
 /// Starts an attempt at a schema change by reading the current state id of the schema. The Raft
 /// command that carries the change takes effect only if this id is still current when the command
-/// is applied. No command is needed if another node has already made the same change and this node
-/// has applied it. In that case, the client's statement completes after a read barrier.
+/// is applied.
+///
+/// As an exception, no command is sent if this node has already applied the same change from
+/// another node. The client's statement only waits for a read barrier in that case.
 fn guard(driver: &mut Driver<'_>, at: NodeIndex) {
     let applied = driver.world.node(at).applied;
     let based_on = driver.world.last_state(applied);

@@ -16,10 +16,10 @@ pub fn with_peers(peers: &[&[u8]]) -> Setup {
     }
 }
 
-/// Node N has not yet applied the log entry that adds node B to group 0. B still accepts schema
-/// changes through gossip. Normally, a read barrier makes N apply this entry first. This test
-/// switches that rule off. The model checker must find that N completes the upgrade without waiting
-/// for B.
+/// Shows that a node needs a read barrier to learn of all members before it completes the upgrade.
+/// Node N has not yet applied the log entry that adds node B to group 0, and B still accepts schema
+/// changes through gossip. With the barrier switched off, the model checker must find that N
+/// completes the upgrade without waiting for B.
 #[test]
 fn trace_52_a_joining_node_that_knows_only_the_leader() {
     let setup = Setup {
@@ -91,9 +91,9 @@ fn trace_56_a_late_configuration() {
     finds_violation(setup, Rule::BarrierWaits, "S2");
 }
 
-/// A node in recovery acknowledges a schema change that no other node has. Normally, after its
-/// recovery, the node finds the schema rows that its peers lack and submits them to group 0. This
-/// test switches that rule off. The model checker must find that the node's peer never gets the
+/// Shows why a node that leaves recovery mode submits to group 0 the schema rows that its peers
+/// lack. While in recovery mode, the node acknowledges a schema change that no other node has. If
+/// the node does not submit the rows, the model checker must find that its peer never gets the
 /// change.
 #[test]
 fn trace_57_a_recovery_on_one_node() {
@@ -107,10 +107,10 @@ fn trace_57_a_recovery_on_one_node() {
     finds_violation(setup, Rule::MissingRowsAreSubmitted, "S7");
 }
 
-/// In a group of three, one node leaves recovery mode while a second one is dead. The third member
-/// has completed the upgrade. Normally, that is enough for the recovered node to complete the
-/// upgrade, too. This test makes the recovered node ignore the third member's state. The model
-/// checker must find that the recovered node never completes the upgrade.
+/// Shows why a recovered node may complete the upgrade as soon as any one member has completed it.
+/// In a group of three, node A leaves recovery mode, B is dead, and C has completed the upgrade.
+/// This test makes A ignore C's upgrade state. The model checker must find that A never completes
+/// the upgrade.
 #[test]
 fn trace_58_a_node_leaves_recovery_beside_a_dead_member() {
     gets_stuck(recovery_beside_a_dead_member(), Rule::UpgradedMembersAreBelieved);
@@ -154,10 +154,10 @@ fn trace_60_a_group_founded_in_two_transactions() {
     );
 }
 
-/// The node with the smallest host id founds the group, but its peers do not know this node.
-/// Normally, after a node has stored a group id, it does not answer discovery requests until it is
-/// a member of that group. This test switches that rule off. The model checker must find a second
-/// group.
+/// Shows why a node that has stored a group id does not answer discovery requests until it is a
+/// member of that group. Here the node with the smallest host id founds the group, but its peers do
+/// not know this node. If nodes answer too early, with only a list of peers, the model checker must
+/// find that a second group is founded.
 #[test]
 fn trace_61_a_founder_that_answers_discovery_too_early() {
     let setup = Setup { skips_equivalent_orders: true, ..with_peers(&[&[1], &[2], &[1]]) };
@@ -181,10 +181,9 @@ fn trace_71_a_join_approval_that_is_not_recorded() {
     finds_violation(joining_node_before_the_upgrade(), Rule::ApprovalIsRecorded, "S6");
 }
 
-/// New node N asks for approval to join through gossip, but the others have already enabled the
-/// Raft feature. Normally, they then refuse. This test makes them approve the request. The model
-/// checker must find that N changes the schema through gossip while another node already uses
-/// group 0.
+/// Shows why members refuse a join through gossip after they have enabled the Raft feature. This
+/// test makes them approve such a late request from new node N. The model checker must find that N
+/// changes the schema through gossip while another node already uses group 0.
 #[test]
 fn trace_71_a_join_approval_that_comes_too_late() {
     finds_violation(joining_node_before_the_upgrade(), Rule::ApprovalEndsWithTheFeature, "S6");
@@ -201,10 +200,10 @@ pub fn joining_node_before_the_upgrade() -> Setup {
     }
 }
 
-/// New node N begins to join through gossip and is recorded by a member. Then the member enables
-/// the Raft feature, and N crashes. The upgrade waits for N. Normally, a recorded node may still
-/// join through gossip after the feature is enabled. This test switches that rule off. The model
-/// checker must find that the upgrade cannot complete.
+/// Shows why a node that is recorded as joining may still join through gossip after the Raft
+/// feature is enabled. A member records new node N and enables the feature, and N crashes before it
+/// has joined. The upgrade waits for N. This test makes the member refuse N after N's restart, so
+/// the model checker must find that the upgrade cannot complete.
 #[test]
 fn trace_72_a_joining_node_that_is_refused_after_a_crash() {
     let setup = Setup {
@@ -240,10 +239,9 @@ pub fn node_lost_while_joining(setup: Setup) -> Setup {
     }
 }
 
-/// New node N is configured with the hold, so it waits for the operator's `Proceed` before it
-/// upgrades. But N starts after the cluster's upgrade, when no operator sends `Proceed` any more.
-/// Normally, N then ignores the hold. This test switches that rule off. The model checker must find
-/// that N never joins.
+/// Shows why a new node ignores its hold if the cluster has already upgraded. The hold makes a node
+/// wait for the operator's `Proceed`, but no operator sends `Proceed` after the upgrade. This test
+/// makes new node N obey its hold anyway. The model checker must find that N never joins.
 #[test]
 fn trace_73_a_hold_that_still_counts_after_the_upgrade() {
     gets_stuck(joining_node_with_hold(), Rule::HoldEndsWithTheFeature);
@@ -270,11 +268,13 @@ fn trace_74_a_node_that_forgets_its_upgrade_state_in_recovery() {
     finds_violation(setup, Rule::ReachedStateIsKept, "S6");
 }
 
-/// Nodes A and B leave recovery, each with a schema change of its own. Node A compares its schema
-/// with those of its peers, and then B pushes its change to A. Normally, A sets the pushed change
-/// aside until its upgrade procedure has ended. This test makes A merge it at once. B then sees
-/// that A has the change, and so does not submit it to group
-/// 0. The model checker must find that the third node never gets the change.
+/// Shows why a node sets pushed schema changes aside until its upgrade procedure has ended. This
+/// test makes nodes merge them at once. The model checker must find that node C misses a change:
+///
+/// 1. Nodes A and B leave recovery, each with a schema change of its own.
+/// 2. A compares its schema with its peers' to decide which rows to submit to group 0.
+/// 3. B pushes its change to A. A merges it, too late to submit it.
+/// 4. B sees that A has the change, so B does not submit it either.
 #[test]
 fn trace_75_rows_merged_after_the_comparison() {
     finds_violation(two_recoveries(), Rule::PushesAreDeferred, "S7");

@@ -294,13 +294,13 @@ fn of_watches(setup: &Setup, world: &World, at: NodeIndex, transitions: &mut Vec
 }
 
 /// Whether the observing node (`at`) has yet to learn of a change in the upgrade state of `peer`.
-/// Changes that cannot influence the observer's upgrade are skipped, to explore fewer states:
+/// To keep the search small, only changes that can influence the observer's upgrade count:
 ///
-/// * No change matters before the observer has joined the group, or after its upgrade.
-/// * While the observer waits for members to reach `synchronize`, every change matters.
-/// * At any other time, a change matters only if the peer has completed the upgrade or may enter
-///   recovery mode. Recovery mode matters because the observer may still believe that the peer has
-///   completed the upgrade.
+/// * Before the observer has joined the group, and after its upgrade, no change counts.
+/// * While the observer waits for members to reach `synchronize`, every change counts.
+/// * At any other time, a change counts only if the peer has completed the upgrade or may enter
+///   recovery mode. Entering that mode invalidates the peer's earlier report that it has completed
+///   the upgrade.
 fn has_unseen_state(setup: &Setup, world: &World, at: NodeIndex, peer: NodeIndex) -> bool {
     let (process, node) = (world.process(at), world.node(peer));
     let is_heard = match process.upgrade.phase {

@@ -81,11 +81,13 @@ pub struct Setup {
     pub starts_upgraded: bool,
     /// The goal is that every node is in the group. The search does not continue beyond that.
     pub until_joined: bool,
-    /// Whether some node is missing from the `system.peers` of all other nodes. Those nodes cannot
-    /// wait for a node that they do not know, so the model skips two invariants. The first forbids
-    /// completing the upgrade too early. The second forbids schema changes through gossip after any
-    /// node has completed the upgrade. The unknown node exchanges missing schema rows later, when
-    /// it completes its own upgrade.
+    /// Whether some node is missing from the `system.peers` of all other nodes. The others cannot
+    /// wait for a node that they do not know, so the model skips two invariants:
+    ///
+    /// * No node completes the upgrade too early.
+    /// * No node changes the schema through gossip after any node has completed the upgrade.
+    ///
+    /// The unlisted node exchanges missing schema rows later, when it completes its own upgrade.
     pub has_unlisted: bool,
     /// The rule that is switched off, to prove that the checker notices it.
     pub off: Option<Rule>,

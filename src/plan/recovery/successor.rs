@@ -32,10 +32,12 @@ pub(super) fn other_plan(context: &StepContext<'_>) -> Option<Plan> {
     Some(report::plan(context.input, context.recovery.clone(), vec![other]))
 }
 
-/// Returns a new recovery plan, made from the hosts that are alive now, if the current plan cannot
-/// be finished. This happens if a survivor was lost. It also happens if an excluded host is alive
-/// again and the current plan cannot be withdrawn. Withdrawal is impossible once an earlier
-/// recovery plan has passed its point of no return.
+/// Replaces a recovery plan that cannot be finished with a new one, made from the hosts that are
+/// alive now. A recovery plan cannot be finished in two cases:
+///
+/// - One of its survivors is lost.
+/// - A host that it excludes is alive again, and the plan cannot be withdrawn because an earlier
+///   recovery plan has passed its point of no return.
 pub(super) fn plan(context: &StepContext<'_>) -> Option<Plan> {
     let (input, recovery) = (context.input, &context.recovery);
     if recovery.verified_at.is_some()

@@ -96,10 +96,11 @@ impl<'a> Check<'a> {
             .map_or(Ok(()), |(tag, at)| anomaly(Anomaly::NeverRequested, &format!("{tag} at {at}")))
     }
 
-    /// Checks that the state ids of the changes increase along the log. This matters because a
-    /// change can overwrite an earlier one only if its own id is larger. Skips log entries that no
-    /// client requested. Such entries merge schema rows, and they take effect even if an earlier
-    /// entry has a larger id.
+    /// Checks that the state ids of the clients' changes increase along the log. A change needs a
+    /// larger id than an earlier change in order to overwrite it.
+    ///
+    /// Log entries that no client requested are exempt. They merge schema rows, and they take
+    /// effect even if an earlier entry has a larger id.
     fn check_state_ids(&self) -> Verdict {
         let mut changes = self.order.iter().filter(|row| row.tag.is_some());
         let Some(mut last) = changes.next() else { return Ok(()) };
@@ -152,10 +153,10 @@ impl<'a> Check<'a> {
         Ok(())
     }
 
-    /// Checks the answers to operations that changed nothing. Each answer must match the schema at
-    /// some position in the log. Handles the answers in the order of their requests and assigns
-    /// each the earliest possible position. This leaves as many positions as possible for later
-    /// answers.
+    /// Checks that each answer to an operation that changed nothing matches the schema at some
+    /// position in the log. The position assigned to one answer is a lower bound for later answers.
+    /// So the check goes through the answers in request order and assigns each the earliest
+    /// possible position, which leaves the most choices for the later ones.
     fn check_reads(&mut self) -> Verdict {
         let limits = Limits::of(self.operations, &self.positions);
         let by_request = sorted(self.operations, |operation| operation.requested_at);
