@@ -62,10 +62,10 @@ async fn ended_watches_are_restarted() {
     .await;
 }
 
-/// The API server refuses the first watch on each of three kinds: StatefulSets, disruption budgets
-/// and controller revisions. The upgrade must complete nevertheless. The operator must start these
-/// watches again by itself. If it waited for a change first, it would wait forever, because these
-/// objects change only when the operator acts.
+/// The upgrade must complete even if the API server refuses the first watch on StatefulSets, on
+/// disruption budgets and on controller revisions. The operator must retry these watches without
+/// waiting for a change. Such a wait would never end, because these objects change only when the
+/// operator acts.
 #[tokio::test(flavor = "multi_thread")]
 async fn refused_watches_are_restarted() {
     let mut refused = BTreeSet::new();

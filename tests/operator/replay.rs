@@ -145,10 +145,9 @@ impl Cluster for Real {
             quiet = if self.all_are_ready().await { quiet + 1 } else { 0 };
             if self.budget().await.disruptions_allowed == 0 {
                 quiet = quiet.min(QUIET - 1);
-                // If the disruption budget allows no eviction for too long, replace it. The
-                // budget's controller may not have noticed that a pod was deleted and recreated.
-                // The budget then counts the pod as disrupted for two minutes, but a new budget
-                // does not.
+                // Replace the disruption budget if it has blocked evictions for too long. If the
+                // budget's controller misses the recreation of a pod, it counts that pod as
+                // disrupted for two minutes. A new budget has no record of the disruption.
                 if begin.elapsed() > BUDGET_MAX {
                     self.scene.make_budget_anew().await;
                 }

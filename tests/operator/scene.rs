@@ -245,10 +245,11 @@ impl Scene {
         nodes.patch(&name, &PatchParams::default(), &Patch::Strategic(tainted)).await.unwrap();
     }
 
-    /// Applies a spec that makes the operator recreate the pods a second time. Replaces the
-    /// disruption budget first. In these tests a pod is recreated within milliseconds, so the
-    /// budget's controller may not have noticed the last recreation. The old budget would then
-    /// refuse every eviction for two minutes.
+    /// Replaces the disruption budget, and then applies a spec that makes the operator recreate the
+    /// pods a second time.
+    ///
+    /// The old budget might refuse every eviction for two minutes. This happens if its controller
+    /// has missed the last recreation of a pod, which takes only milliseconds in these tests.
     pub async fn turn_round(&self, spec: Value) {
         self.make_budget_anew().await;
         self.edit(spec).await;

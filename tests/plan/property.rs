@@ -91,20 +91,19 @@ proptest! {
 proptest! {
     #![proptest_config(config(4000))]
 
-    /// Runs the planner repeatedly on the same observation, while time passes. This is what the
-    /// planner sees if none of its actions has an effect. Expects:
+    /// Runs the planner repeatedly on the same observation while time passes, as if none of its
+    /// actions had any effect. Checks three rules:
     ///
-    /// 1. The planner takes down at most one process or pod. It may repeat the request, because the
-    ///    request cannot hit a successor: it names the pod by UID and resource version, or the
-    ///    process by generation. The planner must not take down a second process or pod until it
-    ///    has observed that the first is back.
-    /// 2. The planner never alternates between actions, such as A, B, A. That would mean that two
-    ///    of its rules undo each other. Only three things may come between two equal actions: a
-    ///    pause, a retry of a failed upgrade procedure, and `TouchPod` if a node may be lost.
-    ///    `TouchPod` prevents an earlier action on the node's pod from taking effect late. The
-    ///    planner interrupts its other actions for `TouchPod`, and resumes them once the node
-    ///    counts as lost.
-    /// 3. The planner restarts a failed upgrade procedure at most ten times.
+    /// 1. The planner takes down at most one process or pod, because it never sees the first one
+    ///    come back. It may repeat the same request. A repeat cannot hit a replacement, because it
+    ///    names the pod by UID and resource version, or the process by generation.
+    /// 2. The planner never alternates between actions (A, B, A), which would mean that two of its
+    ///    rules undo each other. As exceptions, these may come between two equal actions:
+    ///    - a reconcile without actions
+    ///    - a retry of a failed upgrade procedure
+    ///    - `TouchPod`, if a node may be lost. It keeps a delayed eviction of the node's pod from
+    ///      taking effect. The planner resumes its other actions once the node counts as lost.
+    /// 3. The planner retries a node's failed upgrade procedure at most ten times.
     #[test]
     fn equal_observations_never_alternate_between_plans(case in cases(), outcome in 0..3_usize) {
         let outcome = [Ok(()), Err(Failure::Refused("no".into())), Err(Failure::Unknown("?".into()))][outcome].clone();

@@ -63,10 +63,10 @@ fn the_log_must_be_applied_to_its_end() {
     finds_violation(Rule::ApplyWholeLog, the_upgraded_node(), "no acknowledged change is lost");
 }
 
-/// The survivor with the newest log entry must provide the schema for the recovery. This test
-/// chooses the survivor by its commit index instead. The model checker must find that an
-/// acknowledged change is lost because only the other survivor had it. See scenario 62 in
-/// `docs/contributing/scenarios.md`.
+/// A recovery must take the schema from the survivor with the newest log entry. This test breaks
+/// the rule and chooses the survivor by commit index. The model checker must find a run that loses
+/// an acknowledged change, because only the survivor that was not chosen had stored it. See
+/// scenario 62 in `docs/contributing/scenarios.md`.
 #[test]
 fn the_schema_source_must_have_the_newest_log_entry() {
     finds_violation(
@@ -84,10 +84,12 @@ fn a_new_group_must_have_a_new_incarnation() {
     finds_violation(Rule::NewIncarnation, two_of_three(), "each incarnation has only one group");
 }
 
-/// Each new group must get a higher incarnation number than all earlier groups. During a recovery,
-/// the founder of the new group is lost before any other node learns of this group. This loss leads
-/// to a second recovery, which must still take the lost group's incarnation into account. This test
-/// switches that rule off. The model checker must find two groups with the same incarnation.
+/// A new group must get a higher incarnation number than every earlier group, even one that no
+/// survivor knows. This test switches that rule off, and expects the model checker to find two
+/// groups with the same incarnation.
+///
+/// Scenario: a recovery founds a group, and the founder is lost before any other node learns of the
+/// group. A second recovery follows, and reuses the incarnation of the unknown group.
 #[test]
 fn the_incarnation_must_exceed_that_of_a_lost_plan() {
     finds_violation(
@@ -97,10 +99,12 @@ fn the_incarnation_must_exceed_that_of_a_lost_plan() {
     );
 }
 
-/// Each new group must get a higher incarnation number than all earlier groups. The founder of a
-/// cluster's first group 0 is lost before any other node learns of this group. The recovery must
-/// still take the lost group's incarnation into account. This test switches that rule off. The
-/// model checker must find two groups with the same incarnation.
+/// A new group must get a higher incarnation number than every earlier group, even one that no
+/// survivor knows. This test switches that rule off, and expects the model checker to find two
+/// groups with the same incarnation.
+///
+/// Scenario: a node founds the cluster's first group 0, and is lost before any other node learns of
+/// the group. A recovery follows, and reuses the incarnation of the unknown group.
 #[test]
 fn the_incarnation_must_exceed_that_of_a_lost_founder() {
     finds_violation(

@@ -57,11 +57,12 @@ impl Operator {
     }
 }
 
-/// Runs the planner once. Returns its actions and the new journal, without the timestamp of the
-/// last progress. The model's clock jumps by many minutes whenever a node is lost or comes back,
-/// and otherwise stands still. If the journal kept the timestamp, the planner would report a stall
-/// after every jump. Even without the timestamp, the planner reports a permanent loss and begins a
-/// recovery.
+/// Runs the planner once, and returns its actions and the new journal.
+///
+/// Clears the journal's timestamp of the last progress, to avoid false stalls. The model's clock
+/// jumps by many minutes whenever a node is lost or comes back, and the planner would take each
+/// jump for a long time without progress. The planner does not need the timestamp to report a
+/// permanent loss or to begin a recovery.
 fn decide(observed: &observation::ObservedState, before: &Journal) -> Decision {
     let (spec, observation, now) = (observed.spec(), observed.observation(), observed.now());
     let planned = plan(&spec, &observation, before, now);

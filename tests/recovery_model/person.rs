@@ -57,10 +57,12 @@ pub fn approve(setup: &Setup, world: &mut World, approved: Approved) {
     }
 }
 
-/// Returns the index of the current recovery plan if this plan is still waiting for approval. In
-/// some test setups, every plan needs approval. In the other setups, a plan needs approval in only
-/// two cases. The first is that the survivor chosen to provide the schema has been lost. The second
-/// is that a host excluded by the plan has come back.
+/// Returns the index of the current recovery plan if it is waiting for a person's approval. A plan
+/// needs this approval in any of these cases:
+///
+/// - The test setup requires approval for every plan.
+/// - An earlier plan failed because the survivor chosen to provide the schema was lost.
+/// - The plan excludes a host that is not proven lost, for example because it has come back.
 fn pending_plan(setup: &Setup, world: &World) -> Option<u8> {
     let recovery = world
         .journal

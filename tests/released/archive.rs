@@ -1,14 +1,15 @@
 //! Archives the folder of a `group0-operator local` cluster as one compressed file, and unpacks
 //! such a file on any machine.
 //!
-//! The text files in the folder contain paths, addresses and process ids, which differ between
-//! machines. Packing replaces two paths with placeholders: that of the folder, and that of the
-//! node's executable. It also replaces each process id with an id that no process can have.
-//! Unpacking fills in the paths and changes the subnet of the addresses.
+//! The text files in the folder are adapted, because they contain machine-specific values:
 //!
-//! The nodes' databases are not changed, so they still contain the old peer addresses in
-//! [`SUBNET`]. Nothing listens there any more. The nodes therefore find each other through their
-//! seed nodes, as pods do after their addresses have changed.
+//! - Packing replaces the paths of the folder and of the node's executable with placeholders. It
+//!   also replaces each process id with an id that no process can have.
+//! - Unpacking fills in the paths, and moves the IP addresses to a new subnet.
+//!
+//! The nodes' databases are not adapted. They still contain the old peer addresses in [`SUBNET`],
+//! where nothing listens any more. The unpacked nodes therefore find each other through their seed
+//! nodes, as pods do after their addresses have changed.
 
 use crate::release::Programs;
 use std::{

@@ -1,10 +1,10 @@
-//! Tests that today's operator can read the `Group0Upgrade` objects of former releases, and keeps
-//! everything that the former operator had stored in them. There is one object for each phase of
-//! the upgrade.
+//! Tests that the current operator can read the `Group0Upgrade` objects of former releases without
+//! losing anything stored in them. There is one file with an object for each phase of the upgrade.
 //!
-//! Comments at the top of each file say how the object was made, and list the stored facts, one per
-//! line. Only the function [`facts`] knows in which fields the operator stores these facts. If the
-//! fields change, adapt this function, and leave the recorded facts as they are.
+//! Comments at the top of each file say how the object was made. They also list the *facts*, one
+//! per line: the values that the former operator stored in the object. If such a value moves to
+//! another field, do not edit these lists. Adapt [`facts`], the only function that maps fields to
+//! facts.
 
 use crate::release::Release;
 use group0_operator::{

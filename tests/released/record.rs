@@ -1,10 +1,10 @@
-//! Records the data of a release. Later releases use this data to test their compatibility. The
-//! recorder is written as ignored tests; `tests/released/record COMMIT` runs it with the programs
-//! of that commit.
+//! Records the data of a release, so that later releases can test their compatibility with it. The
+//! recorder consists of `#[ignore]` tests. The script `tests/released/record COMMIT` runs them with
+//! the programs of the given commit. They record:
 //!
-//! The recorder brings real clusters into each [`State`], kills all their processes and archives
-//! their folders. It also takes a copy of the `Group0Upgrade` whenever the operator writes the
-//! object. For each phase of the upgrade, it keeps the copy that contains the most stored facts.
+//! - The folder of a real cluster in each [`State`], archived after all its processes were killed.
+//! - One `Group0Upgrade` for each phase of the upgrade. Of all versions that the operator writes
+//!   during a phase, the recorder keeps the one with the most stored facts.
 
 use crate::{
     archive,

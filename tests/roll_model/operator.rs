@@ -1,10 +1,10 @@
-//! Runs the real operator and stops it at each of its awaits, so that other events can happen in
-//! between. The operator's next request depends only on the answers that it has received.
+//! Runs the real operator and suspends it at each `await`, so that other events can happen in
+//! between.
 //!
-//! A reconcile of the operator is a Rust future, which can be neither cloned nor hashed. The model
-//! therefore stores only the received answers. To get the next request, it runs the reconcile from
-//! the beginning with these answers. The results are cached, because the same sequence of answers
-//! occurs in many states.
+//! The model checker must clone and hash every state, but a suspended reconcile is a Rust future,
+//! which allows neither. So the model stores only the answers that the reconcile has received. They
+//! determine its next request, which the model finds by rerunning the reconcile from the beginning.
+//! The results are cached, because the same sequence of answers occurs in many states.
 
 use crate::{
     seen,

@@ -2,9 +2,9 @@
 //! Meanwhile, nodes die, start and join, and repairs run. The operator itself is slow at times, or
 //! is killed.
 //!
-//! Each random seed produces one cluster. `GROUP0_SCYLLA_SEEDS` sets the number of seeds. Each run
-//! counts the moments at which an operator without its safety checks would have done harm. If there
-//! were no such moments, a successful run would not prove that the checks work.
+//! Each random seed produces one cluster. `GROUP0_SCYLLA_SEEDS` sets the number of seeds. To show
+//! that the operator's safety checks are really exercised, each run counts the moments at which the
+//! operator would have done harm without them.
 
 #![allow(clippy::unwrap_used)]
 

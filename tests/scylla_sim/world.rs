@@ -24,10 +24,11 @@ pub const QUIET: Millis = 240_000;
 /// most this age.
 const PROOF_MAX: Millis = 10_000;
 /// How long the operator may take to notice a danger: a dead member, a repair or a rolling restart.
-/// The test counts a request to move the topology as harmful only if it arrives more than this time
-/// after the danger began. The operator uses two heartbeat readings to prove that all members are
-/// alive. This proof may be up to [`PROOF_MAX`] old. The extra 4 s cover a member that dies halfway
-/// between the two readings, and so still appears alive.
+/// A request to move the topology counts as harmful only if the danger began longer ago than this.
+///
+/// The operator's proof that all members are alive may be up to [`PROOF_MAX`] old. The extra 4 s
+/// are needed because the proof compares two heartbeat readings: a member that dies between the
+/// readings still appears alive.
 const TOO_LATE: Millis = PROOF_MAX + 4_000;
 /// When all pods are ready, the controller of the StatefulSet waits for this time before it deletes
 /// the next pod.

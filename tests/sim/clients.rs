@@ -1,10 +1,10 @@
 //! Simulates clients that change the schema. Each client has its own keyspace, makes one change
-//! after another, and remembers the replies.
+//! after another, and remembers the replies. Every reply, and the final schema, must be consistent
+//! with the client's earlier replies (see [`PossibleSchemas`]).
 //!
-//! Before the upgrade, changes made on different nodes have no order, so each client always uses
-//! the same node. One client is different: it sends its requests to any node that has completed the
-//! upgrade, and waits while there is none. Every reply, and the final schema, must agree with what
-//! the client can expect ([`PossibleSchemas`]).
+//! Each client always uses the same node, because changes made on different nodes have no order
+//! before the upgrade. The exception is one roaming client. It sends its requests to any node that
+//! has completed the upgrade, and waits while there is no such node.
 
 use crate::{
     dice::Dice,

@@ -1,9 +1,9 @@
 //! Simulates clients that change the same few tables through group 0. Each client sends every
 //! request to a random node, and reads the tables between its changes.
 //!
-//! A client cannot predict the schema, because the other clients change it, too. The replies are
-//! therefore checked against the order of the changes in the log, and against the replies to the
-//! other clients.
+//! Each reply is checked against the order of the changes in the Raft log, and against the replies
+//! to the other clients. A client cannot check its replies alone, because it does not know what the
+//! other clients have changed.
 
 use crate::{
     clients::{outcome, unanswered},

@@ -1,7 +1,9 @@
-//! Repeats a few scenarios without random faults, and kills one process in each run. Most runs kill
-//! the operator, at a different action each time. In scenarios that lose nodes, these kills begin
-//! once the recovery plan exists. In further runs of those scenarios, a survivor is killed while it
-//! stores a recovery step, a different step each time.
+//! Checks that an upgrade survives the death of one process. Repeats a few scenarios without random
+//! faults, and kills one process in each run:
+//! * The operator, at a different action each time. If the scenario loses nodes, only the actions
+//!   after the creation of the recovery plan are covered.
+//! * A survivor, if the scenario loses nodes. It is killed while it stores a recovery step, a
+//!   different step each time.
 //!
 //! Up to the kill, each run is identical to one without a kill. Afterwards the upgrade must still
 //! complete. No pod may be evicted twice, and no node may be restarted in place more often than

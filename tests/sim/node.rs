@@ -694,10 +694,11 @@ fn parcel(send: Send) -> Parcel {
     }
 }
 
-/// Whether this transaction, which handles a client's request, changes the schema outside of
-/// group 0. Returns `false` if the transaction also applies a command of group 0, because the
-/// schema change then comes from that command. One transaction can handle the request and apply a
-/// command only if the node is the sole voter.
+/// Whether the transaction for a client's request writes the schema directly, bypassing group 0.
+///
+/// Schema writes do not count if the transaction also applies a command of group 0, because they
+/// come from that command. This happens only on a sole voter, which can handle a request and apply
+/// the resulting command in one transaction.
 fn writes_schema_itself(persist: &Persist) -> bool {
     let of_schema = |write: &Write| {
         let (Write::Put(table, ..) | Write::Delete(table, _) | Write::DeleteRange(table, ..)) =

@@ -65,10 +65,9 @@ pub struct OperatorProcess {
     kill: Option<OperatorKill>,
     /// The number of actions so far.
     acts: u32,
-    /// The operator's recent actions. Set only in fixed scenarios with a planned loss of nodes.
-    /// `kills.rs` reruns these scenarios and kills the operator at a different action each time. It
-    /// skips an action that merely repeats a recent one, because a kill there would show nothing
-    /// new.
+    /// Detects actions that merely repeat a recent one. `kills.rs` kills the operator at a
+    /// different action in each run, and skips these repeats because a kill there would show
+    /// nothing new. `None` unless the run is a fixed scenario with a planned loss of nodes.
     repeated: Option<Repeated>,
     complete: bool,
 }

@@ -370,10 +370,10 @@ impl People {
                     self.act(ManualChange::DeletePod(pid), out);
                 }
             }
-            // Sometimes people override one of these two safety checks, because it might never
-            // pass. `TemplateChanged` never passes if the StatefulSet's template was broken when
-            // the upgrade began. `DonorBehindKnownCommit` never passes if some committed schema
-            // changes existed only on dead hosts.
+            // Sometimes people override these two safety checks, which can otherwise block forever:
+            // - `TemplateChanged`, if the StatefulSet's template was broken when the upgrade began
+            // - `DonorBehindKnownCommit`, if some committed schema changes existed only on dead
+            //   hosts
             (_, "TemplateChanged" | "DonorBehindKnownCommit") if self.dice.chance(250_000) => {
                 let expires_at = Time(Timestamp::MAX);
                 spec.overrides = vec![GuardOverride {

@@ -1,11 +1,12 @@
 //! Tracks the possible states of a client's keyspace, given the replies that the client has
 //! received.
 //!
-//! If the outcome of a change is unknown, the change may take effect at any later time, or never.
-//! For example, it may sit in the log of a leader without a majority, or wait at a paused node.
-//! This uncertainty ends when a later change of the same client succeeds. The later change must
-//! have begun at least [`LATE_EFFECT_MAX`] after the uncertain one. The earlier change can then no
-//! longer take effect.
+//! A change with an unknown outcome may take effect later, or never. For example, it may sit in the
+//! log of a leader without a majority, or wait at a paused node. Such a change can no longer take
+//! effect once both of these conditions hold:
+//!
+//! * A later change of the same client has succeeded.
+//! * That later change began at least [`LATE_EFFECT_MAX`] after the uncertain one.
 
 use crate::history::Reply;
 use std::{
@@ -107,10 +108,10 @@ impl Change {
         Effect::Changes(Some(after))
     }
 
-    /// Merges two definitions of the same table. One definition comes from this change (`self`),
-    /// which creates the table on one node. The other definition is in `tables`, and comes from
-    /// another node. The merged table has the columns of both. Returns `None` if this change
-    /// creates no table, if `tables` lacks the table, or if the merge changes nothing.
+    /// Returns `tables` with the column of this `CREATE TABLE` added to the existing table of the
+    /// same name. This models two nodes that create the same table independently: the merged table
+    /// has the columns of both definitions. Returns `None` if this change is not a `CREATE TABLE`,
+    /// if `tables` lacks the table, or if the table already has the column.
     fn merged_with(self, tables: &Tables) -> Option<Tables> {
         let (Self::Create { table, column, .. }, Some(tables)) = (self, tables) else {
             return None;

@@ -211,10 +211,10 @@ fn of_nodes() -> Vec<Scenario> {
         vec![fault(After::Taken(1), Duration::from_millis(200), Injection::Pause(0, seconds(14)))],
         |outcome| each_once(outcome).and_then(|()| apart(outcome, seconds(14))),
     );
-    // Let the operator wait five seconds between two restarts. After this time it has noticed the
-    // paused node, and must not restart any other node. With a longer wait, the paused node would
-    // miss the `podReady` deadline. The operator would then be right to restart the paused node
-    // first.
+    // Make the operator wait five seconds between two restarts. That is long enough for it to
+    // notice the paused node, after which it must not restart any other node. The wait must not be
+    // longer, or the paused node would miss the `podReady` deadline, and the operator would rightly
+    // restart that node first.
     unrelated.setup.between = 5;
     vec![
         unrelated,

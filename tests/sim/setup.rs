@@ -202,10 +202,11 @@ impl Setup {
     /// A quiet world with this number of nodes, in which only the nodes in `lost` are lost.
     pub fn with_loss(seed: u64, nodes: usize, lost: Vec<usize>, is_early: bool) -> Self {
         let planned_loss = Some(Disaster { lost, is_early, another: None, returns: None });
-        // For a loss during the upgrade, enable `Sites`. It puts the nodes far apart, so that the
-        // upgrade is still running when they are lost. For a loss after the upgrade, enable
-        // `Disaster`, so that the simulated people approve the recovery. Without `Disaster`, they
-        // would ask for an automatic recovery.
+        // Enable the one fault that the scenario needs:
+        // - Loss during the upgrade: `Sites` puts the nodes far apart. This slows the upgrade, so
+        //   that it is still running when the nodes are lost.
+        // - Loss after the upgrade: `Disaster` makes the simulated people approve the recovery by
+        //   hand. Without this fault, they would configure an automatic recovery.
         let unusual: &[Fault] = if is_early { &[Fault::Sites] } else { &[Fault::Disaster] };
         Self { nodes, planned_loss, ..Self::quiet(seed, 1, unusual, None) }
     }

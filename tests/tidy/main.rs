@@ -1,7 +1,9 @@
-//! Tests the repository itself. The checks cover file sizes, unused files, generated files and the
-//! direction of dependencies. They look for forbidden imports in the core and the planner. They
-//! also cover the patches that inject bugs for mutation testing, the table of scenarios, and the
-//! table of other operators' failures. Finally, the documents must agree with the programs.
+//! Tests the repository itself. The checks cover:
+//! * file sizes, unused files and generated files
+//! * the direction of dependencies, and forbidden imports in the core and the planner
+//! * the patches that inject bugs for mutation testing
+//! * the table of scenarios, and the table of other operators' failures
+//! * the agreement between the documents and the programs
 //!
 //! [`source`] reads the files. Each other module checks one topic, and tests its checks on
 //! deliberately faulty examples. A check returns one complaint for each error. The tests in this

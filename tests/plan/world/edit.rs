@@ -67,9 +67,11 @@ impl World {
     }
 
     /// Changes a field of a StatefulSet, as a person or Helm would. Three special values of `field`
-    /// change only what the operator observes. With `older`, it sees an older resource version.
-    /// With `stale`, it sees data that is `value` seconds old. With `unknown`, it cannot read the
-    /// StatefulSet.
+    /// change only what the operator observes:
+    ///
+    /// - `older`: the operator sees an older resource version
+    /// - `stale`: the operator sees data that is `value` seconds old
+    /// - `unknown`: the operator cannot read the StatefulSet
     pub fn change_set(&mut self, name: &str, field: &str, value: &str) {
         if field == "stale" {
             let rack =

@@ -1,7 +1,9 @@
-//! Checks that the operator does not pass the point of no return of a `Supervised` upgrade without
-//! a person's approval. Also checks that the journal never loses its record of this point. If the
-//! `Group0Upgrade` is deleted and created again, the operator may record the point once more
-//! without approval.
+//! Checks two rules about the point of no return:
+//! * In a `Supervised` upgrade, the operator passes this point only with a person's approval.
+//! * Once the journal has recorded this point, it never loses the record.
+//!
+//! Only the first record needs approval. If someone later deletes and recreates the
+//! `Group0Upgrade`, the operator may record the point in the new object without approval.
 
 use super::{Act, ClusterState, Invariant, Verdict};
 use crate::events::Events;

@@ -1,7 +1,9 @@
-//! Checks that no node completes the upgrade too early. The first node to complete it must wait
-//! until every other member has reached `synchronize`. This node must also have the schema rows of
-//! all members. After that, the other nodes may complete the upgrade at any time. This is invariant
-//! S2 in `ARCHITECTURE.md`.
+//! Checks that no node completes the upgrade too early (invariant S2 in `ARCHITECTURE.md`). When
+//! the first node of a group completes the upgrade, two conditions must hold:
+//! * Every other member has reached `synchronize`.
+//! * The first node has the schema rows of all members.
+//!
+//! The other nodes may complete the upgrade at any later time.
 
 use super::{Invariant, Turn, Verdict};
 use crate::events::Events;

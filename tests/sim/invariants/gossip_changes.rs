@@ -30,13 +30,13 @@ impl Invariant for GossipChanges {
         if turn.passes(Point::GroupForgotten) {
             self.forgotten.insert(turn.host, turn.incarnation);
         }
-        // A host that was never in a group has incarnation 0. It is checked like a member of the
-        // first group (incarnation 1). Once any member of that group has completed the upgrade,
-        // this host must not change the schema by gossip either. These tests in
-        // `tests/model/traces.rs` show how such a host could miss the upgrade:
-        // `trace_53_a_joining_node_that_founds_a_group`,
-        // `trace_71_a_join_approval_that_is_not_recorded` and
-        // `trace_71_a_join_approval_that_comes_too_late`.
+        // Treat a host that was never in a group (incarnation 0) as a member of the first group
+        // (incarnation 1). Such a host may have missed the upgrade. Even so, it must not change the
+        // schema by gossip once a member of the first group has completed the upgrade. These tests
+        // in `tests/model/traces.rs` show how a host could miss the upgrade:
+        // - `trace_53_a_joining_node_that_founds_a_group`
+        // - `trace_71_a_join_approval_that_is_not_recorded`
+        // - `trace_71_a_join_approval_that_comes_too_late`
         let era = turn.incarnation.max(Incarnation(1));
         let changed = turn
             .changes

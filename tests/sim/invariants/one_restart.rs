@@ -1,14 +1,13 @@
 //! Checks that an operator restarts one node at a time. After restarting a node, the operator must
 //! wait for it to come back before restarting another node that serves clients.
 //!
-//! The operator may always evict a pod that serves no clients. Until this pod is ready again, one
-//! of two rules applies:
+//! As an exception, the operator may always evict a pod that serves no clients. What it may do
+//! until that pod is ready again depends on whether the pod matched its StatefulSet's template:
 //!
-//! * If the pod already matched the template of its StatefulSet, the check ignores the eviction,
-//!   and the operator may restart any other node.
-//! * If the pod did not match the template, the operator must not evict another pod that serves
-//!   clients. It may still restart other nodes in place, as a recovery does. The evicted pod may
-//!   come back as an empty node, which cannot become ready before the recovery is complete.
+//! * If the pod matched, the check ignores the eviction. The operator may restart any other node.
+//! * If the pod did not match, the operator must not evict a pod that serves clients, but may
+//!   restart nodes in place. A recovery needs these restarts, and cannot wait for the evicted pod:
+//!   if the pod comes back without data, it becomes ready only after the recovery.
 
 use super::{Act, ClusterState, Invariant, Verdict};
 use crate::{events::Events, process::Pid};

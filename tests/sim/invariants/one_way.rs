@@ -1,10 +1,12 @@
 //! Checks that the upgrade state of a node only advances: from `use_pre_raft_procedures` to
-//! `synchronize`, and then to `use_post_raft_procedures`. A node that is alone in its group may
-//! pass through all states in one transaction, because no other node has to see them.
+//! `synchronize`, and then to `use_post_raft_procedures`. The exceptions are:
 //!
-//! A node enters `recovery` only at a person's request or as part of a recovery plan. Afterwards
-//! the node returns to its previous upgrade state. If it had already completed the upgrade, it
-//! returns to `synchronize` instead. A node that has deleted its group begins the upgrade again.
+//! * A node that is alone in its group may pass through all states in one transaction, because no
+//!   other node has to see them.
+//! * A node may enter `recovery`, but only at a person's request or as part of a recovery plan. On
+//!   leaving `recovery`, it resumes its previous state. A node that had completed the upgrade goes
+//!   back to `synchronize` instead.
+//! * A node that has deleted its group begins the upgrade again.
 
 use super::{Invariant, Turn, Verdict};
 use crate::events::Events;

@@ -346,12 +346,12 @@ impl World {
         self.violation.get_or_insert(Violation { what: what.to_owned(), detail });
     }
 
-    /// Whether the replies to clients can still be checked at the end of the run. They cannot be
-    /// checked in two cases:
+    /// Whether the final schema must agree with the replies that clients have received. False in
+    /// two cases, in which a disagreement is expected:
     ///
-    /// * If only lost hosts had an acknowledged change, the change is lost.
-    /// * If lost hosts return after a recovery, they may form the former cluster again and answer
-    ///   clients.
+    /// * An acknowledged change is gone, because only lost hosts had stored it.
+    /// * There was a recovery, and lost hosts have returned. They may have formed the former
+    ///   cluster again and acknowledged changes that the survivors never saw.
     const fn clients_count(&self) -> bool {
         !(self.survivor_data.commits_were_lost || self.has_recovered && self.has_returned)
     }
