@@ -226,8 +226,8 @@ fn fence(record: Record, view: &View<'_>) -> Result<Vec<Action>, Refused> {
 /// Withdraws the recovery plan. The node remembers the plan's number, so the next plan needs a
 /// higher one.
 ///
-/// Clears the stored `recovery` state only if this plan set it and the node can return to its Raft
-/// group. A node that cannot return stays in recovery, and the other survivors continue without it.
+/// Also clears the stored `recovery` state if this plan set it. The exception is a node that cannot
+/// return to its Raft group: it stays in recovery, and the other survivors continue without it.
 fn lift_fence(record: Record, view: &View<'_>) -> Result<Vec<Action>, Refused> {
     if record.is_reset {
         return Err("this node has already deleted its group 0, so the recovery plan cannot be \
@@ -287,10 +287,11 @@ fn is_in_recovery(view: &View<'_>) -> Result<(), Refused> {
     }
 }
 
-/// Brings this node's schema up to date with the donor's Raft log. The donor is the survivor with
-/// the longest log. That log may contain changes that were acknowledged to clients but are not
-/// applied yet. The donor applies its own log. Every other survivor then pulls and merges the
-/// donor's schema.
+/// Brings this node's schema up to date with the Raft log of the donor, the survivor with the
+/// longest log. That log may contain changes that were acknowledged to clients but are not applied
+/// yet.
+/// - If this node is the donor, it applies its own log.
+/// - Otherwise, it pulls the donor's schema and merges it into its own.
 fn roll_forward(record: Record, view: &View<'_>, donor: HostId) -> Result<Vec<Action>, Refused> {
     match record.stored.state {
         PlanState::Withdrawn => {

@@ -24,9 +24,9 @@ use std::{
 use uuid::Uuid;
 
 /// The interval between checks for deletions that can be purged. After the upgrade, a purge needs
-/// two successful checks in a row. The interval gives calls between nodes time to finish, as they
-/// may still carry dropped rows. It also gives the members time to store the changes that they have
-/// applied.
+/// two successful checks in a row, so it waits at least this long. The wait has two purposes:
+/// - Calls between nodes can finish. They may still carry the dropped rows.
+/// - The members can store the changes that they have applied.
 const PERIOD: Duration = Duration::from_secs(30);
 
 /// After the upgrade, a node purges this many deletions in one batch and then pauses, so that a
@@ -49,9 +49,10 @@ pub struct Purge {
     /// Before the upgrade: a cutoff, and the digest of the deletions before it. May be outdated.
     expired: Option<(Micros, u128)>,
     /// The cutoff time of the last purge: deletions older than this were purged. Used only before
-    /// the upgrade. The cutoff advances daily, and the node purges at most once per cutoff.
-    /// Otherwise it would purge again and again: nodes of release 0.1.0 never purge, so this node
-    /// pulls the deletions back from them.
+    /// the upgrade, to limit the node to one purge per cutoff (the cutoff advances daily).
+    ///
+    /// The limit is needed because nodes of release 0.1.0 never purge. This node pulls the purged
+    /// deletions back from them, and without the limit it would purge them again and again.
     last_cutoff: Option<Micros>,
 }
 

@@ -186,10 +186,12 @@ impl Node {
 
     // Discovery.
 
-    /// Answers a discovery request, which asks whether this node is in a group 0. The answer is
-    /// delayed while this node may still found the group. It is also delayed while this node is
-    /// joining a group and has not yet applied a Raft configuration in which it is a member. If the
-    /// caller times out, it treats this node as unresponsive.
+    /// Answers a discovery request, which asks whether this node is in a group 0. Delays the answer
+    /// in two cases:
+    /// - This node may still found the group.
+    /// - This node is joining a group, but has not yet applied a Raft configuration that lists it.
+    ///
+    /// If the request times out during the delay, its sender treats this node as unresponsive.
     fn exchange(
         &mut self,
         id: RequestId,
@@ -262,11 +264,13 @@ impl Node {
         self.reply(id, PeerReply::Migration(Box::new(migration)));
     }
 
-    /// Handles a new host's request for approval to join the ring. If this node approves before the
-    /// Raft feature is enabled, it also records the new host in `system.peers`. The upgrade then
-    /// waits for the new host, just as it waits for every member. If the new host replaces a dead
-    /// one, this node first removes the dead host, and refuses the request until that removal is
-    /// complete.
+    /// Approves or refuses a new host's request to join the ring.
+    ///
+    /// If the Raft feature is not enabled yet, an approval also records the new host in
+    /// `system.peers`. This makes the upgrade wait for the new host, as it does for every member.
+    ///
+    /// If the new host replaces a dead host, this node first removes the dead host. It refuses the
+    /// request until that removal is complete.
     fn join_ring(
         &mut self,
         id: RequestId,

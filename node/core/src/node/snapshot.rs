@@ -29,11 +29,11 @@ impl Node {
         }
     }
 
-    /// Passes a pulled snapshot to Raft. Ignores the snapshot if it is older than the one that the
-    /// leader announced, or if it does not list this host as a member.
-    ///
-    /// A node that is joining the ring or has completed the upgrade is stricter: it also ignores
-    /// the snapshot if the sender has not completed the upgrade.
+    /// Passes a pulled snapshot to Raft. Ignores the snapshot in any of these cases:
+    /// - It is older than the snapshot that the leader announced.
+    /// - It belongs to another group 0, or does not list this host as a member.
+    /// - Its sender has not completed the upgrade. This case applies only if this node is still
+    ///   joining the ring or has completed the upgrade itself.
     pub(super) fn snapshot_pulled(
         &mut self,
         id: GroupId,

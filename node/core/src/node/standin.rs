@@ -1,9 +1,10 @@
-//! Lets the node stand in for ScyllaDB, so that tools can be tested without ScyllaDB. With
-//! `scylla_release` in its configuration, the node reports that ScyllaDB release and, on request,
-//! imitates ScyllaDB's move of the topology to Raft.
+//! Lets the node stand in for ScyllaDB, so that tools can be tested without ScyllaDB. If
+//! `scylla_release` is configured, the node reports that ScyllaDB release. On request, it also
+//! imitates the upgrade in which ScyllaDB moves its topology to Raft.
 //!
-//! The node records the move of the topology as a row in the history of group 0. A recovery deletes
-//! the history. The node then reports again that the topology has not moved, as ScyllaDB does.
+//! As in ScyllaDB, a recovery makes the node report again that the topology has not moved. The
+//! reason is that the move is recorded as a row in the history of group 0, which a recovery
+//! deletes.
 
 use super::{Node, tables::Named};
 use crate::{io::AdminReply, upgrade::UpgradeState, value::Value};

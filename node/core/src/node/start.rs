@@ -260,11 +260,13 @@ fn flag(settings: &Settings, local: &Local) -> Flag {
     }
 }
 
-/// Returns the id of this host's former group 0. The host still remembers this id separately after
-/// a person has deleted `raft_group0_id`. The caller loads the log of that group one last time. The
-/// host named in `recovery_leader` applies the rest of that log when it founds the new group. Every
-/// other host discards the log and reports the commands that it never applied. Returns `None` in
-/// recovery, or if `recovery_leader` is not set.
+/// Returns the id of this host's former group 0, so that the caller can load that group's log one
+/// last time. Returns `None` in recovery, or if `recovery_leader` is not set. The id comes from a
+/// separate record, which remains after a person has deleted `raft_group0_id`.
+///
+/// The host named in `recovery_leader` needs the log to apply its remaining entries when it founds
+/// the new group. Every other host reports the commands that it never applied, and discards the
+/// log.
 fn previous_group(settings: &Settings, local: &Local) -> Option<GroupId> {
     let is_moving = local.upgrade_state() != UpgradeState::Recovery;
     settings.recovery_leader.filter(|_| is_moving).and(local.reached_group()?.parse().ok())

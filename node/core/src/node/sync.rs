@@ -1,9 +1,10 @@
-//! Exchanges schemas with other nodes outside the log of group 0. This happens until the upgrade is
-//! complete, and in recovery. A node pushes its own changes, and pulls the schema of each host that
-//! has a different schema version.
+//! Exchanges schemas with other nodes directly, without the log of group 0. A node does so until
+//! the upgrade is complete, and in recovery. It pushes its own changes, and pulls the schema of
+//! each host that has a different schema version.
 //!
-//! A node also records the hosts with which it has exchanged schemas since its process started. The
-//! operator needs this record before it restarts the next pod.
+//! A node also records the hosts with which it has exchanged schemas since its process started.
+//! During a rolling restart, the operator checks this record before it restarts the next pod, so
+//! that no schema change exists only on that pod.
 
 use super::{Node, Purpose, Timer, boot::Boot};
 use crate::{
@@ -25,10 +26,11 @@ const PULL_DELAY: Duration = Duration::from_millis(500);
 /// The schema exchanges with other hosts.
 #[derive(Debug, Default)]
 pub struct Sync {
-    /// The hosts with which this node has exchanged schemas since its process started. The value is
-    /// the host's gossip generation at the time of the exchange. An exchange is a completed pull,
-    /// or a comparison that found equal schema versions. After the upgrade, any comparison counts
-    /// as an exchange, because the log of group 0 delivers all changes.
+    /// The hosts with which this node has exchanged schemas since its process started, each with
+    /// its gossip generation at the time of the exchange. Any of these counts as an exchange:
+    /// - a completed pull;
+    /// - a comparison that found equal schema versions;
+    /// - after the upgrade, any comparison, because the log of group 0 delivers all changes.
     pub pulled_from: BTreeMap<HostId, Generation>,
     seen: BTreeMap<HostId, uuid::Uuid>,
 }
@@ -56,14 +58,13 @@ impl Node {
         self.schema = Schema::default();
     }
 
-    /// Handles schema rows that another node sent outside the log of group 0.
-    ///
-    /// Usually, this node merges the rows. While the upgrade is comparing schemas, the node defers
-    /// them until the comparison ends. After the upgrade, it does not merge them, but proposes the
-    /// rows that are new to it as a command of group 0.
-    ///
-    /// A node ignores the rows while it waits to join the ring, and while it joins through group 0.
-    /// Its schema must come only from the member through which it joins.
+    /// Handles schema rows that another node sent outside the log of group 0. Merges them into the
+    /// schema, with three exceptions:
+    /// - While this node waits to join the ring or is joining through group 0, it ignores the rows.
+    ///   Its schema must come only from the member through which it joins.
+    /// - While the upgrade is comparing schemas, this node defers the rows until that step ends.
+    /// - After the upgrade, this node instead proposes the rows that it lacks as a command of
+    ///   group 0.
     pub(super) fn receive_rows(&mut self, rows: &Rows) {
         if matches!(self.boot, Boot::RequestingApproval { .. } | Boot::JoiningGroup0(..)) {
             return;
@@ -127,9 +128,11 @@ impl Node {
         }
     }
 
-    /// Handles the schema version that gossip reports for another host. If this node has not
-    /// exchanged schemas with the host's current process yet, it does so at once. Otherwise, it
-    /// pulls the host's schema if their versions differ now and still differ after `PULL_DELAY`.
+    /// Handles the schema version that gossip reports for another host:
+    /// - If the nodes have not exchanged schemas since either one started, starts an exchange now.
+    /// - Otherwise, if the versions differ, checks again after `PULL_DELAY`. If they still differ,
+    ///   pulls the host's schema.
+    ///
     /// After the upgrade, the node never pulls, because the log of group 0 delivers all changes.
     pub(super) fn schema_version_seen(&mut self, endpoint: &Endpoint) {
         let host = endpoint.host;
@@ -244,10 +247,10 @@ fn schema_events(schema: &Schema, merged: &Merged) -> Vec<SchemaEvent> {
     events
 }
 
-/// Returns the sort key that decides in which order CQL drivers receive the events of one schema
-/// change. As in ScyllaDB, the creation of a keyspace comes before the events for its tables and
-/// other elements. The drop of a keyspace comes after them. So a driver never gets an event for an
-/// element of an unknown keyspace.
+/// Returns the sort key for the events of one schema change. The order ensures that a CQL driver
+/// never gets an event for a table or type in a keyspace that it does not know. As in ScyllaDB, the
+/// creation of a keyspace comes before the events for its tables and types, and the drop of a
+/// keyspace comes after them.
 const fn rank(event: &SchemaEvent) -> u8 {
     match (event.change, event.target) {
         (SchemaChange::Dropped, SchemaTarget::Table) => 3,

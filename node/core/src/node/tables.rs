@@ -129,10 +129,11 @@ impl Node {
         select::select(&system::table_data(table, rows), select, self.moment())
     }
 
-    /// Returns the time and the random bits for CQL functions such as `now()`. A read must not
-    /// advance the node's random generator, so the bits come from a clone of it. Two reads could
-    /// then get the same bits. To prevent that, the bits are mixed with the time since the process
-    /// started.
+    /// Returns the time and the random bits for CQL functions such as `now()`.
+    ///
+    /// The bits come from a clone of the node's random generator, because a read must not advance
+    /// the generator. Clones of an unchanged generator all return the same bits. So the process's
+    /// uptime is mixed in, to give different reads different bits.
     fn moment(&self) -> Moment {
         let elapsed = u64::try_from(self.now.elapsed.as_nanos()).unwrap_or(u64::MAX);
         Moment::new(self.now.wall, self.random.clone().next() ^ elapsed)

@@ -314,9 +314,10 @@ impl Node {
     }
 
     /// Merges the schema rows from `host`, a member that has completed the upgrade, into this
-    /// node's schema. Also finds the rows that this node has and `host` lacks. This node then
-    /// submits those rows to group 0 and completes its own upgrade. `sent` is the schema that this
-    /// node had when it sent the request.
+    /// node's schema. Also records the rows that this node has and `host` lacks. In later steps,
+    /// this node submits the recorded rows to group 0 and completes its own upgrade.
+    ///
+    /// `sent` is this node's schema at the time when it requested the rows from `host`.
     pub(super) fn reconcile(&mut self, host: HostId, sent: &Schema, migration: &Migration) {
         let (rows, state) = (&migration.rows, migration.state);
         if state.upgrade_state != UpgradeState::PostRaft || self.why_foreign(&state).is_some() {

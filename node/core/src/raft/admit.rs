@@ -77,10 +77,11 @@ fn is_read(message: &RaftMessage) -> bool {
     matches!(message.entries.as_slice(), [entry] if entry.data.len() == READ_CONTEXT_BYTES)
 }
 
-/// Whether the entries of an append message have consecutive indexes and valid terms. The message
-/// names the index and term of the log entry that precedes them. The first new entry must have the
-/// next index. `raft-rs` uses term 0 to mean "no such entry", so the preceding entry may have term
-/// 0 only if its index is 0.
+/// Whether the entries of an append message have consecutive indexes and valid terms:
+/// - The indexes continue from `message.index`, the index of the preceding log entry.
+/// - Each entry's term is at least 1 and at most the message's term.
+/// - The preceding entry's term (`message.log_term`) is 0 if and only if its index is 0, because
+///   `raft-rs` uses term 0 to mean "no such entry".
 fn is_contiguous(message: &RaftMessage) -> bool {
     let indexes = message.index.saturating_add(1)..MAX_COUNT;
     let mut follow = message.entries.iter().zip(indexes);

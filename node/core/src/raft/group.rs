@@ -205,9 +205,10 @@ impl Group {
     }
 
     /// Requests a read index from the leader. Once this member has applied the log up to the read
-    /// index, it can read everything that was committed before this call. The request may get lost.
-    /// The caller must then repeat it with a new `context`. Each `context` must be unique within
-    /// this process.
+    /// index, it can read everything that was committed before this call.
+    ///
+    /// Each `context` must be unique within this process. The request may get lost, so if no answer
+    /// arrives, the caller must repeat the request with a new `context`.
     pub fn read_index(&mut self, context: u64) -> Result<(), Dropped> {
         self.has_leader()?;
         let data = [self.node.raft.id, self.session, context].map(u64::to_be_bytes).concat();
@@ -219,13 +220,13 @@ impl Group {
 
     /// Requests a change of the group's members. Only the leader can do this.
     ///
-    /// The leader combines all waiting changes, and proposes them as one when no other change is
-    /// pending. The returned id appears in [`Output::changed`] when the requested change has taken
-    /// effect. If this member loses leadership before that, the change may be lost.
+    /// The returned id appears in [`Output::changed`] when the change has taken effect. If this
+    /// member loses leadership before that, the change may be lost. The leader queues requested
+    /// changes while an earlier one is pending, and afterwards proposes the whole queue as one.
     ///
-    /// A change may take away this leader's status as a voter. If another member can lead, this
-    /// leader then transfers leadership instead, and returns [`Dropped::Transferring`]. The caller
-    /// must then request the change from the new leader.
+    /// Exception: if the change would remove or demote this leader, and another member can lead,
+    /// the change is not queued. The leader starts to transfer leadership and returns
+    /// [`Dropped::Transferring`]. The caller must request the change again from the new leader.
     pub fn change(
         &mut self,
         add: &[(Member, bool)],
@@ -299,9 +300,11 @@ impl Group {
     }
 
     /// Removes log entries up to the given index, or up to the applied index if that is lower.
-    /// [`Group::take`] then returns the write that removes them from the disk. Does nothing if the
-    /// group's configuration has changed after that index. The compacted log would then start with
-    /// the current configuration, which was not yet valid at that index.
+    /// [`Group::take`] then returns the write that removes them from the disk.
+    ///
+    /// Does nothing if the group's configuration has changed after that index. Compaction records
+    /// the current configuration as the one that was valid at that index, which would be wrong in
+    /// this case.
     pub fn compact(&mut self, through: u64) {
         let log = self.node.store();
         let through = through.min(log.applied());

@@ -40,10 +40,10 @@ pub const MAX_WAITING_CHANGES: usize = super::MAX_MEMBERS;
 /// length of that queue. Further requests are dropped, and their callers repeat them.
 pub const MAX_EARLY_READS: usize = 1_000;
 
-/// The number of ticks that a leader waits for the confirmation of a snapshot offer. It then
-/// repeats the offer, assuming that the offer or the confirmation was lost. The wait is twice the
-/// longest election timeout. The receiver needs far less time to fetch a snapshot, even one with
-/// 10,000 tables.
+/// The number of ticks after which a leader repeats a snapshot offer that was not confirmed. The
+/// value is twice the longest election timeout, and far more than a receiver needs to fetch a
+/// snapshot, even one with 10,000 tables. So after this time, the leader can assume that the offer
+/// or the confirmation was lost.
 pub const SNAPSHOT_TICKS: u32 = 40;
 
 /// The size of a read context: the Raft id, the session and the request, 8 bytes each.

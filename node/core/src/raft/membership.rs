@@ -185,9 +185,11 @@ impl Group {
     }
 
     /// Proposes all waiting changes as one log entry, and returns whether it proposed anything.
-    /// Does nothing while another change is pending or leadership is being transferred. If the
-    /// group is in a joint configuration, proposes to end it instead, and the changes keep waiting.
-    /// If this member is not the leader, drops the waiting changes.
+    /// There are three exceptions:
+    /// - If this member is not the leader, it drops the waiting changes.
+    /// - While another change is pending or leadership is being transferred, it does nothing.
+    /// - In a joint configuration, it proposes to end that configuration, and the changes keep
+    ///   waiting.
     pub(super) fn propose_changes(&mut self) -> bool {
         if self.node.raft.state != StateRole::Leader {
             self.waiting.clear();

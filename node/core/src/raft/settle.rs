@@ -1,9 +1,10 @@
 //! Processes the `Ready` batches of `raft-rs`: writes, messages and committed entries.
 //!
-//! This module does not wait for the disk: it treats every write as if it were already durable. One
-//! call of [`Group::take`] can therefore make all possible progress. For example, a single voter
-//! elects itself and commits within one call. This is safe because the caller makes the writes of
-//! an [`Output`] durable before it sends the messages. Only the messages in [`Output::ahead`] may
+//! This module treats every write as if it were already durable, so one call of [`Group::take`]
+//! makes all possible progress. For example, a single voter elects itself and commits in one call.
+//!
+//! Not waiting for the disk is safe because the caller makes the writes of an [`Output`] durable
+//! before it sends the messages. The only exception is the messages in [`Output::ahead`], which may
 //! be sent earlier.
 
 use super::{
@@ -108,11 +109,13 @@ impl Group {
         }
     }
 
-    /// Whether a message may be sent before the writes of this output are durable. This is allowed
-    /// only for a leader's appends and heartbeats, and only after the leader's term and vote are
-    /// durable. Also, the commit index in the message must not cover an entry that is not durable
-    /// on the leader yet. If the leader is the only voter, a crash would lose such an entry after
-    /// it was announced as committed.
+    /// Whether a message may be sent before the writes of this output are durable. True if all of
+    /// these conditions hold:
+    /// - The message is a leader's append or heartbeat.
+    /// - The leader's term and vote are already durable.
+    /// - The message's commit index covers only entries that are durable on the leader. Otherwise,
+    ///   a leader that is the only voter could announce an entry as committed and lose it in a
+    ///   crash.
     fn may_precede_writes(&self, message: &eraftpb::Message) -> bool {
         let is_of_leader =
             matches!(message.get_msg_type(), MessageType::MsgAppend | MessageType::MsgHeartbeat);
@@ -134,10 +137,10 @@ impl Group {
         }
     }
 
-    /// Applies log entries. Each entry is applied first, and the applied index advances afterwards.
-    /// The order matters because `raft-rs` may take a snapshot while a configuration change is
-    /// being applied. That snapshot still has the old configuration, so it must also have the old
-    /// index.
+    /// Applies log entries, and advances the applied index only after each entry is applied. This
+    /// keeps the index consistent with the configuration if `raft-rs` takes a snapshot in the
+    /// middle of a configuration change. Such a snapshot still has the old configuration, so it
+    /// needs the old index too.
     fn apply(&mut self, entries: Vec<Entry>) {
         for entry in entries {
             let (index, term) = (entry.index, entry.term);

@@ -48,14 +48,14 @@ impl Node {
 
     /// Returns the incarnation to use if this node founds a new group 0. The incarnation is a
     /// number that grows with each recovery, so that hosts can find out which group is the newest.
-    /// The result is higher than every incarnation that this node knows, and higher than the number
-    /// of the last recovery plan.
+    /// The result is higher than both:
+    /// - every incarnation that this node knows;
+    /// - the number of the last recovery plan.
     ///
-    /// The plan number matters because an earlier plan may have created a group that no surviving
-    /// host knows of. That happens if the founder was lost before any other host learned of the
-    /// group. Each new plan has a higher number, so its group gets a higher incarnation than that
-    /// unknown group. That guarantee is lost if manual recoveries have raised the incarnation above
-    /// the plan numbers.
+    /// The plan number makes the new group newer even than a group that no survivor knows of. An
+    /// earlier plan, with a lower number, may have created such a group just before its founder was
+    /// lost. This protection fails if manual recoveries have raised the incarnation above the plan
+    /// numbers.
     pub(in crate::node) fn next_incarnation(&self) -> Incarnation {
         let by_plans = self
             .recovery

@@ -99,12 +99,12 @@ impl Node {
         Ok(())
     }
 
-    /// Deletes the stored id of group 0, as a person has requested. Without the id, the node
-    /// forgets how it voted and can never return to that group. The request is refused in two
-    /// cases:
+    /// Deletes the stored id of group 0 at a person's request. Without the id, the node forgets how
+    /// it voted and can never return to that group. So the node refuses in these cases:
     ///
-    /// * No recovery was requested, `recovery_leader` is not set, and a majority of voters is up.
-    /// * A recovery was requested or has begun, and another live host takes part in the group.
+    /// * If recovery was requested or has begun on this node: it refuses while another live host
+    ///   takes part in the group.
+    /// * Otherwise: it refuses while a majority of voters is up, unless `recovery_leader` is set.
     fn forget_group_id_manually(&mut self) -> Result<(), CqlError> {
         let (alive, voters) = self.count_voters();
         let lives = alive * 2 > voters;
@@ -145,10 +145,11 @@ impl Node {
         Ok(())
     }
 
-    /// Returns an error if another live host of the ring takes part in the group 0 whose id is
-    /// stored on this node. Hosts that are still joining the ring do not count. They do not serve
-    /// CQL yet, so a person cannot put them into recovery. After the recovery, they find the new
-    /// group 0 by themselves.
+    /// Returns an error if another live host still takes part in this node's stored group 0.
+    ///
+    /// Hosts that are still joining the ring are an exception. A person cannot put them into
+    /// recovery, because they do not serve CQL yet, so they must not block the recovery. They find
+    /// the new group 0 by themselves afterwards.
     fn no_other_takes_part(&self) -> Result<(), CqlError> {
         let Some(ours) = self.local.get(key::GROUP_ID) else { return Ok(()) };
         let is_in = |it: &Endpoint| {

@@ -151,10 +151,11 @@ impl Node {
         Ok(())
     }
 
-    /// Returns the permanently removed members of this node's group 0, if the group cannot continue
-    /// without them. The list is empty if the remaining voters form a majority. It is also empty if
-    /// another live host takes part in the group. That host may have a newer configuration, in
-    /// which the removed hosts are no longer voters.
+    /// Returns the permanently removed members of this node's group 0, but only if the group cannot
+    /// continue without them. Returns an empty list in either of these cases:
+    /// - The remaining voters form a majority.
+    /// - Another live host takes part in the group. The group may still work, because that host may
+    ///   have a newer configuration in which the removed hosts are no longer voters.
     fn removed_from_its_group(&self) -> Vec<HostId> {
         let active = self.group0.raft.as_ref().map(|(id, group)| (*id, group.configuration()));
         let dormant =

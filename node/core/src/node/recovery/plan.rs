@@ -131,9 +131,9 @@ impl Node {
     /// are not known to be committed. As in normal operation, a client's change is skipped unless
     /// it is based on the last command that took effect.
     ///
-    /// The stored group 0 history does not change, so that the recovery plan can still be
-    /// withdrawn. If the plan is withdrawn, the node returns to its old group 0 and proposes the
-    /// schema rows that the group lacks.
+    /// Leaves the stored group 0 history unchanged, so that the recovery plan can still be
+    /// withdrawn. After a withdrawal, the node returns to its old group 0. If that group lacks any
+    /// of the schema rows applied here, the node proposes them to the group.
     pub(in crate::node) fn apply_dormant_log(&mut self) {
         let Some((_, stored)) = self.recovery.dormant.clone() else { return };
         let mut history = self.history.clone();

@@ -30,10 +30,10 @@ use std::{
 const DOWNTIME: Duration = Duration::from_millis(300);
 /// How often a test checks for crashed hosts.
 const CHECK_EVERY: Duration = Duration::from_millis(100);
-/// Values for [`Story::checks_per_change`]. A test checks periodically for crashed hosts, and
-/// clients change the schema at every check or at every fourth one. Each schema change adds
-/// transactions, and so more crash points to test. Tests with very many pairs of crashes therefore
-/// use `EACH_FOURTH_CHECK`.
+/// Values for [`Story::checks_per_change`], which sets how often clients change the schema. A test
+/// checks periodically for crashed hosts, and a schema change comes at every check or at every
+/// fourth one. Tests with very many pairs of crashes use `EACH_FOURTH_CHECK` to save time: fewer
+/// schema changes mean fewer transactions, and so fewer crash points to test.
 const EACH_CHECK: usize = 1;
 const EACH_FOURTH_CHECK: usize = 4;
 /// After this time without new schema changes, all hosts have the same schema.
@@ -84,11 +84,11 @@ impl Story {
         }
     }
 
-    /// Schedules up to two crashes, one after the other. Each [`Crash`] names a host and the
-    /// transaction in which it crashes. For the first crash, transactions are counted from now. For
-    /// the second, they are counted from the first crash. Each of the two hosts crashes first in
-    /// some runs, so the tests cover all pairs of transactions. This includes transactions that
-    /// happen only because of the first crash.
+    /// Schedules up to two crashes, one after the other. Each [`Crash`] names a host and the number
+    /// of the transaction in which it crashes. The first crash counts transactions from now. The
+    /// second crash counts them from the first crash, so it can also hit a transaction that happens
+    /// only because of the first crash. To cover all pairs of transactions, the tests try the two
+    /// hosts in both orders.
     fn plan(&mut self, crashes: &[Crash]) {
         self.crashes = crashes.to_vec();
         self.before = self.world.hosts.iter().map(|host| host.transactions).collect();
@@ -281,11 +281,11 @@ fn survives_each_crash(run: impl Fn(&[Crash]) -> Outcome) {
     }
 }
 
-/// Calls `run` for each pair of transactions, one on each of two hosts. The hosts crash one after
-/// the other, each in its own transaction. Each crash can come before or after the transaction is
-/// durable, and all four combinations are tested.
+/// Calls `run` for every way to crash two hosts, one after the other, each during one of its
+/// transactions. Each crash can come before or after the transaction is durable, so each pair of
+/// transactions has four variants.
 ///
-/// Fails if too few pairs were tested. The minimum is 4 × m × n, where m and n are the transaction
+/// Fails if fewer than 4 × m × n pairs of crashes happened, where m and n are the transaction
 /// counts of the two hosts in a run without crashes.
 fn survives_each_two(one: usize, other: usize, run: impl Fn(&[Crash]) -> Outcome) {
     let never = |host| Crash { host, transaction: usize::MAX, after: false };
@@ -428,10 +428,10 @@ fn run_until_step(story: &mut Story, host: usize, step: UpgradeStep) {
                 story.change_schema_at(*other);
             }
         }
-        // A host performs the step `EarlyFinish` if another host has already completed the upgrade.
-        // To let the other hosts finish first, the test makes the upgrade of this host fail in
-        // `synchronize`. When the other hosts have completed the upgrade, this host crashes and
-        // starts again.
+        // Make the other hosts complete the upgrade first, because a host performs `EarlyFinish`
+        // only if another host has already completed it. To hold this host back, make its upgrade
+        // fail in `synchronize`. When the other hosts are done, crash this host so that it retries
+        // the upgrade after its restart.
         UpgradeStep::EarlyFinish => {
             story.run_until(|world| are(world, &[host], UpgradeState::Synchronize));
             story.world.hosts[host]

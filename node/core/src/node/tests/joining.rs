@@ -184,10 +184,9 @@ fn a_waiting_host_does_not_become_a_member_by_a_shutdown() {
     ends_with_four(&mut world, &[]);
 }
 
-/// A new host waits to join while another node pushes schema rows to it. After the new host has
-/// joined, its schema must not contain these rows, because the log of group 0 may lack them. For
-/// example, a node in recovery pushes its changes to all hosts that it knows (random seed 218 of
-/// the simulator).
+/// A new host must not keep schema rows that another node pushed to it while it waited to join,
+/// because the log of group 0 may lack those rows. Such a push can come from a node in recovery,
+/// which pushes its changes to all hosts that it knows (random seed 218 of the simulator).
 #[test]
 fn a_joining_host_ignores_schema_rows_that_others_push() {
     for merges in [false, true] {
@@ -632,10 +631,10 @@ fn a_joining_host_names_the_voters_that_are_down_without_quorum() {
     );
 }
 
-/// A cluster has one host, which has completed the upgrade. A second host is joining and already
-/// has a snapshot of group 0. Then a person puts the first host into recovery, changes the schema
-/// there, and ends the recovery. Both hosts must complete the upgrade instead of waiting for each
-/// other forever (random seed 4334 of the simulator).
+/// A joining host and the cluster's only member must both complete the upgrade, and not wait for
+/// each other forever, after these events (random seed 4334 of the simulator):
+/// 1. The member has completed the upgrade, and the joining host gets a snapshot of group 0.
+/// 2. A person puts the member into recovery, changes the schema there, and ends the recovery.
 #[test]
 fn a_join_completes_although_the_only_upgraded_member_was_in_recovery() {
     for after in [false, true] {

@@ -113,13 +113,14 @@ fn the_status_says_that_a_schema_does_not_arrive() {
     assert!(world.run_until(LIMIT, |world| world.hosts[3].ready.is_ok()), "{}", report(&world));
 }
 
-/// While a new host is joining, the only member of the cluster is put into recovery and changes the
-/// schema. After both hosts have completed the upgrade, the new host must have this change,
-/// although its snapshot of group 0 predates the change.
+/// A joining host must receive a schema change that was made after it got its snapshot of group 0.
+/// The cluster's only member makes that change in recovery. The test looks for the change after
+/// both hosts have completed the upgrade.
 ///
-/// In the first case, the new host has installed the snapshot, but its join requests get lost
-/// (random seed 74164 of the simulator). In the second case, the new host crashes right after it
-/// has stored `synchronize` (random seed 95294 of the simulator).
+/// The join is held up in one of two ways:
+/// - The new host has installed the snapshot, but its join requests get lost (random seed 74164 of
+///   the simulator).
+/// - The new host crashes right after it has stored `synchronize` (random seed 95294).
 #[test]
 fn a_joining_host_gets_changes_made_in_recovery_after_its_snapshot() {
     for upgrade_state in [UpgradeState::PreRaft, UpgradeState::Synchronize] {
@@ -243,11 +244,13 @@ fn started(base: &World) -> World {
     world
 }
 
-/// Repeats the join of a fourth host, and permanently stops the host at a different point each
-/// time. There is one such point right before each of its transactions becomes durable, and one
-/// right after. There is also one after each input that the host processes. Each run then removes
-/// the lost host and calls `go_on`. Returns what the other hosts knew of the lost host right before
-/// each removal.
+/// Repeats the join of a fourth host, and permanently stops that host at a different point in each
+/// run. The points are:
+/// - right before and right after each of its transactions becomes durable;
+/// - after each input that it processes.
+///
+/// Each run ends by removing the lost host and calling `go_on`. Returns the stages of the join that
+/// the other hosts had recorded right before the removals.
 fn is_lost_at_each_moment(
     base: &World,
     mut go_on: impl FnMut(&mut World, &str),

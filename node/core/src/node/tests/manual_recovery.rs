@@ -464,10 +464,10 @@ fn discovery_continues_after_its_table_was_truncated() {
     assert!(world.run_until(LIMIT, super::is_final), "{}", report(&world));
 }
 
-/// A host is lost during the upgrade, and a person recovers the survivors with CQL statements.
-/// Nobody has truncated `system.discovery`, so the survivors still remember the lost host from
-/// their search for the old group 0. They must form a new group without waiting for the lost host.
-/// See scenario 50 in `docs/contributing/scenarios.md`.
+/// After a manual recovery, the survivors must form a new group 0 without waiting for a host that
+/// was lost during the upgrade. They still remember that host from their search for the old
+/// group 0, because the person who recovers them does not truncate `system.discovery`. See scenario
+/// 50 in `docs/contributing/scenarios.md`.
 #[test]
 fn a_lost_host_that_discovery_remembers_does_not_block_a_new_group() {
     for (lost, point) in
@@ -622,10 +622,11 @@ fn applied_changes_are_kept_although_the_recovery_leader_lacks_them() {
     }
 }
 
-/// After the loss of a majority, one survivor has an acknowledged schema change in its log, but
-/// does not know that the change is committed. If a person names this host as `recovery_leader`, as
-/// documented, the change must be kept. If the person names the other survivor, the change is
-/// discarded, and the survivor that had the change logs an error.
+/// After the loss of a majority, one of two survivors has an acknowledged schema change in its log,
+/// but does not know that the change is committed. The outcome depends on `recovery_leader`:
+/// - If it names this survivor, as the manual instructs, the change must be kept.
+/// - If it names the other survivor, the change is discarded, and the survivor that had the change
+///   logs an error.
 #[test]
 fn the_recovery_leader_applies_its_log_to_the_end() {
     for (is_named, upgrade_state) in [true, false]

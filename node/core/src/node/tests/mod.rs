@@ -180,10 +180,10 @@ fn a_cluster_of_one_or_two_nodes_upgrades() {
     }
 }
 
-/// One host receives `Proceed` before the others, so the hosts start the upgrade at different
-/// times. A host may then send a discovery request to the future founder before group 0 exists. The
-/// founder must answer as soon as it has founded the group. To check that, the test requires the
-/// upgrade to complete within a second of the last `Proceed`.
+/// As soon as the founder has founded group 0, it must answer the discovery requests that it
+/// received earlier. To cause such requests, the test sends `Proceed` to one host before the
+/// others. A late answer would delay the upgrade, so the test requires the upgrade to complete
+/// within a second of the last `Proceed`.
 #[test]
 fn the_founder_answers_earlier_discovery_requests_at_once() {
     for (hosts, early) in [(2, 0), (2, 1), (3, 0), (3, 1), (3, 2)] {

@@ -56,9 +56,9 @@ fn a_change_too_large_for_group_0_is_refused_before_the_upgrade() {
     assert!(has_table(&world, 0, "giant"));
 }
 
-/// During the upgrade, a node has a schema row that is too large for any command of group 0. The
-/// node must submit its other rows, but must not complete the upgrade. Otherwise, the large row
-/// would be lost, and the schemas would differ.
+/// A node must not complete the upgrade while it has a schema row that is too large for any command
+/// of group 0. If it did, the large row would be lost, and the schemas would differ. The node must
+/// still submit its other rows to group 0.
 ///
 /// Covers invariants S5 and S7 of `ARCHITECTURE.md`.
 #[test]

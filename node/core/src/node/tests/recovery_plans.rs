@@ -249,9 +249,9 @@ pub(super) fn incarnations(world: &World, live: &[usize]) -> Vec<Incarnation> {
     live.iter().map(|number| world.node(*number).local.incarnation()).collect()
 }
 
-/// A recovery plan excludes the lost hosts, but they return before the survivors have deleted their
-/// group 0. The plan is then withdrawn. The cluster must then continue as before. It must keep the
-/// schema change that was acknowledged before the loss.
+/// After a recovery plan is withdrawn, the cluster must continue as before, and must keep a schema
+/// change that it acknowledged before it lost hosts. The plan is withdrawn because the lost hosts,
+/// which it excludes, return before the survivors have deleted their group 0.
 ///
 /// Covers scenario 78 of `docs/contributing/scenarios.md`.
 #[test]

@@ -87,10 +87,11 @@ fn a_lost_first_seed_can_be_replaced() {
     completes_replacement(&mut world, lost);
 }
 
-/// The first configured seed has lost its data and starts again without `replace_node_first_boot`.
-/// It has no other seed to contact, but the members of the existing ring still contact its address.
-/// The seed must not found a second ring. If the cluster uses group 0, the seed joins as a new
-/// host. Otherwise, the members refuse the join, and their error names the lost host to replace.
+/// The first configured seed must not found a second ring when it has lost its data and starts
+/// again without `replace_node_first_boot`. It has no other seed to contact, but it learns of the
+/// existing ring because the members still contact its address.
+/// - If the cluster uses group 0, the seed joins as a new host.
+/// - Otherwise, the members refuse the join, and their error names the lost host to replace.
 #[test]
 fn a_lost_first_seed_founds_no_second_ring() {
     let mut world = upgraded(3);
