@@ -2,8 +2,8 @@
 //! ([`FLAG`] and [`HOLD`]), and computes a hash of everything else in the template.
 //!
 //! The present template is in the `spec` of the StatefulSet. The template from which a pod was
-//! created is in a ControllerRevision. Both are hashed in the same way. So if the hashes are equal,
-//! the pod has the present template.
+//! created is in a ControllerRevision. Both are hashed in the same way. So equal hashes mean that
+//! the two templates differ at most in the operator's variables.
 
 use crate::crd::{FLAG, HOLD};
 use k8s_openapi::api::{

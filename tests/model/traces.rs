@@ -91,10 +91,10 @@ fn trace_56_a_late_configuration() {
     finds_violation(setup, Rule::BarrierWaits, "S2");
 }
 
-/// Shows why a node that leaves recovery mode submits to group 0 the schema rows that its peers
-/// lack. While in recovery mode, the node acknowledges a schema change that no other node has. If
-/// the node does not submit the rows, the model checker must find that its peer never gets the
-/// change.
+/// Disables this rule, to show that it is needed: a node that leaves recovery mode submits to group
+/// 0 the schema rows that its peers lack. While in recovery mode, the node acknowledges a schema
+/// change that no other node has. If the node does not submit the rows, the model checker must find
+/// that its peer never gets the change.
 #[test]
 fn trace_57_a_recovery_on_one_node() {
     let setup = Setup {
@@ -107,10 +107,10 @@ fn trace_57_a_recovery_on_one_node() {
     finds_violation(setup, Rule::MissingRowsAreSubmitted, "S7");
 }
 
-/// Shows why a recovered node may complete the upgrade as soon as any one member has completed it.
-/// In a group of three, node A leaves recovery mode, B is dead, and C has completed the upgrade.
-/// This test makes A ignore C's upgrade state. The model checker must find that A never completes
-/// the upgrade.
+/// Disables this rule, to show that it is needed: a recovered node may complete the upgrade as soon
+/// as any one member has completed it. In a group of three, node A leaves recovery mode, B is dead,
+/// and C has completed the upgrade. This test makes A ignore C's upgrade state. The model checker
+/// must find that A never completes the upgrade.
 #[test]
 fn trace_58_a_node_leaves_recovery_beside_a_dead_member() {
     gets_stuck(recovery_beside_a_dead_member(), Rule::UpgradedMembersAreBelieved);
@@ -154,10 +154,10 @@ fn trace_60_a_group_founded_in_two_transactions() {
     );
 }
 
-/// Shows why a node that has stored a group id does not answer discovery requests until it is a
-/// member of that group. Here the node with the smallest host id founds the group, but its peers do
-/// not know this node. If nodes answer too early, with only a list of peers, the model checker must
-/// find that a second group is founded.
+/// Disables this rule, to show that it is needed: a node that has stored a group id does not answer
+/// discovery requests until it is a member of that group. Here the node with the smallest host id
+/// founds the group, but its peers do not know this node. If nodes answer too early, with only a
+/// list of peers, the model checker must find that a second group is founded.
 #[test]
 fn trace_61_a_founder_that_answers_discovery_too_early() {
     let setup = Setup { skips_equivalent_orders: true, ..with_peers(&[&[1], &[2], &[1]]) };
@@ -181,9 +181,10 @@ fn trace_71_a_join_approval_that_is_not_recorded() {
     finds_violation(joining_node_before_the_upgrade(), Rule::ApprovalIsRecorded, "S6");
 }
 
-/// Shows why members refuse a join through gossip after they have enabled the Raft feature. This
-/// test makes them approve such a late request from new node N. The model checker must find that N
-/// changes the schema through gossip while another node already uses group 0.
+/// Disables this rule, to show that it is needed: members refuse a join through gossip after they
+/// have enabled the Raft feature. This test makes them approve such a late request from new node N.
+/// The model checker must find that N changes the schema through gossip while another node already
+/// uses group 0.
 #[test]
 fn trace_71_a_join_approval_that_comes_too_late() {
     finds_violation(joining_node_before_the_upgrade(), Rule::ApprovalEndsWithTheFeature, "S6");
@@ -200,10 +201,11 @@ pub fn joining_node_before_the_upgrade() -> Setup {
     }
 }
 
-/// Shows why a node that is recorded as joining may still join through gossip after the Raft
-/// feature is enabled. A member records new node N and enables the feature, and N crashes before it
-/// has joined. The upgrade waits for N. This test makes the member refuse N after N's restart, so
-/// the model checker must find that the upgrade cannot complete.
+/// Disables this rule, to show that it is needed: members still let a node join through gossip if
+/// they recorded it as joining before they enabled the Raft feature. A member records new node N
+/// and enables the feature, and N crashes before it has joined. The upgrade waits for N. This test
+/// makes the member refuse N after N's restart, so the model checker must find that the upgrade
+/// cannot complete.
 #[test]
 fn trace_72_a_joining_node_that_is_refused_after_a_crash() {
     let setup = Setup {
@@ -239,9 +241,10 @@ pub fn node_lost_while_joining(setup: Setup) -> Setup {
     }
 }
 
-/// Shows why a new node ignores its hold if the cluster has already upgraded. The hold makes a node
-/// wait for the operator's `Proceed`, but no operator sends `Proceed` after the upgrade. This test
-/// makes new node N obey its hold anyway. The model checker must find that N never joins.
+/// Disables this rule, to show that it is needed: a new node ignores its hold if the cluster has
+/// already upgraded. The hold makes a node wait for the operator's `Proceed`, but no operator sends
+/// `Proceed` after the upgrade. This test makes new node N obey its hold anyway. The model checker
+/// must find that N never joins.
 #[test]
 fn trace_73_a_hold_that_still_counts_after_the_upgrade() {
     gets_stuck(joining_node_with_hold(), Rule::HoldEndsWithTheFeature);
@@ -268,8 +271,9 @@ fn trace_74_a_node_that_forgets_its_upgrade_state_in_recovery() {
     finds_violation(setup, Rule::ReachedStateIsKept, "S6");
 }
 
-/// Shows why a node sets pushed schema changes aside until its upgrade procedure has ended. This
-/// test makes nodes merge them at once. The model checker must find that node C misses a change:
+/// Disables this rule, to show that it is needed: a node sets pushed schema changes aside until its
+/// upgrade procedure has ended. This test makes nodes merge them at once. The model checker must
+/// find that node C misses a change:
 ///
 /// 1. Nodes A and B leave recovery, each with a schema change of its own.
 /// 2. A compares its schema with its peers' to decide which rows to submit to group 0.

@@ -158,8 +158,9 @@ impl Schema {
             Ids::Shown => self.dropped_columns(&table.keyspace, &table.name),
             Ids::Hidden => Vec::new(),
         };
-        // Leave out a dropped column if a key column was later renamed to the same name. No
-        // statement can drop a column with the name of a key column.
+        // The generated statements repeat each earlier drop of a column. Skip a drop if a key
+        // column now has that name after a rename, because the node would refuse to drop a key
+        // column.
         dropped.retain(|dropped| {
             table.column(&dropped.name).is_none_or(|column| !column.role.is_key())
         });
