@@ -276,8 +276,8 @@ impl CallError {
 pub enum Refusal {
     /// The message names another cluster.
     #[error(
-        "this node belongs to cluster '{ours}', the sender to cluster '{theirs}'. One of the two \
-         nodes has a wrong cluster_name or wrong seeds: correct its configuration"
+        "the receiving node belongs to cluster '{ours}', but the sending node belongs to cluster \
+         '{theirs}'. Correct cluster_name or seeds on the node that is misconfigured"
     )]
     ForeignCluster {
         /// The cluster of the receiver.

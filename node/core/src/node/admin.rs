@@ -138,9 +138,9 @@ impl Node {
             return Ok(());
         }
         Err(AdminReply::Refused(format!(
-            "another operator has taken over this node with epoch {claimed}, and this order has \
-             the lower epoch {epoch}. Nothing was changed. If that operator no longer runs, claim \
-             an epoch above {claimed} (ClaimEpoch) first"
+            "another operator has taken over this node with epoch {claimed}, and the epoch of this \
+             request, {epoch}, is lower. Nothing was changed. If that operator no longer runs, \
+             claim an epoch above {claimed} (ClaimEpoch) first"
         )))
     }
 

@@ -155,9 +155,9 @@ impl Node {
     fn lag_report(&self, index: u64, limit: Duration) -> String {
         let applied = self.group0.applied();
         format!(
-            "this node has applied the log of group 0 only up to index {applied} in {limit:?}, and \
-             needs index {index}. If the applied index does not grow, see the log messages of this \
-             node"
+            "this node has applied the log of group 0 only up to index {applied} after waiting \
+             {limit:?}, but needs index {index}. If the applied index does not grow, check this \
+             node's log messages for the cause"
         )
     }
 

@@ -148,7 +148,7 @@ impl Boot {
                 Some(format!("joining the ring: {failure}; trying again"))
             }
             Self::AwaitingPeers { by: Some(by), .. } => Some(format!(
-                "host {by} approved the join; waiting until that host appears in gossip and the \
+                "host {by} approved the join. Waiting until host {by} appears in gossip and the \
                  other hosts of the ring see this host as up"
             )),
             Self::AwaitingPeers { by: None, .. } => {
@@ -493,9 +493,8 @@ impl Node {
         let stays = self.upgrade_state() == UpgradeState::Recovery;
         if stays {
             let why = "this host was put into recovery before it was in the ring, so it cannot \
-                       join. Clear its stored recovery state, then restart it. It does not serve \
-                       CQL yet, so clear the state through its Admin service: call LiftFence with \
-                       plan 0";
+                       join. It does not serve CQL yet. To clear its stored recovery state, call \
+                       LiftFence with plan 0 on its Admin service. Then restart this host";
             self.report_progress(why);
             self.join_step_failed(why.into());
         }
@@ -509,8 +508,8 @@ impl Node {
         match self.group0.joining.group() {
             Some(ours) if ours != group && incarnation <= self.local.incarnation() => {
                 return self.report_progress(format!(
-                    "group 0 {group}, which another host offers, is ignored: it is not newer than \
-                     {ours}, the group 0 that this host is joining"
+                    "another host offers group 0 {group}. This host ignores the offer, because it \
+                     is already joining group 0 {ours} and the offered group is not newer"
                 ));
             }
             Some(ours) if ours != group => self.forget_replaced_group(),

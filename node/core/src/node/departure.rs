@@ -46,7 +46,7 @@ const RETRY_LAST: Duration = Duration::from_secs(1);
 const PIECE_BYTES: usize = 8 << 20;
 
 /// The answer of a host that has left the cluster.
-pub(super) const LEFT: &str = "this host has permanently left the cluster. Stop it; to let it join \
+pub(super) const LEFT: &str = "this host has permanently left the cluster. Stop it. To let it join \
                                again as a new host, delete its workdir";
 
 /// The answer to a request to remove a host that is up.
@@ -268,10 +268,10 @@ impl Node {
             .filter(|it| it.host != self.host && it.status.is_member());
         match others.filter(|it| it.group.is_some()).map(|it| it.host).next() {
             Some(other) => Err(format!(
-                "host {} is in recovery and cannot leave group 0, while host {other} takes part in \
-                 the group. Nothing was changed. End the recovery first: clear the stored recovery \
-                 state (DELETE value FROM system.scylla_local WHERE key = 'group0_upgrade_state') \
-                 and restart the host",
+                "host {} cannot leave group 0, because it is in recovery and host {other} still \
+                 takes part in the group. Nothing was changed. End the recovery first. On the \
+                 leaving host, clear the stored recovery state (DELETE value FROM \
+                 system.scylla_local WHERE key = 'group0_upgrade_state'), then restart that host",
                 self.host
             )),
             None => Ok(()),
@@ -373,7 +373,8 @@ impl Node {
         }
         Err(format!(
             "other hosts are down, too: [{}]. Nothing was changed. Start them, or name them in \
-             ignore_nodes (for a replacement: in ignore_dead_nodes_for_replace)",
+             ignore_nodes. If you are replacing a host, name them in ignore_dead_nodes_for_replace \
+             instead",
             down.join(", ")
         ))
     }
@@ -448,14 +449,14 @@ impl Node {
             Err(_) if self.boot == Boot::Left => {}
             Err(why) if matches!(round, Round::Agree) => {
                 self.end_departure(&Err(format!(
-                    "nothing was changed, because host {peer} has not agreed to the removal of \
-                     host {host}: {why}"
+                    "host {peer} has not agreed to the removal of host {host}, so nothing was \
+                     changed. Cause: {why}"
                 )));
             }
             Err(why) => {
                 self.end_departure(&Err(format!(
-                    "the removal of host {host} must be requested again, because host {peer} has \
-                     not confirmed it: {why}"
+                    "host {peer} has not confirmed the removal of host {host}: {why}. Request the \
+                     removal again"
                 )));
             }
         }
@@ -544,8 +545,8 @@ impl Node {
             let me = self.host;
             return Err(match self.upgrade_state() {
                 UpgradeState::PostRaft => format!(
-                    "host {host} is a member of group 0. Send the request to host {me}, which has \
-                     completed the upgrade"
+                    "host {host} is a member of group 0. Send the removal request to host {me}, \
+                     which has completed the upgrade"
                 ),
                 _ => "the cluster is upgrading to group 0. Repeat the request after the upgrade"
                     .into(),

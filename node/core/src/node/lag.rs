@@ -88,8 +88,8 @@ impl Node {
         (self.now.elapsed >= since + LAG_MAX).then(|| Lagging {
             is_behind: true,
             why: format!(
-                "the schema of this node is out of date: the node needs a snapshot of group 0 and \
-                 has applied the log only up to index {applied} ({why}). Use other nodes until the \
+                "the schema of this node is out of date. The node has applied the log only up to \
+                 index {applied} and needs a snapshot of group 0: {why}. Use other nodes until the \
                  snapshot has arrived. If it does not arrive, check this node's connection to the \
                  leader of group 0"
             ),

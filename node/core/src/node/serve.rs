@@ -82,8 +82,8 @@ impl Node {
             self.group0.raft.is_some() && theirs < ours && theirs != Incarnation::default();
         let why = || {
             format!(
-                "host {} belongs to an earlier group 0, which a recovery has replaced (that host's \
-                 group has incarnation {theirs}; the current group has incarnation {ours})",
+                "host {} belongs to an earlier group 0, which a recovery has replaced. That host's \
+                 group has incarnation {theirs}, and the current group has incarnation {ours}",
                 header.from
             )
         };

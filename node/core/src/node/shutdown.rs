@@ -90,8 +90,8 @@ impl Node {
         tracing::info!(target: "gossip", "draining: announcing the shutdown");
         self.hand_over_leadership(|_| true);
         self.end_departure(&Err(format!(
-            "{why}. After the restart, repeat the request to continue the removal from where it \
-             stopped"
+            "{why}. After this node has restarted, repeat the request to continue the removal from \
+             where it stopped"
         )));
         self.end_barriers(why);
         self.end_schema_copies(why);

@@ -42,7 +42,8 @@ pub enum StartError {
     /// The data belongs to another cluster.
     #[error(
         "the data of this node belongs to cluster '{stored}', but the configuration says \
-         cluster_name: '{configured}'. Correct the configuration, or give the node another workdir"
+         cluster_name: '{configured}'. Set cluster_name to '{stored}'. If the node should belong \
+         to the other cluster, give it another workdir instead"
     )]
     OtherCluster {
         /// The name of the cluster in the data.

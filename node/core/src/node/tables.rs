@@ -60,8 +60,8 @@ impl Node {
                 Err(CqlError::Invalid(format!("{what} is not offered by a metadata node")))
             }
             other => Err(CqlError::Server(format!(
-                "internal error, please report it: {other:?} changes the schema and was handled as \
-                 a query"
+                "internal error: the statement {other:?} changes the schema but was handled as a \
+                 query. Please report this bug"
             ))),
         };
         Reply::Client { id, reply: answer.unwrap_or_else(ClientReply::Error) }

@@ -112,7 +112,8 @@ pub enum Dropped {
     /// id.
     #[error(
         "the membership change would leave the Raft group with no voter, too many members, or a \
-         duplicate Raft id. Add a voter first if none would remain; otherwise remove a member first"
+         duplicate Raft id. If no voter would remain, add a voter first. Otherwise, remove a \
+         member first"
     )]
     Impossible,
 }

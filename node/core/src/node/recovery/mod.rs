@@ -131,9 +131,9 @@ impl Node {
         if self.local.get(key::HISTORY_TRUNCATED) == Some(group) {
             return Err(format!(
                 "system.group0_history was truncated on this node, so the node cannot continue in \
-                 group 0 {group}. To found a new group 0, {forget}. If other nodes still use the \
-                 present group, remove this host from the cluster instead, and start it again with \
-                 an empty workdir"
+                 group 0 {group}. If other nodes still use that group, remove this host from the \
+                 cluster and start it again with an empty workdir. Otherwise, to found a new group \
+                 0, {forget}"
             ));
         }
         let missed = self.removed_from_its_group();

@@ -74,7 +74,7 @@ fn a_claimed_epoch_survives_restarts_and_never_decreases() {
     let why = ask(&mut world, claim(3)).unwrap_err();
     assert!(
         why.starts_with(
-            "another operator has taken over this node with epoch 5, and this order has the lower epoch 3. Nothing was changed"
+            "another operator has taken over this node with epoch 5, and the epoch of this request, 3, is lower. Nothing was changed"
         ),
         "{why}"
     );

@@ -291,7 +291,8 @@ fn a_joining_host_refuses_a_group_that_is_not_newer() {
     node.join_ring_answered(address, Ok(reply));
     world.run(Duration::from_millis(100));
     let expected = format!(
-        "group 0 {other}, which another host offers, is ignored: it is not newer than {ours}"
+        "another host offers group 0 {other}. This host ignores the offer, because it is already \
+         joining group 0 {ours} and the offered group is not newer"
     );
     assert!(
         world.hosts[3].ready.clone().unwrap_err().contains(&expected),

@@ -339,7 +339,7 @@ fn a_refused_removal_names_the_member_that_can_carry_it_out() {
         panic!("{:?}", world.admin_replies[&id])
     };
     let names_the_host = |number: usize| {
-        why.contains(&format!("Send the request to host {}", world.node(number).host))
+        why.contains(&format!("Send the removal request to host {}", world.node(number).host))
     };
     assert!(names_the_host(1) || names_the_host(2), "{why}");
 }

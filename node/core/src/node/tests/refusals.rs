@@ -101,8 +101,9 @@ fn a_read_barrier_without_the_log_entries_times_out() {
     assert_eq!(
         *why,
         format!(
-            "this node has applied the log of group 0 only up to index {applied} in 2s, and needs \
-             index {}. If the applied index does not grow, see the log messages of this node",
+            "this node has applied the log of group 0 only up to index {applied} after waiting \
+             2s, but needs index {}. If the applied index does not grow, check this node's log \
+             messages for the cause",
             applied + 3
         )
     );
