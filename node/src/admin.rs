@@ -85,9 +85,10 @@ impl Admin {
     ) -> Result<(), Status> {
         if !may_change(&request) {
             let text = "without TLS, requests that change the node are accepted only from a \
-                        loopback address; nothing was changed. Either enable TLS with \
-                        admin_encryption_options, or send the request to 127.0.0.1 from the node's \
-                        own machine or pod (this needs admin_address 127.0.0.1 or 0.0.0.0)";
+                        loopback address, so nothing was changed. Send the request to 127.0.0.1 \
+                        from the node's own machine or pod. For that, admin_address must be \
+                        127.0.0.1 or 0.0.0.0. To allow requests from other machines, enable TLS \
+                        with admin_encryption_options";
             return Err(Status::permission_denied(text));
         }
         match self.ask(verb(request.into_inner())?).await? {

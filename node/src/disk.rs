@@ -82,8 +82,8 @@ pub enum DiskError {
     },
     /// A release with another format wrote the database.
     #[error(
-        "the database {path} has format {found}, but this release reads only formats up to \
-         {FORMAT}. Start the release that wrote the database"
+        "the database {path} has format {found}, but the installed release of group0-node reads \
+         only formats up to {FORMAT}. Start the node with the release that wrote the database"
     )]
     Format {
         /// The file.

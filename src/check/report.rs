@@ -120,15 +120,15 @@ impl Report {
         if let Some(command) = &self.next {
             let _ = writeln!(
                 text,
-                "\nNext, on one node, once:\n\n  {command}\n\nBefore that, make sure that nobody \
-                 changes the schema, and that no repair runs. No node may be added, replaced, \
-                 removed or started at the same time, or in the 2 minutes before: a node that is \
-                 starting would be left out of the cluster permanently."
+                "\nNext, on one node, once:\n\n  {command}\n\nBefore you run this command, make \
+                 sure that nobody changes the schema and that no repair runs. Do not add, replace, \
+                 remove or start a node in the 2 minutes before the command, or while it runs. A \
+                 node that is still starting would be left out of the cluster permanently."
             );
             let _ = writeln!(
                 text,
-                "Afterwards, run this check again. Add, replace or remove nodes only when the \
-                 topology has been on Raft on every node for a minute."
+                "Afterwards, run this check again. Do not add, replace or remove nodes until one \
+                 minute after the last node has moved its topology to Raft."
             );
         }
         text

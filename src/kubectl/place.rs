@@ -51,8 +51,8 @@ impl Cluster {
         }
         self.only().await?.ok_or_else(|| {
             Error::mistake(format!(
-                "the namespace {} has no {KIND}: choose another namespace with -n, or list the \
-                 upgrades of all namespaces with: kubectl group0 status -A",
+                "the namespace {} has no {KIND}. Choose another namespace with -n. To list the \
+                 upgrades of all namespaces, run: kubectl group0 status -A",
                 self.namespace
             ))
         })
@@ -134,8 +134,8 @@ impl Cluster {
 async fn configuration(place: &Place) -> Result<Config, Error> {
     let failed = |why: String| {
         Error::mistake(format!(
-            "no cluster is configured: {why}; name a kubeconfig with --kubeconfig or KUBECONFIG, \
-             and its context with --context"
+            "no cluster is configured: {why}. Name a kubeconfig with --kubeconfig or KUBECONFIG. \
+             To choose one of its contexts, use --context"
         ))
     };
     if place.kubeconfig.is_none() && place.context.is_none() {
@@ -154,7 +154,7 @@ async fn configuration(place: &Place) -> Result<Config, Error> {
 
 fn unreachable(server: &str, why: &str) -> Error {
     Error::failure(format!(
-        "the API server {server} cannot be reached: {why}; check the network, or choose another \
+        "the API server {server} cannot be reached: {why}. Check the network, or choose another \
          context with --context"
     ))
 }

@@ -172,8 +172,8 @@ async fn follow_up(cluster: &Cluster, object: &Group0Upgrade, spec: &Value) -> R
     }
     let why = failure.map_or_else(String::new, |error| error.to_string());
     Err(Error::failure(format!(
-        "only a part of the change was written; apply this remaining patch to spec: {spec}; the \
-         write failed because {why}"
+        "only a part of the change was written: {why}. To complete the change, apply this patch to \
+         the spec of the upgrade: {spec}"
     )))
 }
 

@@ -43,9 +43,9 @@ fn parts(file: &[u8]) -> Result<Vec<&[u8]>, String> {
     let parts: Vec<_> = file.chunks(PART_BYTES).collect();
     if parts.len() > PARTS_MAX {
         return Err(format!(
-            "the node's compressed schema has {} bytes, which is more than {PARTS_MAX} ConfigMaps \
-             can hold: save it with cqlsh -e 'DESCRIBE SCHEMA WITH INTERNALS', then set \
-             spec.backup.enabled to false",
+            "the node's schema is too large to back up: its {} compressed bytes do not fit into \
+             {PARTS_MAX} ConfigMaps. Save the schema yourself with cqlsh -e 'DESCRIBE SCHEMA WITH \
+             INTERNALS', then set spec.backup.enabled to false",
             file.len()
         ));
     }

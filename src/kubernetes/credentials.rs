@@ -26,15 +26,15 @@ pub fn login(data: &Data) -> Result<Login, String> {
     let part = |key: &str| {
         let bytes = data.get(key).ok_or_else(|| {
             format!(
-                "the Secret with the login (spec.clusterRef.scylla.credentialsSecretRef, or \
-                 --credentials-secret) lacks the key {key}"
+                "the login Secret lacks the key {key}. Add the key to the Secret that is named in \
+                 spec.clusterRef.scylla.credentialsSecretRef or --credentials-secret"
             )
         })?;
         String::from_utf8(bytes.clone()).map_err(|_| {
             format!(
-                "the key {key} of the Secret with the login \
-                 (spec.clusterRef.scylla.credentialsSecretRef, or --credentials-secret) is not \
-                 UTF-8 text"
+                "the value of {key} in the login Secret is not UTF-8 text. Correct it in the \
+                 Secret that is named in spec.clusterRef.scylla.credentialsSecretRef or \
+                 --credentials-secret"
             )
         })
     };

@@ -109,7 +109,7 @@ impl Leader {
 fn why(error: &watcher::Error) -> String {
     match error {
         watcher::Error::InitialListFailed(kube::Error::Api(status)) if status.code == 404 => {
-            "the API server does not know this kind: install the CRD with the chart \
+            "the API server does not know the kind Group0Upgrade. Install its CRD with the chart \
              group0-operator, or run: group0-operator crd | kubectl apply --server-side -f -"
                 .into()
         }

@@ -152,8 +152,8 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
 
           curl -sS -X POST http://127.0.0.1:10000/storage_service/raft_topology/upgrade
 
-        Before that, make sure that nobody changes the schema, and that no repair runs. No node may be added, replaced, removed or started at the same time, or in the 2 minutes before: a node that is starting would be left out of the cluster permanently.
-        Afterwards, run this check again. Add, replace or remove nodes only when the topology has been on Raft on every node for a minute.
+        Before you run this command, make sure that nobody changes the schema and that no repair runs. Do not add, replace, remove or start a node in the 2 minutes before the command, or while it runs. A node that is still starting would be left out of the cluster permanently.
+        Afterwards, run this check again. Do not add, replace or remove nodes until one minute after the last node has moved its topology to Raft.
     "]]
     .assert_eq(&report(&recorded("a-legacy-healthy")).text());
     expect![[r"

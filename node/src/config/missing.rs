@@ -17,8 +17,8 @@ pub fn protection(keys: &mut Keys) -> Result<Vec<String>, ConfigError> {
         if !class.is_empty() && class.rsplit('.').next() != Some(open) {
             found.push(format!(
                 "{key} is {class}, but this node does not support roles or passwords. Remove the \
-                 key, and restrict who can connect with a firewall, a NetworkPolicy or client \
-                 certificates. To require certificates, set the options 'enabled' and \
+                 key. Use a firewall, a NetworkPolicy or client certificates to restrict who can \
+                 connect. To require certificates, set the options 'enabled' and \
                  'require_client_auth' of client_encryption_options to true"
             ));
         }
@@ -26,9 +26,9 @@ pub fn protection(keys: &mut Keys) -> Result<Vec<String>, ConfigError> {
     for key in ["replace_address_first_boot", "replace_address"] {
         if let Some(address) = keys.optional::<String>(key)? {
             found.push(format!(
-                "{key} is {address}, but this release needs the host id of the dead node, not its \
-                 address. Set replace_node_first_boot to that id. To find the id, send \
-                 GET /storage_service/host_id to a live node"
+                "{key} is {address}, but group0-node needs the host id of the dead node, not its \
+                 address. Remove the key, and set replace_node_first_boot to that id. To find the \
+                 id, send GET /storage_service/host_id to a live node"
             ));
         }
     }

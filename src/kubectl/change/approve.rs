@@ -66,8 +66,8 @@ fn run(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
     }
     let follows = if spec.cluster_ref.moves_on_request() {
         "The operator asks one node to move the topology to Raft. This cannot be undone. During \
-         the move no application may change the schema, nobody may add or remove nodes, and no \
-         repair may run."
+         the move, do not add or remove nodes, do not run repairs, and do not let applications \
+         change the schema."
     } else {
         "The operator lets every node begin the upgrade. This cannot be undone. Schema changes are \
          refused for a moment, usually for milliseconds."

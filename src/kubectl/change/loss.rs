@@ -33,8 +33,8 @@ pub(super) fn confirm_dead(
     };
     if spec.confirm_dead.len() >= MAX_DECLARED {
         return Err(Refusal::NotNow(format!(
-            "spec.recovery.confirmDead already lists the maximum of {MAX_DECLARED} hosts: remove \
-             those whose recovery is finished"
+            "spec.recovery.confirmDead already lists the maximum of {MAX_DECLARED} hosts. Delete \
+             the entries of hosts that a recovery has already removed, then repeat the command"
         )));
     }
     let declared = ConfirmedDead { host_id: id.clone(), reason: reason.into() };

@@ -95,8 +95,8 @@ pub(super) fn retry(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
     let halted = upgrade.status.halted.as_ref().filter(|it| Some(it.generation) == generation);
     let Some(halt) = halted else {
         return Err(Refusal::NotNow(format!(
-            "there is nothing to retry for {}: the operator retries failed actions by itself, and \
-             {}",
+            "there is nothing to retry for {}, because the operator retries failed actions by \
+             itself. At present, {}",
             upgrade.name,
             upgrade.situation()
         )));
