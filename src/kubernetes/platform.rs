@@ -38,10 +38,11 @@ use tokio::sync::{Notify, watch};
 /// The API server would then drop `status.journal`, in which the operator stores its progress.
 /// Therefore the operator does not write the status at all.
 const OLD_CRD: &str = "the CustomResourceDefinition group0upgrades.group0.dev is from an older \
-                       release and would drop status.journal, in which the operator stores its \
-                       progress; nothing was changed. Install the CustomResourceDefinition of this \
-                       release: upgrade the chart group0-operator with crd.install=true, or run \
-                       kubectl apply --server-side -f crds/group0upgrades.yaml";
+                       release than the running operator. It would drop status.journal, in which \
+                       the operator stores its progress, so nothing was changed. Install the \
+                       CustomResourceDefinition of the operator's release: upgrade the chart \
+                       group0-operator with crd.install=true, or run kubectl apply --server-side \
+                       -f crds/group0upgrades.yaml";
 
 /// One `Group0Upgrade`, and the access to its cluster.
 pub struct KubernetesPlatform {

@@ -38,9 +38,10 @@ pub async fn replacement(client: &Client, namespace: &str, set: &StatefulSet) ->
             Err(Error::Api(status)) if status.is_not_found() => {}
             Err(error) => {
                 return Some(format!(
-                    "allow group0-operator to read {} {}, so that it can check whether automatic \
-                     replacement is on (the read failed: {}); if it lacks permission, set \
-                     watchNamespaces and scylla.portForward in the chart group0-operator",
+                    "group0-operator cannot read {} {} to check whether automatic replacement is \
+                     on. The read failed: {}. If permission was denied, upgrade the chart \
+                     group0-operator with scylla.portForward=true and with the cluster's namespace \
+                     in watchNamespaces",
                     owner.kind,
                     owner.name,
                     api_error_text(&error)

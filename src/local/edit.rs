@@ -28,8 +28,8 @@ pub fn set(arguments: &SetArguments) -> Result<(), Error> {
     let value = if is_text { &format!("{:?}", arguments.value) } else { &arguments.value };
     if !FIELDS.contains(&field) {
         return Err(Error::mistake(format!(
-            "{field}: `local set` cannot change this field; it changes only {}; edit the file \
-             instead",
+            "{field}: `local set` cannot change this field. Edit the file instead. `local set` \
+             changes only {}",
             FIELDS.join(", ")
         )));
     }

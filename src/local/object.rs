@@ -135,7 +135,7 @@ pub fn read(path: &Path) -> Result<Group0Upgrade, Error> {
     let mistake = |error: String| Error::mistake(format!("{}: {error}", path.display()));
     let mut object = validate::upgrade(&text).map_err(|error| mistake(error.to_string()))?;
     if object.spec.cluster_ref.moves_on_request() {
-        let why = "spec.clusterRef.dialect: ScyllaDB clusters are upgraded in Kubernetes only: use \
+        let why = "spec.clusterRef.dialect: ScyllaDB clusters are upgraded in Kubernetes only. Use \
                    `group0-operator run` there. To see what the cluster needs, run \
                    `group0-operator check`";
         return Err(mistake(why.into()));

@@ -143,8 +143,8 @@ blockers! {
     /// `spec.cancel` was set after the point of no return, and the upgrade continues. Ends when
     /// `spec.cancel` is unset.
     CancelRefused: ByItself => row(
-        "spec.cancel was set after the point of no return and has no effect: the upgrade \
-         continues; unset spec.cancel"
+        "spec.cancel has no effect, because it was set after the point of no return. The upgrade \
+         continues. Unset spec.cancel"
     ),
     /// The run is cancelled. Ends when `spec.cancel` is unset: a new run begins.
     Cancelled: ByDecision => row("the upgrade was cancelled: unset spec.cancel to begin it again"),
@@ -165,8 +165,7 @@ blockers! {
     /// scylla-operator may replace a node by itself. If it did so during the upgrade, both the
     /// replacement and the upgrade would hang. Ends when automatic replacement is turned off.
     NodesReplaced { set: String, remedy: String }: ByRepair => row(format!(
-        "scylla-operator may replace nodes of the StatefulSet {set} by itself. To rule this out: \
-         {remedy}"
+        "scylla-operator may replace nodes of the StatefulSet {set} by itself: {remedy}"
     )),
     /// A repair or a topology change is under way on a node. Ends when it is finished.
     WorkUnderWay { node: PodName, what: String }: ByItself => row(format!(
@@ -176,7 +175,8 @@ blockers! {
     /// the topology moves to Raft, heartbeats must prove that every member is alive. Ends by itself
     /// if the listed members are alive.
     NoProofOfLife { hosts: Vec<HostId> }: ByItself => row(format!(
-        "waiting for heartbeats to prove that these hosts are alive: {}; start those that are down",
+        "waiting for heartbeats to prove that these hosts are alive: {}. If one of them is down, \
+         start it",
         hosts.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
     )),
     /// The operator has asked a node to move the topology to Raft, but no node reports the move
@@ -189,7 +189,7 @@ blockers! {
     /// A node does not answer while the topology moves to Raft, and the upgrade needs every node.
     /// Ends when the node is up again.
     NodeNeeded { name: String }: ByItself => row(format!(
-        "{name} does not answer, and the upgrade needs every node: start this node again; do not \
+        "{name} does not answer, and the upgrade needs every node. Start this node again. Do not \
          replace it, and do not delete its volume claim"
     )),
     /// The topology has moved to Raft, but nodes must not be added, removed or replaced yet. Ends a
@@ -275,17 +275,17 @@ blockers! {
     /// A StatefulSet starts its pods one after the other. Ends when it is recreated with
     /// `podManagementPolicy: Parallel`.
     OrderedReady { set: String }: ByRepair => row(format!(
-        "the StatefulSet {set} starts its pods one after the other, each only when the previous \
-         pod is ready. This deadlocks if a pod needs later pods to become ready: delete the \
-         StatefulSet with --cascade=orphan and recreate it with podManagementPolicy: Parallel"
+        "the StatefulSet {set} starts each pod only when the previous pod is ready. This deadlocks \
+         if a pod cannot become ready without later pods. Delete the StatefulSet with \
+         --cascade=orphan and recreate it with podManagementPolicy: Parallel"
     )),
     /// Somebody else has set `GROUP0_CONSISTENT_CLUSTER_MANAGEMENT` or
     /// `GROUP0_CONSISTENT_CLUSTER_MANAGEMENT_HOLD` in a pod template that must have neither
     /// variable. Ends when both are removed from the template.
     FlagOfOthers { set: String }: ByRepair => row(format!(
-        "somebody else has set {FLAG} or {HOLD} in the pod template of the StatefulSet {set}. The \
-         operator removes only its own settings: remove both variables where they were set, or run \
-         kubectl set env statefulset/{set} {FLAG}- {HOLD}-"
+        "somebody else has set {FLAG} or {HOLD} in the pod template of the StatefulSet {set}, and \
+         the operator removes only its own settings. Remove both variables where they were set, or \
+         run kubectl set env statefulset/{set} {FLAG}- {HOLD}-"
     )),
     /// The StatefulSets are scaled to zero. Ends when they are scaled up.
     NoPods: ByRepair => row(
@@ -326,7 +326,7 @@ blockers! {
     /// A pod cannot run with its present template. Ends when the template is corrected: the pod is
     /// then replaced at once.
     PodBroken { node: PodName, why: String }: ByItself => row(format!(
-        "{node} cannot run with its pod template: {why}; correct the template, and the operator \
+        "{node} cannot run with its pod template: {why}. Correct the template. The operator then \
          recreates the pod"
     )).of(node),
     /// A pod does not run. Ends when it runs again, or when its node is found to be [permanently
@@ -354,8 +354,8 @@ blockers! {
     /// A node reports an upgrade state that this release of the operator does not know. Ends when
     /// the operator is upgraded to a release that knows the state.
     UnknownNodeState { node: PodName, state: String }: ByRepair => row(format!(
-        "{node} reports the upgrade state '{state}', which this release of the operator does not \
-         know: upgrade the operator"
+        "{node} reports the upgrade state '{state}', which the running operator does not know: \
+         install a newer release of the operator"
     )).of(node),
     /// A node runs without `consistent_cluster_management`, although its pod has this setting. Ends
     /// when the node has restarted with the setting. See [what to
@@ -442,8 +442,8 @@ blockers! {
     /// succeeds. If all retries fail, a person must [repair the
     /// node](../troubleshooting/upgrade-fiber-failed.md).
     UpgradeFiberFailed { node: PodName, cause: String }: ByItself => row(format!(
-        "the upgrade of {node} has failed: {cause}; the operator retries the upgrade; if it keeps \
-         failing, fix the cause and restart the node"
+        "the upgrade of {node} has failed: {cause}. The operator retries it. If it keeps failing, \
+         fix the cause and restart the node"
     )).of(node),
     /// A node that has completed the upgrade does not list another node as a voter of group 0 yet.
     /// Ends by itself, when the Raft configuration of the first node lists the second as a voter.
@@ -466,15 +466,15 @@ blockers! {
     /// Nodes are permanently lost, and no node is a member of group 0 yet. Ends when the lost nodes
     /// are [removed from the ring](../troubleshooting/node-lost.md).
     RemoveLost { lost: Vec<String>, by: Remover }: ByRepair => row(format!(
-        "{} permanently lost, and group 0 does not exist yet: {by}; new nodes can join once all \
+        "{} permanently lost, and group 0 does not exist yet: {by}. New nodes can join once all \
          remaining nodes have completed the upgrade",
         are(lost)
     )),
     /// Nodes are permanently lost, and group 0 works without them. Ends when the lost nodes are
     /// [removed from the ring](../troubleshooting/minority-lost.md).
     ReplaceLost { lost: Vec<String>, by: Remover }: ByRepair => row(format!(
-        "{} permanently lost, but group 0 still has a majority and needs no recovery: {by}; then a \
-         new node can join",
+        "{} permanently lost, but group 0 still has a majority and needs no recovery: {by}. After \
+         the removal, a new node can join",
         are(lost)
     )),
     /// Some nodes are permanently lost, and group 0 needs them. Ends with a recovery; the other
@@ -529,12 +529,12 @@ blockers! {
     /// makes a new one. A withdrawal is possible only before the plan's point of no return.
     OtherPlan { node: PodName, number: u64, may_be_withdrawn: bool }: ByRepair => row(format!(
         "{node} has stored recovery plan {number}, which is not the one in the status of this \
-         Group0Upgrade: find out who made it; {}",
+         Group0Upgrade. Find out who made the node's plan. {}",
         if *may_be_withdrawn {
-            "then withdraw the plan of this Group0Upgrade: set spec.recovery.mode to Disabled. \
+            "Then set spec.recovery.mode to Disabled to withdraw the plan of this Group0Upgrade. \
              When status.history says Withdrawn, set the mode to Approve to get a new plan"
         } else {
-            "the plan of this Group0Upgrade can no longer be withdrawn"
+            "The plan of this Group0Upgrade can no longer be withdrawn"
         }
     )).of(node).refuses_recovery("Fence"),
     /// A survivor was lost during a recovery, so a new recovery plan replaces the current one. Ends
@@ -573,10 +573,10 @@ blockers! {
     /// this state after `recovery.deadAfter`.
     StrayMarker { node: PodName, is_stored: bool }: ByRepair => row(if *is_stored {
         format!(
-            "{node} is in recovery mode without a recovery plan: if somebody is recovering it by \
-             hand, let that person finish. Otherwise run on this node: DELETE value FROM \
-             system.scylla_local WHERE key = 'group0_upgrade_state'; then restart it. If \
-             spec.recovery.mode is Automatic, the operator does this itself after \
+            "{node} is in recovery mode without a recovery plan. If somebody is recovering it by \
+             hand, let that person finish. Otherwise run DELETE value FROM system.scylla_local \
+             WHERE key = 'group0_upgrade_state' on this node, then restart the node. If \
+             spec.recovery.mode is Automatic, the operator takes both steps itself after \
              spec.recovery.deadAfter"
         )
     } else {
@@ -628,10 +628,11 @@ impl fmt::Display for Approval {
         match self {
             Self::Topology { run_id } => write!(
                 f,
-                "every node is ready to move the topology to Raft. During the move no application \
-                 may change the schema, nobody may add or remove nodes, and no repair may run. \
-                 Ensure this first (in ScyllaDB Manager, run sctool suspend; in scylla-operator, \
-                 set automaticOrphanedNodeCleanup: false). Then set spec.approvedRunID to {run_id}"
+                "every node is ready to move the topology to Raft. From your approval until the \
+                 phase is Complete, do not change the schema, add or remove nodes, or run a \
+                 repair. First suspend ScyllaDB Manager with sctool suspend, and set \
+                 automaticOrphanedNodeCleanup: false in scylla-operator. Then, to approve the \
+                 move, set spec.approvedRunID to {run_id}"
             ),
             Self::Run { run_id } => {
                 write!(
@@ -660,12 +661,12 @@ impl fmt::Display for Approval {
                 if let Some(why) = not_automatic {
                     write!(
                         f,
-                        "; spec.recovery.mode is Automatic, but this plan needs a person's \
+                        ". Although spec.recovery.mode is Automatic, this plan needs a person's \
                          approval, because {why}"
                     )?;
                 }
                 approved.as_ref().map_or(Ok(()), |other| {
-                    write!(f, "; the hash that is set now, {other}, belongs to another plan")
+                    write!(f, ". The hash that is set now, {other}, belongs to another plan")
                 })
             }
         }

@@ -183,9 +183,9 @@ pub(super) fn down(input: &PlanInput<'_>, waiting: &[Blocker]) -> Option<(StallC
     } else {
         let hosts = displaced.join(", ");
         format!(
-            "; the hosts [{hosts}] do not answer and have been replaced in their pods by other \
-             hosts, but their loss is not proven: if the listed hosts can never come back, add \
-             them to spec.recovery.confirmDead"
+            "; the hosts [{hosts}] do not answer, and other hosts now run in their pods. The loss \
+             of the listed hosts is not proven. If they can never come back, add them to \
+             spec.recovery.confirmDead"
         )
     };
     let unproven = host.filter(|host| input.cluster.unproven.contains(host)).map(|host| {
@@ -208,11 +208,11 @@ fn meaning_of_loss(input: &PlanInput<'_>, why: &Blocker) -> &'static str {
              spec.recovery.deadAfter"
         }
         Some(_) => {
-            "; the former host of this pod is no longer a member of the cluster: delete its volume \
+            ". The former host of this pod is no longer a member of the cluster: delete its volume \
              claim and the pod, so that a new node starts there"
         }
         None if input.all_members_answer() => {
-            "; every member of the cluster answers, so the former host of this pod is not needed: \
+            ". Every member of the cluster answers, so the former host of this pod is not needed: \
              delete its volume claim and the pod, so that a new node starts there"
         }
         None => {

@@ -314,7 +314,7 @@ impl<'a> Liveness<'a> {
         match pod.map(|pod| pod.kubernetes_node) {
             _ if self.journal.has_lost_its_pod(host, record) => {
                 "another host runs in its pod now, and nothing proves that the original host's \
-                 volume or Kubernetes node was lost; if the original host can never come back, add \
+                 volume or Kubernetes node was lost. If the original host can never come back, add \
                  it to spec.recovery.confirmDead"
                     .into()
             }
