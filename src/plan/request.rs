@@ -71,8 +71,9 @@ pub(super) fn decide(input: &PlanInput<'_>) -> Plan {
 pub(super) fn outlook(input: &PlanInput<'_>, plan: &Plan) -> Vec<String> {
     let request =
         "ask one node to move the topology to Raft, once every member is known to be alive";
-    let follow = "wait until every node has moved its topology to Raft; for a minute after that, \
-                  nobody may add, remove or replace nodes";
+    let follow = "wait until every node has moved its topology to Raft, and then one more minute. \
+                  Do not add, remove or replace nodes from the start of the move until that minute \
+                  is over";
     match plan.report.phase {
         Phase::Complete | Phase::Cancelled | Phase::Failed | Phase::Recovering => Vec::new(),
         _ if has_begun(input) => vec![follow.into()],

@@ -149,10 +149,10 @@ pub fn remaining_work(situation: &Situation, namespace: Option<&str>) -> Vec<Str
     });
     if let (true, Some(namespace), Some(Node { name, .. })) = (is_complete, namespace, lost) {
         lines.push(format!(
-            "Unless a new node is already starting in {name}, replace that pod next. If another \
-             operator owns the StatefulSet, follow that operator's procedure. Otherwise run these \
-             commands. They delete the data of the lost node, and assume that the volume claim \
-             template is named 'data':"
+            "The node in pod {name} is lost. Replace it next, unless a new node is already \
+             starting in that pod. If another operator owns the StatefulSet, follow that \
+             operator's procedure. Otherwise run the commands below, which delete the data of the \
+             lost node. They assume that the volume claim template is named 'data':"
         ));
         lines.extend(pods::replacement(namespace, name));
     }

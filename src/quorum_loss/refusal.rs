@@ -63,11 +63,11 @@ pub fn of_pods(outdated: Vec<String>, blocked: Vec<String>) -> Vec<Refusal> {
     let outdated_message = "The template of the StatefulSet has changed since the pod was created, \
                             so a restart would also change its release or settings. Undo that \
                             change first (kubectl rollout undo statefulset NAME).";
-    let blocked_message = "Kubernetes would not recreate the pod, because a pod with a lower \
-                           ordinal is lost and the StatefulSet has podManagementPolicy \
-                           OrderedReady. Recreate the StatefulSet with podManagementPolicy \
-                           Parallel (kubectl delete statefulset NAME --cascade=orphan keeps the \
-                           pods).";
+    let blocked_message = "The recovery must restart this pod, but Kubernetes would not recreate \
+                           it. A pod with a lower ordinal is lost, and the StatefulSet has \
+                           podManagementPolicy OrderedReady. Delete the StatefulSet but keep its \
+                           pods: kubectl delete statefulset NAME --cascade=orphan. Then create it \
+                           again with podManagementPolicy Parallel.";
     [
         (Code::TemplatePending, outdated, outdated_message),
         (Code::OrderedPods, blocked, blocked_message),
@@ -261,9 +261,10 @@ impl Judge<'_> {
              no longer be undone: switch this host off, and keep it off."
         } else {
             "The host is declared lost, but it answers, or a survivor sees it up. If it has just \
-             stopped, try again in half a minute. If it is running, do not start a recovery. Keep \
-             it running, and remove its host id from --lost, or from spec.recovery.confirmDead in \
-             the Group0Upgrade. In the Group0Upgrade, also delete spec.recovery.approvedPlanHash."
+             stopped, try again in half a minute. If it is running, keep it running, do not start \
+             a recovery, and withdraw the declaration. On the command line, remove its host id \
+             from --lost. In a Group0Upgrade, remove its host id from spec.recovery.confirmDead, \
+             and delete spec.recovery.approvedPlanHash."
         };
         (!alive.is_empty()).then(|| Refusal::new(Code::LostNodeAlive, alive, message))
     }
@@ -417,9 +418,10 @@ impl Judge<'_> {
         }
         let tablets = self.those(|node| node.details.has_tablets);
         if !tablets.is_empty() {
-            let message = "Some tables use tablets. After a recovery on this release, the cluster \
-                           would look healthy but crash at the next CREATE TABLE. Copy the data \
-                           out while it can be read, and ask ScyllaDB's support.";
+            let message = "Some tables use tablets. After a recovery on the ScyllaDB release that \
+                           the survivors run, the cluster would look healthy but crash at the next \
+                           CREATE TABLE. Copy the data out while it can be read, and ask \
+                           ScyllaDB's support.";
             return Err(Refusal::new(Code::Tablets, tablets, message));
         }
         Ok(Procedure::RecoveryState)

@@ -57,8 +57,9 @@ impl Rehearsal {
         let is_local = facts.topology == Progress::Raft;
         match &self.role {
             Some(role) if !is_local && role == DEFAULT_SUPERUSER => Some(format!(
-                "the role {role} cannot log in without a majority of the nodes: use another role \
-                 with SELECT and MODIFY on the keyspace system"
+                "the role {role} would be unable to log in after a quorum loss, because its login \
+                 needs a majority of the nodes. Instead, use another role that has SELECT and \
+                 MODIFY on the keyspace system"
             )),
             Some(_) if !is_local => copies(facts),
             _ => None,
@@ -88,9 +89,9 @@ fn copies(facts: &Facts) -> Option<String> {
         .iter()
         .find(|(place, copies)| **copies < in_place(place.as_str()).min(lost + 1))?;
     Some(format!(
-        "logins may fail without a majority of the nodes, because system_auth has {} replicas \
-         ({}). Increase its replication factor to {} with ALTER KEYSPACE system_auth, and repair \
-         this keyspace",
+        "logins may fail after a quorum loss, because system_auth has {} replicas ({}), which is \
+         too few. Increase its replication factor to {} with ALTER KEYSPACE system_auth. Then \
+         repair this keyspace",
         short.1,
         short.0,
         in_place(short.0).min(lost + 1)

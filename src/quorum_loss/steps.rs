@@ -136,10 +136,11 @@ fn isolate(lost: &[String], has_begun: bool) -> Step {
     let order = |name: &String| Order { done: has_begun, ..Order::new(name, Request::Isolate) };
     Step::new(
         "Keep the lost nodes out",
-        "If a lost node came back, clients could read and write its old data. Leave its disk or \
-         PersistentVolumeClaim as it is, so that no new node starts in its place yet. A \
-         NetworkPolicy cannot block traffic that another policy allows. If you isolate a pod that \
-         way, check the other policies.",
+        "If a lost node came back, clients could read and write its old data, so isolate each lost \
+         node. Leave its disk or PersistentVolumeClaim as it is, so that no new node starts in its \
+         place yet. If you isolate a pod with a NetworkPolicy, check that no other policy allows \
+         traffic to or from that pod. A NetworkPolicy cannot block traffic that another policy \
+         allows.",
         lost.iter().map(order).collect(),
     )
 }
@@ -193,16 +194,17 @@ pub(super) fn recovery_state(
         isolate(names, survivors.iter().any(|node| node.reached != Reached::Nothing)),
         Step::new(
             "Order recovery on every survivor",
-            "Do this on all of them before you restart the first. From now on, nobody may change \
-             the schema.",
+            "Do this on all survivors before you restart any of them. Do not change the schema \
+             from now until the recovery is finished.",
             write(survivors, Reached::Ordered, Write::OrderRecovery),
         ),
         Step::new(
             "Restart the survivors, one after the other",
-            "Each survivor then runs in recovery mode: its log says RECOVERY. To cancel the \
-             recovery instead, run this statement on every survivor and then restart the survivor: \
-             UPDATE system.scylla_local SET value = 'use_post_raft_procedures' WHERE key = \
-             'group0_upgrade_state' IF value = 'recovery'.",
+            "After its restart, each survivor runs in recovery mode, and its log says RECOVERY. \
+             You can still cancel the recovery at this step. To cancel, run this statement on \
+             every survivor: UPDATE system.scylla_local SET value = 'use_post_raft_procedures' \
+             WHERE key = 'group0_upgrade_state' IF value = 'recovery'; then restart the survivors, \
+             one after the other.",
             restart(survivors, Reached::InRecovery, &Task::EnterRecovery),
         ),
         Step::new("Remove the lost nodes from the cluster", REMOVAL, remove(survivors, lost))
@@ -358,9 +360,10 @@ pub(super) fn afterwards(
         let on_raft = survivors.iter().any(|node| node.facts.stored_topology == Progress::Raft);
         if !on_raft && copies <= lost {
             left.push(
-                "Check the roles at once (`LIST ROLES`): a role is gone if all its replicas were \
-                 lost. If the role cassandra was lost, ScyllaDB has recreated it as a superuser \
-                 with the password cassandra: change that password."
+                "Roles may be missing, because a role is gone if all its replicas were lost. Check \
+                 the roles immediately with `LIST ROLES`. If the role cassandra was lost, ScyllaDB \
+                 has recreated it as a superuser with the password cassandra. In that case, change \
+                 the password."
                     .into(),
             );
         }

@@ -174,8 +174,8 @@ pub fn judge(nodes: &[Node]) -> Verdict {
     let summary = match (outcome, rule) {
         (Outcome::Ready, Some(Rule::Move { verdict, .. })) => verdict,
         (Outcome::Ready, _) => {
-            "This release runs only in clusters that have finished the move to Raft: nothing is \
-             left to do."
+            "Nothing is left to do. The nodes run a ScyllaDB release that starts only in clusters \
+             that have finished the move to Raft."
         }
         (Outcome::Todo, _) => "Not ready: something is left to do on this release.",
         (Outcome::Unknown, _) => "Readiness cannot be determined.",
@@ -261,9 +261,9 @@ impl Scene<'_> {
         let recovery = "The node is in recovery mode, for a manual recovery of group 0. Finish \
                         that recovery first: `group0-operator recovery-plan` shows the steps that \
                         are left.";
-        let moving = "The schema is not on Raft yet. It moves automatically once every node is up \
-                      and runs this release, unless a node has consistent_cluster_management: \
-                      false in scylla.yaml. Check again in a minute.";
+        let moving = "The schema is not on Raft yet. It moves automatically when all nodes are up \
+                      and run the same ScyllaDB release. Check again in a minute. It does not move \
+                      while any node has consistent_cluster_management: false in scylla.yaml.";
         let no_group = "The node says that its schema is on Raft, but it has no group 0 and will \
                         not get one by itself. Recover group 0 by ScyllaDB's manual procedure.";
         let unfinished = "The node's roles and permissions are on Raft, but its schema is not. \
@@ -426,7 +426,7 @@ impl Scene<'_> {
         });
         let feature = "The cluster has not enabled the feature \
                        SUPPORTS_CONSISTENT_TOPOLOGY_CHANGES. It enables the feature automatically \
-                       when every node is up and runs this release.";
+                       when all nodes are up and run the same ScyllaDB release.";
         [
             starting,
             unseen,
@@ -523,8 +523,8 @@ impl Scene<'_> {
 
     fn views(&self) -> Option<Finding> {
         let message = "The build status of materialized views is not on Raft yet. It moves \
-                       automatically once every node is up and runs this release. Check again in a \
-                       minute.";
+                       automatically when all nodes are up and run the same ScyllaDB release. \
+                       Check again in a minute.";
         self.if_any(Code::ViewsNotOnRaft, |node| node.views != Progress::Raft, message)
     }
 

@@ -57,8 +57,9 @@ fn decisions(recovery: &Recovery) -> Vec<String> {
         hosts.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
     };
     let donor = match recovery.donor {
-        None => "once all survivors are in recovery mode, the one with the longest Raft log is \
-                 chosen; every survivor then merges that node's schema into its own"
+        None => "once all survivors are in recovery mode, the survivor with the longest Raft log \
+                 becomes the source of the schema. Every survivor then merges the source's schema \
+                 into its own"
             .into(),
         Some(Donor::Nobody) => {
             "no survivor has a Raft log, so the survivors only exchange their schemas".into()

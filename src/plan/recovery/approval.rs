@@ -31,8 +31,8 @@ pub(super) fn approval(input: &PlanInput<'_>, recovery: &Recovery) -> Option<Blo
         not_automatic: is_automatic.then_some(if recovery.needs_human {
             "the survivor that was chosen as the source of the schema is lost"
         } else {
-            "the loss of at least one host is not proven (proof is a lost volume or an \
-             out-of-service Kubernetes node)"
+            "at least one excluded host is not proven lost. Only a lost volume or an \
+             out-of-service Kubernetes node counts as proof"
         }),
     };
     is_missing.then(|| Blocker::AwaitingApproval { of: plan() })

@@ -73,8 +73,8 @@ fn lost_survivor(context: &StepContext<'_>) -> Option<ReplanReason> {
         Some(donor) => (
             ReplanEvent::DonorLost,
             format!(
-                "{} {was_lost}, and it was that plan's source of the schema: a new recovery plan \
-                 chooses another survivor, and a person must approve the new plan",
+                "{} {was_lost}. It was that plan's source of the schema. A new recovery plan \
+                 chooses another survivor as the source, and a person must approve the new plan",
                 donor.name
             ),
         ),
