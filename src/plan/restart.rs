@@ -56,8 +56,8 @@ pub(super) fn still_starting(
 }
 
 /// Recreates this pod as soon as the health check passes and both `spec.pacing` and `spec.window`
-/// allow a restart. A pod that cannot run with its template is recreated at once, because it serves
-/// no clients.
+/// allow a restart. A pod that cannot start, for example because its image is missing, is recreated
+/// at once, because it serves no clients.
 pub(super) fn recreate_gated(
     input: &PlanInput<'_>,
     phase: Phase,

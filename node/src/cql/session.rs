@@ -145,9 +145,9 @@ impl<B: Backend> Session<B> {
         }
     }
 
-    /// Waits until this connection may begin another read. Every statement, even one that is not a
-    /// read, waits here before it is parsed. This limits memory use: a parsed statement may take a
-    /// hundred times the memory of its text.
+    /// Limits the number of statements that this connection processes at once. Every statement
+    /// waits here before it is parsed, because a parsed statement may take a hundred times the
+    /// memory of its text.
     async fn begin_read(&self) -> Option<Read> {
         self.reads.clone().acquire_owned().await.ok()
     }
