@@ -473,8 +473,8 @@ blockers! {
     /// Nodes are permanently lost, and group 0 works without them. Ends when the lost nodes are
     /// [removed from the ring](../troubleshooting/minority-lost.md).
     ReplaceLost { lost: Vec<String>, by: Remover }: ByRepair => row(format!(
-        "{} permanently lost, but group 0 still has a majority and needs no recovery: {by}. After \
-         the removal, a new node can join",
+        "{} permanently lost, but group 0 still has a majority and needs no recovery: {by}. A new \
+         node can then join",
         are(lost)
     )),
     /// Some nodes are permanently lost, and group 0 needs them. Ends with a recovery; the other

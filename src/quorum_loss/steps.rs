@@ -286,7 +286,7 @@ pub(super) fn recovery_leader(
         .irreversible(),
         Step::new(
             "Restart the survivors, the leader first",
-            "The leader creates the new group 0 from its own schema and topology. The other \
+            "The recovery leader creates the new group 0 from its own schema and topology. The other \
              survivors join that group.",
             leader_first().map(|node| order(node, Request::Restart)).collect(),
         )

@@ -70,7 +70,8 @@ impl Access {
     /// Asks this node to move the topology of its cluster to Raft.
     ///
     /// First checks that the node has finished starting. A node that is still starting may crash on
-    /// this request. It also always reports the topology as not moved, even after the move.
+    /// this request. A starting node also always reports the topology as not moved, even after the
+    /// move.
     pub async fn upgrade_topology(&self, route: &Route) -> Result<(), Failure> {
         let waiting = timeout(CHECK_MAX, self.still_waiting(route)).await;
         let slow = |_| Err(format!("{route} did not answer within {} s", CHECK_MAX.as_secs()));

@@ -98,9 +98,9 @@ impl Node {
 
     /// Returns the lag caused by failed schema pulls. Nodes pull schemas only before the upgrade.
     ///
-    /// The result has `is_behind` set only if this node has not pulled any peer's schema since it
-    /// started, and so may have missed changes while it was down. Otherwise, the node usually
-    /// cannot tell whether its own schema or the peer's is out of date.
+    /// `is_behind` is set until the first pull after a start succeeds, because the node may have
+    /// missed changes while it was down. After that pull, `is_behind` stays unset: the node cannot
+    /// tell whether its own schema or the peer's is out of date.
     fn pulls_lag(&mut self) -> Option<Lagging> {
         if self.lag.failed.is_empty() {
             return None;

@@ -52,10 +52,10 @@ impl Node {
     /// - every incarnation that this node knows;
     /// - the number of the last recovery plan.
     ///
-    /// The plan number makes the new group newer even than a group that no survivor knows of. An
-    /// earlier plan, with a lower number, may have created such a group just before its founder was
-    /// lost. This protection fails if manual recoveries have raised the incarnation above the plan
-    /// numbers.
+    /// An earlier plan may have created a group that no survivor knows of, if the founding node was
+    /// lost right afterwards. The present plan has a higher number, so its group counts as newer
+    /// than that one, too. This protection fails if manual recoveries have raised the incarnation
+    /// above the plan numbers.
     pub(in crate::node) fn next_incarnation(&self) -> Incarnation {
         let by_plans = self
             .recovery
