@@ -4,8 +4,8 @@ use super::{
     admit::{admitted, shows_loss},
     convert::message_in,
     limits::{
-        MAX_COMMAND_BYTES, MAX_EARLY_READS, MAX_TICKS_AT_ONCE, MAX_WAITING_CHANGES, SNAPSHOT_TICKS,
-        config, election_timeout,
+        MAX_COMMAND_BYTES, MAX_TICKS_AT_ONCE, MAX_WAITING_CHANGES, MAX_WAITING_READS,
+        SNAPSHOT_TICKS, config, election_timeout,
     },
     log::Log,
     membership::{Change, ChangeId},
@@ -47,8 +47,8 @@ pub struct Group {
     pub(super) stored_last: u64,
     /// Requested changes that are not proposed yet.
     pub(super) waiting: Vec<Change>,
-    /// See [`MAX_EARLY_READS`].
-    pub(super) early_reads: Vec<eraftpb::Message>,
+    /// See [`MAX_WAITING_READS`].
+    pub(super) waiting_reads: Vec<eraftpb::Message>,
     /// An index at or after the last change of the configuration.
     pub(super) configured: u64,
     /// Members with a pending snapshot, and for how many ticks.
@@ -112,7 +112,7 @@ impl Group {
             stored_applied: configured,
             stored_last,
             waiting: Vec::new(),
-            early_reads: Vec::new(),
+            waiting_reads: Vec::new(),
             configured,
             offered: BTreeMap::new(),
             transferred_in: 0,
@@ -411,13 +411,12 @@ impl Group {
         let _ = self.with_node(|node| node.step(message));
     }
 
-    /// Delays reads until a new leader has committed its first entry, because `raft-rs` would drop
-    /// them.
+    /// On the leader, queues a request for a read index until [`Group::take`] can confirm it.
     fn step_read(&mut self, message: eraftpb::Message) {
-        if !self.is_leader() || self.node.raft.commit_to_current_term() {
+        if !self.is_leader() {
             self.step_inner(message);
-        } else if self.early_reads.len() < MAX_EARLY_READS {
-            self.early_reads.push(message);
+        } else if self.waiting_reads.len() < MAX_WAITING_READS {
+            self.waiting_reads.push(message);
         }
     }
 

@@ -36,9 +36,9 @@ const MAX_UNDECIDED_BYTES: u64 = 8 << 20;
 /// The maximum number of changes that wait for the pending one: one for each member.
 pub const MAX_WAITING_CHANGES: usize = super::MAX_MEMBERS;
 
-/// A new leader queues read requests until it has committed its first entry. This is the maximum
-/// length of that queue. Further requests are dropped, and their callers repeat them.
-pub const MAX_EARLY_READS: usize = 1_000;
+/// The maximum number of read requests that wait at the leader for its next round of heartbeats.
+/// The leader drops further requests, and their callers repeat them.
+pub const MAX_WAITING_READS: usize = 1_000;
 
 /// The number of ticks after which a leader repeats a snapshot offer that was not confirmed. The
 /// value is twice the longest election timeout, and far more than a receiver needs to fetch a

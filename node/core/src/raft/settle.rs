@@ -25,7 +25,7 @@ impl Group {
     pub fn take(&mut self) -> Output {
         loop {
             self.settle();
-            self.release_early_reads();
+            self.confirm_reads();
             let proposed = self.propose_changes();
             if !proposed && !self.node.has_ready() {
                 break;
@@ -154,13 +154,25 @@ impl Group {
         }
     }
 
-    fn release_early_reads(&mut self) {
+    /// Starts one round of heartbeats that confirms all waiting reads. `raft-rs` would send a round
+    /// for each read, so the leader's messages would grow with the square of the group's size.
+    ///
+    /// Reads wait until the previous round has ended. They also wait until a new leader has
+    /// committed its first entry, because `raft-rs` would drop them.
+    fn confirm_reads(&mut self) {
+        let raft = &self.node.raft;
         if !self.is_leader() {
-            self.early_reads.clear();
-        } else if self.node.raft.commit_to_current_term() {
-            for read in mem::take(&mut self.early_reads) {
+            self.waiting_reads.clear();
+        } else if !self.waiting_reads.is_empty()
+            && raft.commit_to_current_term()
+            && raft.pending_read_count() == 0
+        {
+            for read in mem::take(&mut self.waiting_reads) {
                 self.step_inner(read);
             }
+            // The answers to a heartbeat confirm all reads that began before it.
+            self.node.raft.msgs.retain(|it| it.get_msg_type() != MessageType::MsgHeartbeat);
+            self.node.ping();
         }
     }
 
