@@ -12,7 +12,7 @@ use super::{
     session::{Answer, Read, Session},
     traces::Trace,
 };
-use futures::{StreamExt, stream::BoxStream};
+use futures::{StreamExt, future::OptionFuture, stream::BoxStream};
 use group0_core::cql::frame::{
     ErrorBody, Event, HEADER_LEN, Header, ReplyTo, Request, Response, VERSION, VERSIONS, flags,
     unsupported_version,
@@ -59,7 +59,7 @@ pub(super) async fn run<B: Backend>(
     let mut writer = pin!(write_all(write, queue, compression.clone()));
     let connection = Connection {
         frames: intake::frames(read, server.room.clone(), compression.clone()),
-        events: server.backend.events(),
+        events: None,
         session: Arc::new(Session::new(server.clone(), start.clone(), compression)),
         client,
         version: VERSION,
@@ -113,7 +113,9 @@ async fn try_write_all(
 
 struct Connection<B> {
     frames: BoxStream<'static, Result<Received, FrameError>>,
-    events: broadcast::Receiver<Event>,
+    /// `None` until the client registers for events, so that a schema change does not wake the
+    /// tasks of all connections.
+    events: Option<broadcast::Receiver<Event>>,
     session: Arc<Session<B>>,
     client: Listed,
     /// The version of the protocol that the client used last.
@@ -145,7 +147,9 @@ impl<B: Backend> Connection<B> {
                     None => return,
                     Some(received) => self.frame(received).await,
                 },
-                event = self.events.recv() => self.event(event).await,
+                Some(event) = OptionFuture::from(self.events.as_mut().map(|it| it.recv())) => {
+                    self.event(event).await
+                }
             };
             if matches!(next, Next::Stop) {
                 break;
@@ -170,8 +174,12 @@ impl<B: Backend> Connection<B> {
         self.version = header.version;
         match body.and_then(|body| Request::read(&header, &body)) {
             Ok(request) => {
-                if let Request::Startup(options) = &request {
-                    self.client.start(header.version, options);
+                match &request {
+                    Request::Startup(options) => self.client.start(header.version, options),
+                    Request::Register(_) if self.events.is_none() => {
+                        self.events = Some(self.server.backend.events());
+                    }
+                    _ => {}
                 }
                 self.start(&header, request, room);
                 Next::Go
