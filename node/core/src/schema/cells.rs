@@ -16,7 +16,7 @@ pub struct Cells(Arc<[u8]>);
 /// A cell whose value is not decoded.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct EncodedCell<'a> {
-    pub column: &'a str,
+    pub column: &'a [u8],
     pub at: Micros,
     /// False for a tombstone.
     pub has_value: bool,
@@ -25,45 +25,78 @@ pub(super) struct EncodedCell<'a> {
 }
 
 impl<'a> EncodedCell<'a> {
-    /// Splits off the first cell. Returns `None` if the bytes do not begin with a valid cell.
+    /// Splits off the first cell. Returns `None` if the bytes do not begin with a whole cell.
+    ///
+    /// Every lookup and every merge passes over the cells of a row with this function. It therefore
+    /// reads only the lengths of names and texts, and does not check that they are UTF-8.
     pub fn take(bytes: &'a [u8]) -> Option<(Self, &'a [u8])> {
-        let ((column, at, has_value), value) = postcard::take_from_bytes(bytes).ok()?;
-        let rest = if has_value { after_value(value)? } else { value };
+        let (column, rest) = split_bytes(bytes)?;
+        let (at, rest) = split_number(rest)?;
+        // postcard stores the sign of a number in its lowest bit.
+        let at = Micros((at >> 1).cast_signed() ^ -(at & 1).cast_signed());
+        let (has_value, rest) = match rest {
+            [0, rest @ ..] => (false, rest),
+            [1, value @ ..] => (true, after_value(value)?),
+            _ => return None,
+        };
         Some((Self { column, at, has_value, bytes: &bytes[..bytes.len() - rest.len()] }, rest))
     }
 
     pub fn decode(self) -> Option<Cell> {
-        postcard::from_bytes::<(&str, Cell)>(self.bytes).ok().map(|(_, cell)| cell)
+        postcard::from_bytes(split_bytes(self.bytes)?.1).ok()
+    }
+
+    /// The name of the column.
+    pub fn name(self) -> &'a str {
+        str::from_utf8(self.column).unwrap_or_default()
     }
 }
 
-/// The numbers of the variants of [`Value`] that are frequent in a schema and costly to decode.
+/// The numbers of the variants of [`Value`] that are frequent in a schema.
 const TEXT: u8 = 0;
+const INT: u8 = 1;
 const BLOB: u8 = 10;
+const SET: u8 = 12;
 const MAP: u8 = 13;
 
-/// Returns the bytes after an encoded [`Value`], or `None` if the value is invalid.
+/// Returns the bytes after an encoded [`Value`], or `None` if the value is incomplete.
 fn after_value(bytes: &[u8]) -> Option<&[u8]> {
-    let [MAP, rest @ ..] = bytes else { return after_element(bytes) };
-    let (pairs, rest) = postcard::take_from_bytes::<usize>(rest).ok()?;
-    (0..pairs).try_fold(rest, |rest, _| after_element(after_element(rest)?))
+    let [kind @ (SET | MAP), rest @ ..] = bytes else { return after_element(bytes) };
+    let (count, rest) = split_number(rest)?;
+    let elements = if *kind == MAP { count.checked_mul(2)? } else { count };
+    (0..elements).try_fold(rest, |rest, _| after_element(rest))
 }
 
 fn after_element(bytes: &[u8]) -> Option<&[u8]> {
-    fn after<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Option<&'a [u8]> {
-        postcard::take_from_bytes::<T>(bytes).ok().map(|(_, rest)| rest)
-    }
     match bytes {
-        [TEXT, rest @ ..] => after::<&str>(rest),
-        [BLOB, rest @ ..] => after::<&[u8]>(rest),
-        _ => after::<Value>(bytes),
+        [TEXT | BLOB, rest @ ..] => Some(split_bytes(rest)?.1),
+        [INT, rest @ ..] => Some(split_number(rest)?.1),
+        _ => postcard::take_from_bytes::<Value>(bytes).ok().map(|(_, rest)| rest),
     }
+}
+
+/// Splits off an unsigned number. postcard stores seven bits in each byte, the lowest bits first.
+fn split_number(bytes: &[u8]) -> Option<(u64, &[u8])> {
+    let mut number = 0;
+    for (index, byte) in bytes.iter().take(10).enumerate() {
+        number |= u64::from(byte & 0x7f) << (7 * index);
+        if byte & 0x80 == 0 {
+            return Some((number, &bytes[index + 1..]));
+        }
+    }
+    None
+}
+
+/// Splits off a text or a blob, which follows its length.
+fn split_bytes(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
+    let (length, rest) = split_number(bytes)?;
+    rest.split_at_checked(usize::try_from(length).ok()?)
 }
 
 impl Cells {
     /// Splits off the cells that [`Self::bytes`] has encoded. Returns `None` if they are invalid.
     pub(super) fn take(bytes: &[u8]) -> Option<(Self, &[u8])> {
-        let (count, rest) = postcard::take_from_bytes::<usize>(bytes).ok()?;
+        let (count, rest) = split_number(bytes)?;
         let rest = (0..count).try_fold(rest, |rest, _| Some(EncodedCell::take(rest)?.1))?;
         Some((Self(bytes[..bytes.len() - rest.len()].into()), rest))
     }
@@ -101,13 +134,13 @@ impl Cells {
         })
     }
 
-    pub(super) fn find(&self, column: &str) -> Option<EncodedCell<'_>> {
+    pub(super) fn find(&self, column: &[u8]) -> Option<EncodedCell<'_>> {
         self.encoded().find(|cell| cell.column == column)
     }
 
     /// The cell of a column.
     pub fn get(&self, column: &str) -> Option<Cell> {
-        self.find(column)?.decode()
+        self.find(column.as_bytes())?.decode()
     }
 
     /// Whether there is no cell.
@@ -127,7 +160,7 @@ impl Cells {
 
     /// The bytes after the number of cells.
     fn entries(&self) -> &[u8] {
-        postcard::take_from_bytes::<usize>(&self.0).map_or(&[], |(_, entries)| entries)
+        split_number(&self.0).map_or(&[], |(_, entries)| entries)
     }
 
     /// The decoded cells.
@@ -201,6 +234,19 @@ mod tests {
     }
 
     proptest! {
+        #[test]
+        fn an_encoded_cell_agrees_with_the_decoded_one(
+            column in ".{0,200}", at: i64, value in prop::option::of(any_value()),
+        ) {
+            let cell = Cell { at: Micros(at), value };
+            let bytes = encoded(&(&column, &cell, 7_u8));
+            let (taken, rest) = EncodedCell::take(&bytes).expect("a whole cell");
+            let expected = (column.as_str(), cell.at, cell.value.is_some(), &[7_u8][..]);
+            prop_assert_eq!((taken.name(), taken.at, taken.has_value, rest), expected);
+            prop_assert_eq!(taken.decode(), Some(cell));
+            prop_assert!(EncodedCell::take(&bytes[..bytes.len() - 2]).is_none());
+        }
+
         #[test]
         fn skipping_a_value_ends_where_decoding_it_ends(value in any_value()) {
             let bytes = encoded(&(&value, 7_u8));

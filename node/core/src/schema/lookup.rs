@@ -271,6 +271,13 @@ impl Schema {
         Some(Table { keyspace: keyspace.to_owned(), name: name.to_owned(), base, layout, columns })
     }
 
+    /// Like [`Table::is_counter`], but much faster than building the [`Table`] first.
+    pub(crate) fn is_counter_table(&self, keyspace: &str, table: &str) -> bool {
+        let counter = Some(Value::text(&CqlType::Counter.to_string()));
+        let above = RowKey::new(SchemaTable::Columns, [keyspace, table]);
+        self.rows().live_below(&above).any(|(_, cells)| value(cells, "type") == counter)
+    }
+
     fn columns(&self, keyspace: &str, table: &str) -> Vec<Column> {
         let rows = self.rows().live_below(&RowKey::new(SchemaTable::Columns, [keyspace, table]));
         let mut columns: Vec<_> = rows.map(|(key, cells)| column(key.part(2), cells)).collect();

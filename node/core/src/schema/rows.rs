@@ -15,7 +15,7 @@ use crate::{ids::Micros, value::Value};
 use imbl::OrdMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use sha2::{Digest, Sha256};
-use std::{cmp::Ordering, collections::BTreeSet, ops::Bound, sync::Arc};
+use std::{collections::BTreeSet, ops::Bound, sync::Arc};
 
 /// A table of `system_schema`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -166,16 +166,13 @@ impl Cell {
     pub const fn tombstone(at: Micros) -> Self {
         Self { at, value: None }
     }
+}
 
-    /// Whether this cell replaces `other`.
-    fn beats(&self, other: &Self) -> bool {
-        let by_value = match (&self.value, &other.value) {
-            (None, Some(_)) => Ordering::Greater,
-            (Some(_), None) => Ordering::Less,
-            (ours, theirs) => ours.cmp(theirs),
-        };
-        self.at.cmp(&other.at).then(by_value).is_gt()
-    }
+/// Whether `cell` replaces `other`. Decodes their values only if their timestamps are equal.
+fn beats(cell: EncodedCell<'_>, other: EncodedCell<'_>) -> bool {
+    let by_value = || cell.decode().map(|it| it.value).cmp(&other.decode().map(|it| it.value));
+    let tombstone_wins = other.has_value.cmp(&cell.has_value);
+    cell.at.cmp(&other.at).then(tombstone_wins).then_with(by_value).is_gt()
 }
 
 impl Rows {
@@ -318,9 +315,9 @@ impl Rows {
             return cells.clone();
         }
         Cells::join(cells.encoded().filter(|cell| {
-            let former = ours.and_then(|ours| ours.find(cell.column)?.decode());
+            let former = ours.and_then(|ours| ours.find(cell.column));
             covered.is_none_or(|since| cell.at > since)
-                && former.is_none_or(|former| cell.decode().is_some_and(|it| it.beats(&former)))
+                && former.is_none_or(|former| beats(*cell, former))
         }))
     }
 
@@ -416,7 +413,7 @@ impl Rows {
     pub fn oversized(&self, max_bytes: usize) -> Option<(&RowKey, &str)> {
         self.cells.iter().find_map(|(key, cells)| {
             let room = max_bytes.saturating_sub(encoded_size(key) + LENGTH_MAX);
-            cells.encoded().find(|cell| cell.bytes.len() > room).map(|cell| (key, cell.column))
+            cells.encoded().find(|cell| cell.bytes.len() > room).map(|cell| (key, cell.name()))
         })
     }
 

@@ -94,7 +94,7 @@ pub fn schema_table_rows(schema: &Schema, table: &str, part: &Part) -> Vec<Row> 
     let flags = definition.columns.iter().position(|column| column.name == "flags");
     rows.map(|(key, mut row)| {
         if let Some(Some(Value::Set(flags))) = flags.and_then(|flags| row.get_mut(flags))
-            && schema.table(key.part(0), key.part(1)).is_some_and(|table| table.is_counter())
+            && schema.is_counter_table(key.part(0), key.part(1))
         {
             // The schema does not store this flag.
             flags.push(Value::text("counter"));
