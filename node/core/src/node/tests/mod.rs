@@ -4,6 +4,7 @@
 //! one of its transactions is durable.
 
 mod addresses;
+mod applications;
 mod concurrent_changes;
 mod crashes;
 mod departure;

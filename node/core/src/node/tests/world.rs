@@ -63,6 +63,8 @@ pub struct Host {
 }
 
 pub struct World {
+    /// The keyspace that clients have chosen with `USE`.
+    pub keyspace: Option<String>,
     pub hosts: Vec<Host>,
     /// Schedules a second crash, as (host number, crash point). The crash point has the same form
     /// as `crash_in`, but its transaction count starts only when the first crash happens.
@@ -169,6 +171,7 @@ impl World {
         Self {
             hosts: (1..=hosts).map(Host::new).collect(),
             crash_next: None,
+            keyspace: None,
             now: Duration::ZERO,
             queue: BTreeMap::new(),
             sequence: 0,
@@ -458,13 +461,9 @@ impl World {
         let id = RequestId(self.sequence);
         self.askers.insert(id, Asker::Outside);
         let statement = cql::parse::parse(text).unwrap();
-        self.step(
-            host,
-            Input::Client {
-                id,
-                request: ClientRequest { statement, text: text.into(), keyspace: None },
-            },
-        );
+        let keyspace = self.keyspace.clone();
+        let request = ClientRequest { statement, text: text.into(), keyspace };
+        self.step(host, Input::Client { id, request });
         id
     }
 

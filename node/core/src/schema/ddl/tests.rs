@@ -3,7 +3,6 @@
 use super::*;
 use crate::cql::parse::parse;
 
-mod applications;
 mod refusals;
 
 /// A schema on which statements are executed, one microsecond apart.

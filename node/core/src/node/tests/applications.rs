@@ -1,14 +1,38 @@
 //! Tests with schemas of well-known applications. Each test uses the features that one application
 //! needs, but does not copy that application's schema.
 
-use super::World;
+use super::{agree, is_final, upgrade, upgraded, with_keyspace, world::World};
+use crate::schema::{RowKey, SchemaTable};
+use std::time::Duration;
 
-/// Executes the statements. Each must succeed and change the schema.
+/// Loads the statements into two clusters: one before its upgrade, and one after it. Both must end
+/// with the same schema elements.
 fn loads(statements: &[&str]) {
-    let mut world = World::with(&[]);
-    for statement in statements {
-        world.ok(statement);
+    let (mut before, mut after) = (with_keyspace(3), upgraded(3));
+    for world in [&mut before, &mut after] {
+        world.keyspace = Some("ks".into());
+        for (number, statement) in statements.iter().enumerate() {
+            let host = number % 3;
+            let version = world.node(host).schema_version();
+            world.execute(host, statement);
+            assert_ne!(world.node(host).schema_version(), version, "no effect: {statement}");
+        }
+        agree(world);
     }
+    let loaded = before.node(0).schema.rows().clone();
+    upgrade(&mut before);
+    assert!(before.run_until(Duration::from_secs(30), is_final));
+    agree(&mut before);
+    assert_eq!(before.node(0).schema.rows(), &loaded, "the upgrade has changed the schema");
+    assert_eq!(elements(&before), elements(&after));
+}
+
+/// The keys of all rows, without the table versions, which only group 0 writes.
+fn elements(world: &World) -> Vec<RowKey> {
+    let rows = world.node(0).schema.rows();
+    let tables = SchemaTable::ALL.into_iter().filter(|table| *table != SchemaTable::ScyllaTables);
+    let live = tables.flat_map(|table| rows.live_below(&RowKey::new(table, [])));
+    live.map(|(key, _)| key.clone()).collect()
 }
 
 #[test]
