@@ -111,8 +111,12 @@ impl Cluster {
 
 /// Returns the schema rows of these nodes. Fails unless all nodes have the same rows. No client may
 /// change the schema during this call.
+///
+/// After the upgrade, the deletions of whole rows may differ, because each node purges them at its
+/// own time.
 pub async fn same_schema(nodes: &[Node]) -> Vec<String> {
-    let version = nodes[0].status().await.expect("a node that serves answers").schema_version;
+    let first = nodes[0].status().await.expect("a node that serves answers");
+    let (version, is_final) = (first.schema_version, first.upgrade_state == FINAL);
     for node in nodes {
         node.until("to have the schema version of the first", |status| {
             status.schema_version == version
@@ -123,12 +127,18 @@ pub async fn same_schema(nodes: &[Node]) -> Vec<String> {
     for node in nodes {
         rows.push(node.schema().await.expect("a node that serves answers"));
     }
+    // A row with cells ends with a brace, and the deletion of a row ends with its timestamp.
+    let compared = |rows: &[String]| -> Vec<String> {
+        rows.iter().filter(|row| !is_final || row.ends_with('}')).cloned().collect()
+    };
+    let expected = compared(&rows[0]);
     for (node, other) in nodes.iter().zip(&rows) {
+        let other = compared(other);
         assert!(
-            *other == rows[0],
+            other == expected,
             "{} differs from the first node: {}",
             node.address(),
-            difference(&rows[0], other)
+            difference(&expected, &other)
         );
     }
     rows.remove(0)
