@@ -42,10 +42,11 @@ pub fn once(
 /// Runs an installation command. `what` names the installed software in errors. The error includes
 /// the command's standard output, because Maven reports failures there.
 pub fn run(command: &mut Command, what: &str) -> Result<(), String> {
-    let output = command.output().map_err(|error| format!("{what} cannot be had: {error}"))?;
+    let output =
+        command.output().map_err(|error| format!("{what} cannot be installed: {error}"))?;
     if output.status.success() {
         return Ok(());
     }
     let told = [output.stdout, output.stderr].concat();
-    Err(format!("{what} cannot be had: {}", String::from_utf8_lossy(&told).trim()))
+    Err(format!("{what} cannot be installed: {}", String::from_utf8_lossy(&told).trim()))
 }
