@@ -9,6 +9,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "operator.name" . }}-dashboard
+  namespace: {{ .Release.Namespace }}
   labels:
     {{- include "operator.labels" . | nindent 4 }}
     {{- with .Values.dashboard.labels }}

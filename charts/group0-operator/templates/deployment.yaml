@@ -2,6 +2,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ include "operator.name" . }}
+  namespace: {{ .Release.Namespace }}
   labels:
     {{- include "operator.labels" . | nindent 4 }}
 spec:
@@ -107,6 +108,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "operator.name" . }}-metrics
+  namespace: {{ .Release.Namespace }}
   labels:
     {{- include "operator.labels" . | nindent 4 }}
 spec:
