@@ -62,14 +62,14 @@ spec:
               Moves the schema of one cluster from gossip to Raft (group 0), once, and monitors that group
               afterwards.
 
-              The object names StatefulSets that somebody else manages. If the object is deleted, the operator
-              stops acting on this cluster and leaves it as it is.
+              A Group0Upgrade refers to existing StatefulSets, which you or another tool manage. If the
+              Group0Upgrade is deleted, the operator stops acting on this cluster and leaves it as it is.
             properties:
               approvedRunID:
                 description: |-
-                  The id of the run that a person allows to pass the point of no return, copied from
-                  status.runID. Needed with mode Supervised, and always for ScyllaDB clusters. The approval is
-                  valid for that run only.
+                  To allow an upgrade run to pass the point of no return, copy its id from status.runID into
+                  this field. This approval is needed in mode Supervised, and always for ScyllaDB clusters.
+                  The approval is valid for that run only.
                 maxLength: 64
                 minLength: 1
                 nullable: true
@@ -100,8 +100,9 @@ spec:
                 default: false
                 description: |-
                   Cancel the upgrade. Before the point of no return, the operator removes the setting
-                  consistent_cluster_management from all nodes by another rolling restart, so that a later run
-                  starts fresh. After the point of no return the upgrade continues, and status says so.
+                  consistent_cluster_management from all nodes by another rolling restart. A later run then
+                  starts fresh. After the point of no return, cancelling is impossible: the upgrade continues,
+                  and the status reports this.
                 type: boolean
               clusterRef:
                 description: "The cluster: its StatefulSets and how to reach its nodes."
@@ -115,9 +116,9 @@ spec:
                   container:
                     default: node
                     description: |-
-                      The container in which the node runs. For the upgrade the operator sets the environment
-                      variables GROUP0_CONSISTENT_CLUSTER_MANAGEMENT and
-                      GROUP0_CONSISTENT_CLUSTER_MANAGEMENT_HOLD in it.
+                      The container in which the node runs. For the upgrade, the operator sets two environment
+                      variables in this container: GROUP0_CONSISTENT_CLUSTER_MANAGEMENT and
+                      GROUP0_CONSISTENT_CLUSTER_MANAGEMENT_HOLD.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -149,8 +150,8 @@ spec:
                         type: integer
                       credentialsSecretRef:
                         description: |-
-                          A Secret with username and password of a role that may read the keyspace system. Absent
-                          means that the nodes need no login.
+                          A Secret with the username and password of a CQL role that may read the `system` keyspace.
+                          Leave it out if the nodes need no login.
                         maxLength: 253
                         minLength: 1
                         nullable: true
@@ -174,9 +175,9 @@ spec:
                       rule: self.all(a, self.exists_one(b, a == b))
                   tlsSecretRef:
                     description: |-
-                      A Secret with the client certificate for the Admin service (tls.crt, tls.key, ca.crt).
-                      Absent means no TLS. For ScyllaDB clusters the certificate is for CQL, and ca.crt alone is
-                      enough if the nodes ask for no client certificate.
+                      A Secret with the client certificate for the Admin service (tls.crt, tls.key, ca.crt). If
+                      absent, the operator connects without TLS. For ScyllaDB clusters, the certificate is used
+                      for CQL. If the ScyllaDB nodes require no client certificate, ca.crt alone is enough.
                     maxLength: 253
                     minLength: 1
                     nullable: true
@@ -226,8 +227,9 @@ spec:
               dryRun:
                 default: false
                 description: |-
-                  Only show what the operator would do, and change nothing in the cluster. status.plan lists
-                  the steps to come and, before the first restart, the result of each safety check.
+                  Only show what the operator would do, and change nothing in the cluster. The field
+                  status.plan lists the remaining steps. Before the first restart, it also lists the result of
+                  each safety check.
                 type: boolean
               mode:
                 default: Automatic
@@ -281,9 +283,9 @@ spec:
                   bakeSeconds:
                     default: 0
                     description: |-
-                      Seconds for which the cluster must have been healthy without a break before the next
-                      restart, and before the point of no return. Healthy means that all nodes see each other up
-                      and have exchanged their schemas.
+                      How long the cluster must stay continuously healthy, in seconds. The operator waits for this
+                      period before it restarts the next node, and before the point of no return. Healthy means
+                      that all nodes see each other as up and have exchanged their schemas.
                     maximum: 86400.0
                     minimum: 0.0
                     type: integer
@@ -346,9 +348,9 @@ spec:
                   deadAfter:
                     default: 300s
                     description: |-
-                      How long a host must be unresponsive before it can count as permanently lost. It then counts
-                      as lost if its volume is gone with its pod, if its Kubernetes node is out of service, or if
-                      a person has declared the loss in confirmDead.
+                      How long a host must be unresponsive before it can count as permanently lost. Even after
+                      this time, the operator needs evidence: either the host's volume and pod are both gone, or
+                      its Kubernetes node is out of service. A person can also declare the loss in confirmDead.
                     maxLength: 32
                     pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                     type: string
@@ -358,8 +360,9 @@ spec:
                   mode:
                     default: Approve
                     description: |-
-                      Disabled: only report the loss. Approve: prepare a plan and wait for approval. Automatic:
-                      carry the plan out once every loss is proven.
+                      What the operator does when nodes are permanently lost. Disabled: only report the loss.
+                      Approve: prepare a recovery plan and wait for approval. Automatic: carry out the plan as
+                      soon as the loss of each node is proven.
                     enum:
                     - Disabled
                     - Approve
@@ -368,16 +371,16 @@ spec:
                   replaceLostNodes:
                     default: true
                     description: |-
-                      After a recovery, delete the volume claims and the pod of each removed host, so that its
-                      StatefulSet starts a new member in its place. With mode Automatic, also do this after a lost
-                      host was removed without a recovery.
+                      After a recovery, delete the volume claims and the pod of each removed host. The StatefulSet
+                      then starts a new member in place of that host. In mode Automatic, this also applies to a
+                      lost host that was removed without a recovery.
                     type: boolean
                 type: object
               window:
                 description: |-
                   The maintenance window in which the operator may restart nodes and pass the point of no
-                  return. Absent means at any time. A recovery does not wait for the window, nor does the
-                  restart of a pod that cannot run.
+                  return. If absent, it may do so at any time. Two things do not wait for the window: a
+                  recovery, and the restart of a pod that cannot run.
                 nullable: true
                 properties:
                   days:
@@ -529,8 +532,9 @@ spec:
               epoch:
                 default: 0
                 description: |-
-                  The epoch that the acting operator has claimed on the nodes. Nodes refuse orders of an
-                  operator with an older epoch.
+                  The epoch that the acting operator has claimed on the nodes. The epoch grows whenever
+                  another operator process takes over. Nodes refuse requests from an operator with an older
+                  epoch.
                 format: int64
                 type: integer
               eta:
@@ -543,8 +547,8 @@ spec:
               gateHeldSince:
                 description: |-
                   The time since which the cluster has been continuously healthy. The operator checks this
-                  between two restarts. Healthy means that all nodes see each other up and have exchanged
-                  their schemas.
+                  time before it restarts the next node. Healthy means that all nodes see each other as up and
+                  have exchanged their schemas.
                 format: date-time
                 nullable: true
                 type: string
@@ -619,7 +623,7 @@ spec:
                       type: string
                     schemaChangesOffMillis:
                       description: |-
-                        The duration of the outage of schema changes that a recovery ended, in milliseconds, as
+                        How long schema changes were unavailable until a recovery restored them, in milliseconds, as
                         observed by the operator.
                       format: int64
                       nullable: true
@@ -707,8 +711,8 @@ spec:
                 type: object
               lastProgressAt:
                 description: |-
-                  When the run last made progress. The start and the end of an intended wait, such as a pause,
-                  count as progress.
+                  When the run last made progress. Starting or ending an intended wait, such as a pause,
+                  counts as progress.
                 format: date-time
                 nullable: true
                 type: string
@@ -804,8 +808,8 @@ spec:
                       type: string
                     podVersion:
                       description: |-
-                        Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The newest
-                        version of the pod that the operator has observed. It ignores older versions.
+                        Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The pod's
+                        newest resource version that the operator has observed. The operator ignores older versions.
                       minimum: 0.0
                       type: integer
                     raft:
@@ -844,15 +848,16 @@ spec:
                       type: string
                     statusSeq:
                       description: |-
-                        Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The number
-                        of the newest status that the operator has received from the node. It ignores older ones.
+                        Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The sequence
+                        number of the newest status that the operator has received from the node. The operator
+                        ignores older statuses.
                       minimum: 0.0
                       type: integer
                     step:
                       description: |-
-                        The step of the upgrade that the node has reached, or its state, such as starting or down.
-                        In state held, the node waits until the operator allows it to begin the upgrade. In state
-                        final, it has completed the upgrade.
+                        The upgrade step that the node has reached, or the node's state, such as "starting" or
+                        "down". The value "held" means that the node waits for the operator's permission to begin
+                        the upgrade. The value "final" means that it has completed the upgrade.
                       maxLength: 128
                       type: string
                     upgradeState:
@@ -902,8 +907,8 @@ spec:
                 type: string
               plan:
                 description: |-
-                  The steps to come, in order, one per line. Before the first restart the list begins with the
-                  result of each safety check.
+                  The remaining steps of the upgrade, in order, one per line. Before the first restart the
+                  list begins with the result of each safety check.
                 items:
                   maxLength: 256
                   type: string
@@ -1120,8 +1125,9 @@ spec:
                 type: string
               sets:
                 description: |-
-                  Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The newest
-                  version of each StatefulSet that the operator has observed. It ignores older versions.
+                  Deprecated: only release 0.1.0 writes this field, later releases use `journal`. For each
+                  StatefulSet, the newest resource version that the operator has observed. The operator
+                  ignores older versions.
                 items:
                   description: The newest known version of a StatefulSet.
                   properties:
@@ -1158,8 +1164,8 @@ spec:
                     gone:
                       default: ""
                       description: |-
-                        The proof that the host will not come back: Machine (its Kubernetes node is out of
-                        service) or Volume (its volume is gone with its pod). Empty without proof.
+                        The proof that the host will not come back: Machine (its Kubernetes node is out of service)
+                        or Volume (its volume and pod are both gone). Empty if there is no proof.
                       maxLength: 16
                       type: string
                     goneAt:
@@ -1224,15 +1230,15 @@ spec:
                 type: string
               synchronizeWindowMillis:
                 description: |-
-                  How long schema changes were refused, in milliseconds: from the moment when the first node
-                  was in state synchronize until the last node had completed the upgrade.
+                  How long schema changes were refused, in milliseconds. Measured from when the first node
+                  entered the state synchronize until the last node completed the upgrade.
                 format: int64
                 nullable: true
                 type: integer
               taken:
                 description: |-
-                  The last restart of a node by the operator. Absent once the operator has observed its
-                  effect. No other node is restarted before that.
+                  The most recent node restart that the operator requested. The operator clears this field
+                  when it observes the restart, and restarts no other node until then.
                 nullable: true
                 properties:
                   at:
@@ -1270,8 +1276,8 @@ spec:
                 type: object
               templateHash:
                 description: |-
-                  The hashes of the pod templates of all StatefulSets when the rolling restart began. The
-                  hashes do not include the variables that the operator itself sets.
+                  The hash of each StatefulSet's pod template, taken when the rolling restart began. The
+                  hashes do not include the environment variables that the operator itself sets.
                 maxLength: 1100
                 nullable: true
                 type: string
