@@ -111,7 +111,7 @@ mod tests {
         for (text, key) in [
             ("authenticator: PasswordAuthenticator", "authenticator is PasswordAuthenticator"),
             ("authorizer: com.x.CassandraAuthorizer", "authorizer is com.x.CassandraAuthorizer"),
-            ("replace_address_first_boot: 10.0.0.7", "Set replace_node_first_boot to that id"),
+            ("replace_address_first_boot: 10.0.0.7", "set replace_node_first_boot to that id"),
         ] {
             let config = read(text);
             let error = check_protection(&config, &Image::new()).expect_err(text).to_string();

@@ -224,7 +224,7 @@ async fn the_plugin_moves_a_scylladb_cluster() {
     // Nothing forwards ports in this test, so the check reaches no node, and must say so.
     let said = person.group0("check");
     assert!(said.code == 2 && said.out.contains("db-2  unknown: port 9042"), "{said:?}");
-    assert!(person.does("approve --yes").contains("no application may change the schema"));
+    assert!(person.does("approve --yes").contains("do not let applications change the schema"));
     scene.until("to have moved", |status| status.progress == "3/3").await;
     person.does("status");
     operator.terminate().await;

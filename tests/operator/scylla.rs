@@ -22,7 +22,7 @@ async fn its_topology_moves_after_approval_and_no_pod_is_touched() {
     scene.replace_nodes(false).await.unwrap();
     let waiting =
         scene.until("to wait for approval", |status| status.blocked_by == "AwaitingApproval").await;
-    assert!(waiting.message.contains("no repair may run"), "{}", waiting.message);
+    assert!(waiting.message.contains("or run a repair"), "{}", waiting.message);
     assert_eq!(waiting.progress, "0/3");
     let is_possible =
         |condition: &Condition| condition.type_ == "RecoveryPossible" && condition.status == "True";
