@@ -97,7 +97,7 @@ fn losses(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
     let declare = |host: &UnresponsiveHostStatus| {
         let is_known = !host.pod_name.is_empty();
         let name = if is_known { &host.pod_name } else { &host.host_id };
-        let text = format!("start {name} again, or declare it lost if it can never return");
+        let text = format!("start {name} again with its data, or declare it lost if that is gone");
         let command = command(object, &format!("confirm-dead {name}"));
         offer(&text, format!("{command} --reason \"…\""))
     };
