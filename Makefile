@@ -31,7 +31,8 @@ demo-recovery: build ## five nodes lose one in the middle of the upgrade, then a
 
 .PHONY: bench
 bench: PROFILE = release
-bench: build ## how fast schema changes and reads are, beside etcd on the same disk; ONLY='floor one many tables', TABLES='300 3000', SECONDS=5, DIR=…
+bench: ## how fast schema changes and reads are, beside etcd on the same disk; ONLY='floor one many tables cycles', TABLES='300 3000', SECONDS=5, DIR=…
+	$(CARGO) build --profile $(PROFILE) --workspace --bins --example bench
 	$(or $(CARGO_TARGET_DIR),target)/$(PROFILE:dev=debug)/examples/bench $(if $(ONLY),--only $(ONLY)) \
 	$(if $(TABLES),--tables $(TABLES)) $(if $(SECONDS),--seconds $(SECONDS)) $(if $(DIR),--dir '$(DIR)')
 
@@ -127,6 +128,13 @@ images: build ## both images as archives, as the Dockerfile makes them, without 
 	@mkdir -p $(IMAGES)
 	@for program in group0-node group0-operator; do \
 	images/archive $(or $(CARGO_TARGET_DIR),target)/$(PROFILE:dev=debug)/$$program $$program:$(VERSION) $(IMAGES)/$$program.tar; done
+
+PACKAGES = $(abspath $(or $(CARGO_TARGET_DIR),target)/packages)
+.PHONY: package package-test
+package: ## write the files of a release: static programs, images, charts, manifest, checksums; ARCH='amd64 arm64' chooses
+	packaging/build '$(PACKAGES)' $(ARCH)
+package-test: package ## install from these files alone, and follow the tour of the manual in kind
+	tests/package/run '$(PACKAGES)'
 
 .PHONY: kind kind-down
 kind: images ## a Kubernetes cluster of three workers with both images loaded, with or without Docker; says how to reach it
