@@ -345,7 +345,7 @@ impl NodeProcess {
             out.end = Some(End::Crash(format!("before {} is durable", point.name())));
         } else if fails {
             out.event("commit failed");
-            self.half_commit(moment, persist, changes, out);
+            self.half_commit(moment, &persist, changes, out);
             self.fail(moment, out);
         } else {
             self.commit(moment, persist, changes, out);
@@ -432,7 +432,7 @@ impl NodeProcess {
     fn half_commit(
         &mut self,
         moment: Moment<'_>,
-        persist: Persist,
+        persist: &Persist,
         changes: Vec<Change>,
         out: &mut Outbox,
     ) {
@@ -440,7 +440,7 @@ impl NodeProcess {
             out.event("writes lost and torn");
         }
         self.record(moment, persist.clone(), changes);
-        self.crash_store(Some(&persist), out);
+        self.crash_store(Some(persist), out);
     }
 
     fn crash_store(&mut self, during: Option<&Persist>, out: &mut Outbox) {
@@ -612,7 +612,7 @@ impl Process for NodeProcess {
             && !effects.persist.writes.is_empty()
         {
             let before = out.notes.len();
-            self.half_commit(moment, effects.persist, changes, out);
+            self.half_commit(moment, &effects.persist, changes, out);
             let durable = out.notes[before..].iter().any(|note| matches!(note, Note::Turn(_)));
             out.event(if durable {
                 "crash during a commit, durable"

@@ -136,6 +136,7 @@ impl<B: Backend> Connection<B> {
     async fn run(mut self, start: &Start, shutdown: CancellationToken) {
         let mut greeting = pin!(time::sleep(GREETING_MAX));
         loop {
+            let event = OptionFuture::from(self.events.as_mut().map(broadcast::Receiver::recv));
             let next = tokio::select! {
                 () = shutdown.cancelled() => break,
                 () = &mut greeting, if !start.is_done() => break,
@@ -147,9 +148,7 @@ impl<B: Backend> Connection<B> {
                     None => return,
                     Some(received) => self.frame(received).await,
                 },
-                Some(event) = OptionFuture::from(self.events.as_mut().map(|it| it.recv())) => {
-                    self.event(event).await
-                }
+                Some(event) = event => self.event(event).await,
             };
             if matches!(next, Next::Stop) {
                 break;

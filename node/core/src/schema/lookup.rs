@@ -273,7 +273,7 @@ impl Schema {
 
     /// Like [`Table::is_counter`], but much faster than building the [`Table`] first.
     pub(crate) fn is_counter_table(&self, keyspace: &str, table: &str) -> bool {
-        let counter = Some(Value::text(&CqlType::Counter.to_string()));
+        let counter = Some(Value::text(CqlType::Counter.to_string()));
         let above = RowKey::new(SchemaTable::Columns, [keyspace, table]);
         self.rows().live_below(&above).any(|(_, cells)| value(cells, "type") == counter)
     }
