@@ -3,7 +3,7 @@
 
 use super::change::{self, Request, command, decide};
 use crate::{
-    crd::{Group0Upgrade, UnresponsiveHostStatus},
+    crd::{Group0Upgrade, Group0UpgradeStatus, NodeStatus, UnresponsiveHostStatus},
     plan::{Blocker, Ends},
 };
 use k8s_openapi::jiff::Timestamp;
@@ -52,6 +52,7 @@ pub fn of(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
             wait(ends)
         });
     }
+    advice.extend(mistaken_declarations(object, &status));
     let topic = status.stall.as_ref().map_or(reason, |stall| &stall.class);
     if !topic.is_empty() {
         advice.push(offer("see the manual", format!("kubectl group0 explain {topic}")));
@@ -97,11 +98,41 @@ fn losses(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
     let declare = |host: &UnresponsiveHostStatus| {
         let is_known = !host.pod_name.is_empty();
         let name = if is_known { &host.pod_name } else { &host.host_id };
-        let text = format!("start {name} again with its data, or declare it lost if that is gone");
+        let is_successor = |node: &NodeStatus| {
+            node.pod_name == host.pod_name
+                && node.host_id.as_ref().is_some_and(|id| *id != host.host_id)
+        };
+        let text = if object.status.iter().flat_map(|status| &status.nodes).any(is_successor) {
+            format!(
+                "a new, empty node runs in {name}. If the data of the former node is gone, \
+                 declare that node lost"
+            )
+        } else {
+            format!("start {name} again, or declare it lost if it can never return")
+        };
         let command = command(object, &format!("confirm-dead {name}"));
         offer(&text, format!("{command} --reason \"…\""))
     };
     lost.map(declare).collect()
+}
+
+/// Suggests `confirm-alive` for hosts that are declared lost but answer. The declaration would
+/// turn their next outage into a permanent loss.
+fn mistaken_declarations(object: &Group0Upgrade, status: &Group0UpgradeStatus) -> Vec<Advice> {
+    // The status of a ScyllaDB cluster does not list its unresponsive hosts.
+    if object.spec.cluster_ref.moves_on_request() {
+        return Vec::new();
+    }
+    let is_mistaken = |id: &String| {
+        object.spec.recovery.confirm_dead.iter().any(|dead| dead.host_id == *id)
+            && status.silent.iter().all(|lost| lost.host_id != *id)
+    };
+    let nodes = status.nodes.iter().filter(|node| node.host_id.as_ref().is_some_and(is_mistaken));
+    let withdraw = |NodeStatus { pod_name, .. }: &NodeStatus| {
+        let text = format!("{pod_name} is declared lost, but answers. Withdraw the declaration");
+        offer(&text, command(object, &format!("confirm-alive {pod_name}")))
+    };
+    nodes.map(withdraw).collect()
 }
 
 fn offer(text: &str, command: String) -> Advice {

@@ -61,9 +61,11 @@ pub enum PluginCommand {
     Retry(ChangeArguments),
     /// Declare that a host is permanently lost. It can then never return.
     ConfirmDead(ConfirmDeadArguments),
+    /// Withdraw the declaration that a host is permanently lost.
+    ConfirmAlive(ConfirmAliveArguments),
     /// Let a run continue for some time although a guard refuses.
     Override(OverrideArguments),
-    /// Check whether a cluster is ready: every guard, or for ScyllaDB the next release.
+    /// Check whether a cluster is ready: for its upgrade, or for ScyllaDB its next release.
     Check(CheckTarget),
     /// Explain a reason, a guard or a class of stalls with the pages of the manual.
     Explain(ExplainArguments),
@@ -144,6 +146,16 @@ pub struct ConfirmDeadArguments {
     /// Why the host will never come back.
     #[arg(long, value_name = "TEXT", value_parser = reason)]
     pub reason: String,
+}
+
+/// Arguments of `confirm-alive`.
+#[derive(Args, Debug)]
+pub struct ConfirmAliveArguments {
+    /// The host id, or the name of the pod in which the host runs or ran.
+    pub host: String,
+    /// The upgrade, and whether to change it.
+    #[command(flatten)]
+    pub change: ChangeArguments,
 }
 
 /// Arguments of `override`.

@@ -88,6 +88,7 @@ pub fn of_guards(object: &Group0Upgrade, now: Timestamp, width: usize) -> (u8, S
         _ if status.observed_generation < 1 => {
             (2, "no operator has reconciled this upgrade yet, so readiness is unknown")
         }
+        _ if change::lacks_quorum(&status) => (1, "group 0 has no quorum, so schema changes fail"),
         Phase::Complete => (0, "the upgrade is complete, so no guard is checked any more"),
         _ if is_refused => (1, "a guard refuses"),
         Phase::Preflight => (1, "not every guard has passed yet"),
@@ -109,7 +110,7 @@ pub fn of_guards(object: &Group0Upgrade, now: Timestamp, width: usize) -> (u8, S
     }
     for advice in advice::of(object, now).into_iter().filter(|_| code > 0) {
         let command = advice.command.map_or_else(String::new, |command| format!(":\n  {command}"));
-        let _ = writeln!(text, "\n{}{command}", advice.text);
+        let _ = writeln!(text, "\nto do: {}{command}", advice.text);
     }
     if code == 2 {
         let _ = writeln!(text, "\nto see more:\n  {}", command(object, "status"));

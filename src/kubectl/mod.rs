@@ -19,7 +19,9 @@ pub mod view;
 pub mod write;
 
 use crate::{error::Error, manual, terminal};
-use args::{ConfirmDeadArguments, OverrideArguments, Plugin, PluginCommand, Target};
+use args::{
+    ConfirmAliveArguments, ConfirmDeadArguments, OverrideArguments, Plugin, PluginCommand, Target,
+};
 use change::Request;
 use clap::{CommandFactory as _, FromArgMatches as _};
 use k8s_openapi::jiff::Timestamp;
@@ -94,6 +96,9 @@ pub async fn run(plugin: &Plugin) -> Result<u8, Error> {
         PluginCommand::ConfirmDead(ConfirmDeadArguments { host, change, reason }) => {
             let request = Request::ConfirmDead { host: host.clone(), reason: reason.clone() };
             (change, request, Consent::default())
+        }
+        PluginCommand::ConfirmAlive(ConfirmAliveArguments { host, change }) => {
+            (change, Request::ConfirmAlive { host: host.clone() }, Consent::default())
         }
         PluginCommand::Override(OverrideArguments { guard, change, valid_for, reason }) => {
             let until = Timestamp::now().checked_add(*valid_for);

@@ -2,6 +2,7 @@
 
 use super::{
     advice::{self, Advice},
+    change::declarations,
     view::{Progress, View},
 };
 use crate::{
@@ -36,7 +37,11 @@ impl Look {
 
 /// One upgrade on one screen.
 pub fn text(view: &View, now: Timestamp, look: Look) -> String {
-    let phase = look.colours.paint(style(view.phase), &view.phase.to_string());
+    let phase = if view.lacks_quorum {
+        look.colours.paint(Style::Bad, &format!("{}, NO QUORUM", view.phase))
+    } else {
+        look.colours.paint(style(view.phase), &view.phase.to_string())
+    };
     let title = look.colours.paint(Style::Strong, &format!("{}/{}", view.namespace, view.name));
     let since = view.since.map_or_else(String::new, |since| {
         format!(", unchanged for {} (since {since:.0})", span(since, now))
@@ -45,6 +50,10 @@ pub fn text(view: &View, now: Timestamp, look: Look) -> String {
     text += &field("cluster", &cluster(view), look);
     if let Some(progress) = &view.progress {
         text += &field("progress", &format!("{}{}", bar(progress), estimate(view, now)), look);
+    }
+    if view.lacks_quorum {
+        let quorum = "most voters of group 0 do not answer, so schema changes fail";
+        text += &field("quorum", quorum, look);
     }
     text += "\n";
     if !view.doing.is_empty() {
@@ -83,7 +92,12 @@ pub fn plan(object: &Group0Upgrade, now: Timestamp, look: Look) -> String {
     let place = format!("{}/{}", object.namespace().unwrap_or_default(), object.name_any());
     let mut text = title(format!("{place}, run {}", status.run_id));
     text += &if status.plan.is_empty() {
-        wrapped(&format!("no steps to come in phase {}", status.phase), "", "", look.width)
+        wrapped(
+            &format!("the run has no steps to come in phase {}", status.phase),
+            "",
+            "",
+            look.width,
+        )
     } else {
         items(&status.plan)
     };
@@ -93,6 +107,7 @@ pub fn plan(object: &Group0Upgrade, now: Timestamp, look: Look) -> String {
         if !recovery.plan_hash.is_empty() {
             let _ = writeln!(text, "hash {}", recovery.plan_hash);
         }
+        text += &items(&declarations(object).collect::<Vec<_>>());
         text += &items(&recovery.plan);
         if !recovery.blocked_by.is_empty() {
             let _ = write!(text, "\nit is refused:\n{}", items(&recovery.blocked_by));

@@ -1,7 +1,10 @@
 //! Summarizes an upgrade for a person: the present action, the state of each node, the reason for a
 //! wait, and advice. [`super::screen`] shows it as text, and programs read it as JSON or YAML.
 
-use super::advice::{self, Advice};
+use super::{
+    advice::{self, Advice},
+    change::lacks_quorum,
+};
 use crate::{
     crd::{Dialect, Group0Upgrade, Group0UpgradeStatus, NodeStatus, Phase},
     status::waiting_for,
@@ -30,6 +33,8 @@ pub struct View {
     pub progress: Option<Progress>,
     /// When the rolling restart should be over, if that can be estimated.
     pub eta: Option<Timestamp>,
+    /// Whether a majority of the voters of group 0 does not answer.
+    pub lacks_quorum: bool,
     /// The present action. Empty while the upgrade only waits.
     pub doing: String,
     /// The first reason why the upgrade waits.
@@ -111,6 +116,7 @@ impl View {
             since: since(&status),
             progress: progress(&status, cluster.dialect),
             eta: status.eta.as_ref().map(|eta| eta.0).filter(|eta| *eta > now),
+            lacks_quorum: lacks_quorum(&status),
             doing: if is_only_waiting { String::new() } else { status.step.clone() },
             waits_for,
             stall: status.stall.as_ref().map(|stall| stall.class.clone()),

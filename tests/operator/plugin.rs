@@ -189,12 +189,17 @@ async fn a_person_recovers_a_lost_majority_with_the_plugin() {
     scene.until("unresponsive", is_late).await;
     let text = person.does("status");
     assert!(text.contains("kubectl group0 confirm-dead db-1 -n"), "{text}");
+    assert!(text.contains("NO QUORUM"), "{text}");
+    person.does("confirm-dead db-1 --reason mistaken");
+    person.does("confirm-alive db-1");
     for pod in ["db-1", "db-2"] {
         person.does(&format!("confirm-dead {pod} --reason burnt"));
     }
     scene.until("planned", |status| is_true(status, "AwaitingApproval")).await;
     assert!(person.does("status").contains("kubectl group0 approve -n"));
-    assert!(person.does("approve --yes").contains("permanently removed"));
+    let plan = person.does("approve --yes");
+    assert!(plan.contains("permanently removed") && plan.contains("(burnt)"), "{plan}");
+    assert!(!plan.contains("mistaken"), "{plan}");
     let is_over =
         |status: &Group0UpgradeStatus| status.history.iter().any(|run| run.result == "Recovered");
     let status = scene.until("recovered", is_over).await;

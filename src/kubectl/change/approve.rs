@@ -1,6 +1,6 @@
 //! Approves the run before its point of no return, or the plan of a recovery.
 
-use super::{Change, Refusal, Upgrade, command};
+use super::{Change, Refusal, Upgrade, command, declarations, lacks_quorum};
 use crate::crd::RecoveryStatus;
 use serde_json::json;
 
@@ -47,7 +47,7 @@ fn plan(upgrade: &Upgrade<'_>, recovery: &RecoveryStatus) -> Result<Change, Refu
     Ok(Change {
         subject: hash.clone(),
         summary: format!("approve the recovery plan with the hash {hash}"),
-        shown: recovery.plan.clone(),
+        shown: declarations(upgrade.object).chain(recovery.plan.iter().cloned()).collect(),
         follows: is_database
             .then_some(first)
             .into_iter()
@@ -92,7 +92,9 @@ fn already(upgrade: &Upgrade<'_>, what: &str) -> Refusal {
 
 fn not_awaited(upgrade: &Upgrade<'_>) -> Refusal {
     let is_approved = upgrade.object.spec.approved_run_id.as_ref() == Some(&upgrade.status.run_id);
-    if is_approved && !upgrade.status.run_id.is_empty() && upgrade.status.recovery.is_none() {
+    // Without a quorum, the person probably means a recovery that is not planned yet.
+    let means_run = upgrade.status.recovery.is_none() && !lacks_quorum(&upgrade.status);
+    if is_approved && !upgrade.status.run_id.is_empty() && means_run {
         return already(upgrade, "the run");
     }
     Refusal::NotNow(format!(

@@ -1,7 +1,7 @@
-//! Declares that a host is permanently lost.
+//! Declares that a host is permanently lost, or withdraws that declaration.
 
 use super::{Change, Refusal, Upgrade, command};
-use crate::crd::{ConfirmedDead, UnresponsiveHostStatus};
+use crate::crd::{ConfirmedDead, Group0Upgrade, NodeStatus, Phase, UnresponsiveHostStatus};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde_json::json;
 use std::time::Duration;
@@ -41,6 +41,13 @@ pub(super) fn confirm_dead(
     let declared: Vec<_> = spec.confirm_dead.iter().cloned().chain([declared]).collect();
     let after = SignedDuration::try_from(Duration::from(spec.dead_after)).unwrap_or_default();
     let counts_at = since.saturating_add(after).unwrap_or(Timestamp::MAX);
+    if counts_at > now && is_restarting(upgrade, &lost.pod_name) {
+        return Err(Refusal::NotNow(format!(
+            "the operator is restarting {}, so its host is probably not lost. If the host has not \
+             returned at {counts_at:.0}, repeat the command",
+            lost.pod_name
+        )));
+    }
     let counts = if counts_at <= now {
         "It counts as permanently lost now.".to_owned()
     } else {
@@ -65,6 +72,46 @@ pub(super) fn confirm_dead(
         patches: vec![json!({"recovery": {"confirmDead": declared}})],
         asks: false,
     })
+}
+
+/// Removes the host from `recovery.confirmDead`.
+pub(super) fn confirm_alive(upgrade: &Upgrade<'_>, host: &str) -> Result<Change, Refusal> {
+    let status = &upgrade.status;
+    let in_pod = status.nodes.iter().filter(|node| node.pod_name == host);
+    let lost_in_pod = status.silent.iter().filter(|lost| lost.pod_name == host);
+    let meant: Vec<_> = in_pod
+        .filter_map(|node| node.host_id.clone())
+        .chain(lost_in_pod.map(|lost| lost.host_id.clone()))
+        .chain([host.to_lowercase()])
+        .collect();
+    let declared = upgrade.object.spec.recovery.confirm_dead.iter();
+    let (withdrawn, kept): (Vec<_>, Vec<_>) = declared.partition(|it| meant.contains(&it.host_id));
+    let Some(ConfirmedDead { host_id, .. }) = withdrawn.first() else {
+        return Err(Refusal::Already(format!("{host} is not declared lost")));
+    };
+    Ok(Change {
+        subject: host_id.clone(),
+        summary: format!("withdraw the declaration that {host} is permanently lost"),
+        shown: Vec::new(),
+        follows: vec!["A host that a recovery has already removed still cannot return.".into()],
+        patches: vec![json!({"recovery": {"confirmDead": kept}})],
+        asks: false,
+    })
+}
+
+/// The hosts that people have declared lost, each with the reason, as lines of a plan.
+pub fn declarations(object: &Group0Upgrade) -> impl Iterator<Item = String> {
+    let declared = object.spec.recovery.confirm_dead.iter();
+    declared.map(|dead| format!("declared lost by a person: {} ({})", dead.host_id, dead.reason))
+}
+
+/// Whether the pod is in a restart of the rolling restart.
+fn is_restarting(upgrade: &Upgrade<'_>, pod: &str) -> bool {
+    let restarts = |node: &NodeStatus| {
+        node.pod_name == pod && matches!(node.step.as_str(), "restarting" | "starting")
+    };
+    matches!(upgrade.phase, Phase::Rolling | Phase::Cancelling)
+        && upgrade.status.nodes.iter().any(restarts)
 }
 
 /// The unresponsive host with this id, or the one that was lost with this pod.

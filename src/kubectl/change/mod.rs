@@ -15,6 +15,8 @@ use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 use serde_json::Value;
 
+pub use loss::declarations;
+
 /// The command of a person.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Request {
@@ -34,6 +36,11 @@ pub enum Request {
         host: String,
         /// Why the host will not come back.
         reason: String,
+    },
+    /// Withdraw the declaration that a host is permanently lost.
+    ConfirmAlive {
+        /// The host id, or the pod in which the host runs or ran.
+        host: String,
     },
     /// Override a guard.
     Override {
@@ -104,6 +111,7 @@ pub fn decide(
         Request::Cancel => run::cancel(&upgrade),
         Request::Retry => run::retry(&upgrade),
         Request::ConfirmDead { host, reason } => loss::confirm_dead(&upgrade, host, reason, now),
+        Request::ConfirmAlive { host } => loss::confirm_alive(&upgrade, host),
         Request::Override { guard, reason, until } => {
             guard::set_aside(&upgrade, guard, reason, *until, now)
         }
@@ -121,6 +129,11 @@ pub fn decide(
 pub fn command(object: &Group0Upgrade, verb: &str) -> String {
     let namespace = object.namespace().map_or_else(String::new, |name| format!(" -n {name}"));
     format!("kubectl group0 {verb}{namespace} {}", object.name_any())
+}
+
+/// Whether the operator has found that a majority of the voters of group 0 does not answer.
+pub fn lacks_quorum(status: &Group0UpgradeStatus) -> bool {
+    status.conditions.iter().any(|it| it.type_ == "QuorumHealthy" && it.status == "False")
 }
 
 /// An upgrade, with the parts that decisions need.

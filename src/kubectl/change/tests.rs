@@ -160,6 +160,36 @@ fn only_an_unresponsive_host_is_declared_lost() {
 }
 
 #[test]
+fn a_host_is_not_declared_lost_during_its_restart() {
+    let dead = Request::ConfirmDead { host: "db-1".into(), reason: "x".into() };
+    let silent_since = |since: &str| {
+        let nodes = json!([{"podName": "db-1", "step": "starting", "hostID": HOST}]);
+        let silent = json!([{"hostID": HOST, "podName": "db-1", "since": since}]);
+        upgrade(json!({}), json!({"nodes": nodes, "silent": silent}))
+    };
+    let refused = refusal(&silent_since("2026-07-01T11:59:58Z"), &dead);
+    assert!(refused.starts_with("not now: the operator is restarting db-1"), "{refused}");
+    assert!(decide(&silent_since("2026-07-01T11:00:00Z"), &dead, now()).is_ok());
+}
+
+#[test]
+fn a_mistaken_declaration_is_shown_and_withdrawn() {
+    let other = json!({"hostID": "other", "reason": "x"});
+    let object = upgrade(
+        json!({"recovery": {"confirmDead": [other, {"hostID": HOST, "reason": "a test"}]}}),
+        json!({"nodes": [{"podName": "db-1", "step": "held", "hostID": HOST}]}),
+    );
+    let advice = crate::kubectl::advice::of(&object, now());
+    let commands: Vec<_> = advice.into_iter().filter_map(|advice| advice.command).collect();
+    assert_eq!(commands, ["kubectl group0 confirm-alive db-1 -n db demo"]);
+    let alive = |host: &str| Request::ConfirmAlive { host: host.into() };
+    for name in ["db-1", HOST] {
+        assert_eq!(patches(&object, &alive(name)), [json!({"recovery": {"confirmDead": [other]}})]);
+    }
+    assert_eq!(refusal(&object, &alive("db-0")), "already: db-0 is not declared lost");
+}
+
+#[test]
 fn an_override_replaces_that_of_the_same_guard() {
     let until: Timestamp = "2026-07-01T13:00:00Z".parse().unwrap();
     let set =
