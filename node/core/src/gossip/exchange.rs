@@ -145,8 +145,14 @@ impl Gossip {
 
     /// Sends our endpoint to every live peer at once.
     pub(super) fn push_own_endpoint(&mut self) {
+        self.push_own_endpoint_to(|_| true);
+    }
+
+    /// Sends our endpoint to those live peers that are chosen.
+    pub(super) fn push_own_endpoint_to(&mut self, is_chosen: impl Fn(HostId) -> bool) {
         let packet = Packet::Delta(Delta { endpoints: vec![self.me.clone()], ..Delta::default() });
-        let peers: Vec<_> = self.detector.active().map(|identity| identity.address).collect();
+        let chosen = self.detector.active().filter(|identity| is_chosen(identity.host));
+        let peers: Vec<_> = chosen.map(|identity| identity.address).collect();
         for address in peers {
             self.send(address, &packet);
         }

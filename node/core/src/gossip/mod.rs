@@ -7,7 +7,7 @@
 //!   report. An identity holds the host's generation, its address, and a count that the host raises
 //!   whenever it is wrongly declared down.
 //! - Each host publishes one [`Endpoint`] about itself ([`exchange`]), and pushes each change to
-//!   every live peer at once. To make up for lost pushes, hosts also exchange digests of all
+//!   every live peer at once, except in a burst of schema changes. To make up for lost pushes, hosts also exchange digests of all
 //!   endpoints that they know. A host sends its digest:
 //!   - periodically, to one random live peer;
 //!   - periodically, to the seed addresses that seem dead, and to at least one other host that
@@ -52,6 +52,10 @@ pub const HOSTS_MAX: usize = 1024;
 /// also contacts up to this many known hosts that are not seeds.
 const CONTACTS_MAX: usize = 32;
 
+/// The shortest time between two pushes of a new schema version to all peers. Without it, each
+/// schema change would cost a message for each pair of hosts.
+const VERSION_PUSH_EVERY: Duration = Duration::from_millis(10);
+
 /// One node's view of the cluster.
 pub struct Gossip {
     me: Endpoint,
@@ -67,6 +71,10 @@ pub struct Gossip {
     timing: Timing,
     random: Random,
     exchange_at: Duration,
+    /// The earliest time for the next push of a new schema version to all peers.
+    version_push_at: Duration,
+    /// Whether some peers have not been sent the current schema version.
+    has_unpushed_version: bool,
     /// How often this process skipped to a higher generation because another host remembered a
     /// later one.
     generation_raises: u32,
@@ -182,6 +190,8 @@ impl Gossip {
             timing,
             random,
             exchange_at: now,
+            version_push_at: now,
+            has_unpushed_version: false,
             generation_raises: 0,
             ended: false,
             ignored: Ignored::default(),
@@ -211,8 +221,35 @@ impl Gossip {
         if !self.ended {
             self.detector.tick(now);
             self.exchange_if_due(now);
+            self.push_version_if_due(now);
         }
         self.effects()
+    }
+
+    /// Changes the schema version in this host's endpoint. The `waiting` hosts are sent it at once,
+    /// and all other live peers within 10 ms.
+    pub fn set_schema_version(
+        &mut self,
+        now: Duration,
+        schema_version: uuid::Uuid,
+        waiting: &BTreeSet<HostId>,
+    ) -> GossipEffects {
+        if !self.ended {
+            let version = self.me.version.saturating_add(1);
+            self.set_own_endpoint(Endpoint { schema_version, version, ..self.me.clone() });
+            self.has_unpushed_version = true;
+            if now < self.version_push_at {
+                self.push_own_endpoint_to(|host| waiting.contains(&host));
+            }
+        }
+        self.step(now, GossipInput::Wake)
+    }
+
+    fn push_version_if_due(&mut self, now: Duration) {
+        if self.has_unpushed_version && now >= self.version_push_at {
+            (self.has_unpushed_version, self.version_push_at) = (false, now + VERSION_PUSH_EVERY);
+            self.push_own_endpoint();
+        }
     }
 
     /// The endpoints of all known hosts, alive or not, including this one.
@@ -329,8 +366,9 @@ impl Gossip {
         let removed =
             std::mem::take(&mut self.reported_removed).into_iter().map(GossipEvent::Removed);
         let events = removed.chain(changed).chain(self.refresh_live()).collect();
-        let wake_at =
-            if self.ended { Duration::MAX } else { self.detector.wake_at().min(self.exchange_at) };
+        let push_at = if self.has_unpushed_version { self.version_push_at } else { Duration::MAX };
+        let next = self.detector.wake_at().min(self.exchange_at).min(push_at);
+        let wake_at = if self.ended { Duration::MAX } else { next };
         GossipEffects { send: std::mem::take(&mut self.send), events, wake_at }
     }
 

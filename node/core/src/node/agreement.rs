@@ -1,10 +1,13 @@
 //! Delays the answer to a schema change until all live nodes have the change, or until a short time
-//! limit has passed. An earlier answer would make the client wait longer overall. Right after the
-//! answer, a CQL driver compares the schema versions of the nodes. If they still differ, the driver
-//! sleeps before it checks again.
+//! limit has passed. After the answer, the client therefore reads the new schema from any live node.
+//!
+//! A member that has the change in its Raft log counts as having it, because it delays reads until
+//! it has applied the change (see [`super::reads`]). Only the leader knows the logs of the others.
+//! Every other node waits until they report the change by gossip.
 
-use super::{Node, Timer};
+use super::{Node, Timer, admin::RELEASE};
 use crate::{
+    gossip::Endpoint,
     ids::{HostId, TimeUuid},
     io::{ClientReply, Reply, RequestId},
 };
@@ -12,7 +15,7 @@ use std::{collections::BTreeSet, time::Duration};
 
 /// The maximum delay of the answer to a client while a schema change spreads to all live nodes. The
 /// change is already durable, so it is safe to answer before a slow node has it.
-const AGREEMENT_LIMIT: Duration = Duration::from_millis(500);
+pub(super) const AGREEMENT_LIMIT: Duration = Duration::from_millis(500);
 
 /// A completed schema change whose client has not been answered yet. The client gets its answer
 /// once all other live hosts have the change, or after `AGREEMENT_LIMIT`.
@@ -27,9 +30,9 @@ pub struct Agreement {
 pub enum Missing {
     /// Hosts that have not answered our push.
     Pushes(BTreeSet<HostId>),
-    /// The state id of the change. The client waits until every live, fully upgraded host reports
-    /// this id or a later one as its schema version.
-    Versions(TimeUuid),
+    /// Every live, fully upgraded host must report the state id `state` or a later one as its schema
+    /// version, or have the Raft log up to `index`.
+    Command { state: TimeUuid, index: u64 },
 }
 
 impl Node {
@@ -48,7 +51,7 @@ impl Node {
         self.check_agreement(id);
     }
 
-    /// The schema version or the liveness of a host has changed.
+    /// The schema version, the Raft log or the liveness of a host has changed.
     pub(super) fn agreement_changed(&mut self) {
         let ids: Vec<_> = self.operations.agreements.keys().copied().collect();
         for id in ids {
@@ -61,17 +64,29 @@ impl Node {
         let live = |host: &HostId| self.cluster.is_up(*host);
         let agreed = match &agreement.missing {
             Missing::Pushes(hosts) => !hosts.iter().any(live),
-            Missing::Versions(state) => {
-                let endpoints = self.cluster.endpoints().values();
-                let mut others = endpoints.filter(|endpoint| {
-                    endpoint.host != self.host && endpoint.is_final && live(&endpoint.host)
-                });
-                others.all(|endpoint| has_applied(endpoint.schema_version, *state))
+            Missing::Command { state, index } => {
+                self.peers_without(*state).all(|peer| self.delays_reads_for(peer, *index))
             }
         };
         if agreed {
             self.agreement_expired(id);
         }
+    }
+
+    /// The live, fully upgraded peers that have not reported the state id `state` or a later one.
+    pub(super) fn peers_without(&self, state: TimeUuid) -> impl Iterator<Item = &Endpoint> {
+        self.cluster.endpoints().values().filter(move |peer| {
+            peer.is_final
+                && self.cluster.is_up(peer.host)
+                && !has_applied(peer.schema_version, state)
+        })
+    }
+
+    /// Whether the peer is known to answer no read before it has applied its log up to `index`. A
+    /// peer that runs another release may not delay reads.
+    fn delays_reads_for(&self, peer: &Endpoint, index: u64) -> bool {
+        let matched = self.group0.raft.as_ref().and_then(|(_, group)| group.matched(peer.host));
+        peer.release == RELEASE && matched.is_some_and(|matched| matched >= index)
     }
 
     pub(super) fn agreement_expired(&mut self, id: RequestId) {

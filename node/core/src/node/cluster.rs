@@ -4,7 +4,7 @@
 
 use super::{Node, Purpose, Timer, local::key, peers::Peers};
 use crate::{
-    gossip::{Endpoint, Gossip, GossipEvent, GossipInput, RingStatus},
+    gossip::{Endpoint, Gossip, GossipEffects, GossipEvent, GossipInput, RingStatus},
     ids::{Generation, HostId},
     io::{Apply, Destination, Message, PeerRequest, Point, Send},
     upgrade::{UpgradeState, feature},
@@ -26,6 +26,9 @@ pub struct Cluster {
     pub gossip: Gossip,
     /// `system.peers`: the hosts of the ring, durable.
     pub peers: Peers,
+    /// The hosts whose commands this node has applied in the current step. Their clients wait for
+    /// this node's new schema version.
+    pub creators: BTreeSet<HostId>,
     /// The number of configured seeds whose host names cannot be resolved. `None` until the driver
     /// loop has tried to resolve them.
     pub unresolved_seeds: Option<usize>,
@@ -80,6 +83,10 @@ impl Node {
     /// Gives an input to gossip and carries out its effects.
     pub(super) fn gossip_step(&mut self, input: GossipInput) {
         let effects = self.cluster.gossip.step(self.now.elapsed, input);
+        self.carry_out_gossip(effects);
+    }
+
+    fn carry_out_gossip(&mut self, effects: GossipEffects) {
         self.timers.set(Timer::Gossip, effects.wake_at);
         for (address, bytes) in effects.send {
             self.send_gossip(address, bytes);
@@ -254,8 +261,8 @@ impl Node {
     }
 
     /// Updates the endpoint of this host, which contains its status, group and schema version.
-    /// Gossip sends a changed endpoint to the other hosts at once. This function runs after every
-    /// step of the node, so it allocates memory only if something has changed.
+    /// This function runs after every step of the node, so it allocates memory only if something
+    /// has changed.
     pub(super) fn settle_endpoint(&mut self) {
         let published = self.cluster.gossip.me();
         let (status, group) = (self.ring_status(), self.group0.with_member(self.host));
@@ -263,12 +270,20 @@ impl Node {
         let (incarnation, is_final) =
             (self.local.incarnation(), self.upgrade_state() == UpgradeState::PostRaft);
         let advertises = self.flag().advertises();
-        let is_published = (published.status, published.group, published.schema_version)
-            == (status, group, schema_version)
+        let is_rest_published = (published.status, published.group) == (status, group)
             && (published.incarnation, published.is_final, !published.features.is_empty())
                 == (incarnation, is_final, advertises)
             && !published.tokens.is_empty();
-        if !is_published {
+        let creators = std::mem::take(&mut self.cluster.creators);
+        if is_rest_published && published.schema_version == schema_version {
+            return;
+        }
+        self.watchers.touch();
+        if is_rest_published && is_final {
+            let gossip = &mut self.cluster.gossip;
+            let effects = gossip.set_schema_version(self.now.elapsed, schema_version, &creators);
+            self.carry_out_gossip(effects);
+        } else {
             let (features, tokens) = (self.advertised(), self.local.tokens());
             let next = Endpoint {
                 status,
@@ -280,7 +295,6 @@ impl Node {
                 is_final,
                 ..published.clone()
             };
-            self.watchers.touch();
             self.gossip_step(GossipInput::Update(next));
         }
     }

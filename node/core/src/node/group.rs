@@ -67,7 +67,7 @@ impl Group0 {
 
     /// The applied index.
     pub fn applied(&self) -> u64 {
-        self.raft.as_ref().map_or(0, |(_, group)| group.status().applied)
+        self.raft.as_ref().map_or(0, |(_, group)| group.applied())
     }
 }
 

@@ -8,7 +8,8 @@
 //!   feature that starts the upgrade; [`boot`] lets this node join the ring; [`departure`] handles
 //!   the decommission of this node and the removal of other hosts;
 //! - schema changes: [`operations`] carries them out for clients, [`ordering`] puts them in order
-//!   on the leader, [`agreement`] delays the answer until the live nodes have the change;
+//!   on the leader, [`agreement`] delays the answer until the live nodes have the change, and
+//!   [`reads`] delays their reads until they have applied it;
 //! - the schema: [`sync`] exchanges it with other nodes, [`lag`] reports failed exchanges,
 //!   [`purge`] removes old tombstones, [`tables`] answers `SELECT`;
 //! - the upgrade to group 0: [`upgrade`] and [`joining`] carry out the actions of the state
@@ -50,6 +51,7 @@ mod ordering;
 mod peers;
 mod purge;
 mod raft_output;
+mod reads;
 mod recovery;
 mod serve;
 mod shutdown;
@@ -100,6 +102,7 @@ pub struct Node {
     lag: lag::Lag,
     purge: purge::Purge,
     operations: operations::Operations,
+    reads: reads::Reads,
     upgrade: upgrade::Upgrading,
     group0: group::Group0,
     boot: boot::Boot,
@@ -130,14 +133,16 @@ impl Node {
             Input::Gone(id) => self.gone(id),
             Input::Answer { call, outcome } => self.answer(call, outcome),
             Input::Update { call, reply } => self.update(call, reply),
-            Input::Client { id, request } => self.client(id, &request),
+            Input::Client { id, request } => self.client(id, request),
             Input::Admin { id, request } => self.admin(id, &request),
             Input::Seeds { addresses, unresolved } => self.seeds_resolved(addresses, unresolved),
             Input::Measured { round_trip, fsync } => self.figures.measured(round_trip, fsync),
             Input::Shutdown => self.shut_down(Apply::Drained),
         }
         self.settle();
-        self.effects.persist.is_deferred = may_defer && deferral::permits_effects(&self.effects);
+        let has_read = self.settle_reads();
+        self.effects.persist.is_deferred =
+            may_defer && !has_read && deferral::permits_effects(&self.effects);
         self.finish_step()
     }
 
@@ -207,6 +212,8 @@ impl Node {
                 Timer::OperationUnconfirmed(id) => self.operation_unconfirmed(id),
                 Timer::OperationExpired(id) => self.operation_expired(id),
                 Timer::AgreementExpired(id) => self.agreement_expired(id),
+                // `settle_reads` runs at the end of each step.
+                Timer::ReadExpired => {}
                 Timer::SyncCheck(host) => self.sync_check(host),
                 Timer::Purge => self.check_purge(),
             }
@@ -216,21 +223,24 @@ impl Node {
         }
     }
 
-    /// Handles a client's request. The answer to a schema change may follow in a later step, after
-    /// other nodes have received the change. Every other request is answered in this step, after
-    /// its writes are durable.
-    fn client(&mut self, id: RequestId, request: &ClientRequest) {
+    /// Handles a client's request. The answer may follow in a later step.
+    fn client(&mut self, id: RequestId, request: ClientRequest) {
         if request.statement.is_schema_change() {
-            self.schema_change(id, request);
+            self.schema_change(id, &request);
         } else {
-            let reply = match &request.statement {
-                Statement::Modify(modify) => {
-                    let reply = self.modify(modify, request.keyspace.as_deref());
-                    Reply::Client { id, reply: reply.unwrap_or_else(ClientReply::Error) }
-                }
-                _ => self.answer_client(id, request),
-            };
-            self.effects.reply.push(reply);
+            self.read_when_current(id, request);
         }
+    }
+
+    /// Answers a statement that changes no schema. The answer is sent after its writes are durable.
+    fn run_statement(&mut self, id: RequestId, request: &ClientRequest) {
+        let reply = match &request.statement {
+            Statement::Modify(modify) => {
+                let reply = self.modify(modify, request.keyspace.as_deref());
+                Reply::Client { id, reply: reply.unwrap_or_else(ClientReply::Error) }
+            }
+            _ => self.answer_client(id, request),
+        };
+        self.effects.reply.push(reply);
     }
 }

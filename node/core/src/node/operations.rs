@@ -466,7 +466,8 @@ impl Node {
         };
         tracing::info!(target: "schema", "Altering {subject} version={state}");
         if let Some(open) = self.drop_operation(id) {
-            self.await_agreement(id, open.reply, Missing::Versions(state));
+            let index = self.group0.applied();
+            self.await_agreement(id, open.reply, Missing::Command { state, index });
         }
     }
 

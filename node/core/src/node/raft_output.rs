@@ -52,7 +52,10 @@ impl Node {
                     self.propose(entry.data);
                 }
             }
-            _ => group.step(message),
+            _ => {
+                group.step(message);
+                self.agreement_changed();
+            }
         }
     }
 
@@ -167,6 +170,7 @@ impl Node {
         };
         if self.history.admits(&command) {
             self.merge_rows(&command.rows);
+            self.cluster.creators.insert(command.creator);
             let row = HistoryRow { state: command.state, description: command.description };
             self.history.append(&mut self.effects.persist, row);
             self.effects.persist.points.push(Point::Command);

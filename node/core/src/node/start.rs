@@ -150,6 +150,7 @@ impl Node {
             cluster: Cluster {
                 gossip,
                 peers,
+                creators: std::collections::BTreeSet::new(),
                 // On the node's very first start, the process has already waited for all seed names
                 // to resolve. On later starts it does not wait, so the number of unresolved seeds
                 // is unknown at first.
@@ -161,6 +162,7 @@ impl Node {
             lag: lag::Lag::default(),
             purge: purge::Purge::default(),
             operations: operations::Operations::default(),
+            reads: super::reads::Reads::default(),
             upgrade: upgrade::Upgrading::new(settings.fails_before_synchronize),
             group0: Group0::new(group, joining),
             boot: if local.is_bootstrapped() {

@@ -39,6 +39,8 @@ pub enum Timer {
     OperationExpired(RequestId),
     /// The other nodes have not applied a schema change in time.
     AgreementExpired(RequestId),
+    /// The oldest delayed read has waited long enough.
+    ReadExpired,
     /// To check whether the schema version of a host still differs.
     SyncCheck(HostId),
     /// To purge the deletions that no member needs any more.

@@ -342,9 +342,25 @@ impl Group {
         self.node.raft.state == StateRole::Leader
     }
 
+    /// The index of the last entry that this member has applied.
+    pub fn applied(&self) -> u64 {
+        self.node.store().applied()
+    }
+
+    /// The index of the last entry in this member's log.
+    pub fn last_index(&self) -> u64 {
+        self.node.raft.raft_log.last_index()
+    }
+
+    /// The index up to which `host` has confirmed this member's log. Only the leader knows it.
+    pub fn matched(&self, host: HostId) -> Option<u64> {
+        let progress = self.node.raft.prs().get(self.names.id(host))?;
+        self.is_leader().then_some(progress.matched)
+    }
+
     /// Whether this member has applied every entry of its log.
     pub fn is_log_applied(&self) -> bool {
-        self.node.store().applied() == self.node.raft.raft_log.last_index()
+        self.applied() == self.last_index()
     }
 
     /// Whether this member is the leader, and the message validly proposes commands to it.

@@ -31,6 +31,7 @@ mod replacement;
 mod rules;
 mod scale;
 mod schema;
+mod visibility;
 mod world;
 
 use crate::{
