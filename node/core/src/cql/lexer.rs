@@ -187,7 +187,9 @@ fn skip_blanks(text: &str, mut at: usize) -> Result<usize, Failure> {
         let blanks = rest.len() - rest.trim_start().len();
         let rest = rest.trim_start();
         let comment = if rest.starts_with("--") || rest.starts_with("//") {
-            rest.find(['\n', '\r']).unwrap_or(rest.len())
+            let unended =
+                Failure::at(at + blanks).because("this comment must end with a line break");
+            rest.find(['\n', '\r']).ok_or(unended)?
         } else if let Some(inside) = rest.strip_prefix("/*") {
             inside.find("*/").ok_or(Failure::at(at + blanks))? + 4
         } else {
@@ -306,7 +308,7 @@ mod tests {
             texts("WHERE k='v''w'AND a<=-1.5e-3"),
             ["WHERE", "k", "=", "'v''w'", "AND", "a", "<=", "-1.5e-3", ""]
         );
-        assert_eq!(texts("a.b /* c */ -- d\n , 0xCAFE // e"), ["a", ".", "b", ",", "0xCAFE", ""]);
+        assert_eq!(texts("a.b /* c */ -- d\n , 0xCAFE // e\n"), ["a", ".", "b", ",", "0xCAFE", ""]);
         assert_eq!(texts("{'a':1,:b}"), ["{", "'a'", ":", "1", ",", ":b", "}", ""]);
         assert_eq!(texts("$$ it's $$"), ["$$ it's $$", ""]);
     }

@@ -79,7 +79,7 @@ pub struct Column {
 impl Column {
     /// Whether this column is a placeholder without values. `system_schema` lists such a column for
     /// a table with `COMPACT STORAGE` if all columns of the table are in the primary key.
-    fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         self.kind == CqlType::UserType(EMPTY_TYPE.to_owned())
     }
 }

@@ -127,8 +127,15 @@ pub fn is_reserved(word: &str) -> bool {
 }
 
 /// Whether a lower-case word cannot be the name of a user type without quotes.
-pub(super) fn is_type_keyword(word: &str) -> bool {
+fn is_type_keyword(word: &str) -> bool {
     TYPE_KEYWORDS.binary_search(&word).is_ok()
+}
+
+/// Whether a word, as the statement spells it, cannot be the name of a user type. The names that are
+/// reserved for future types are no keywords, and are refused in lower case only.
+pub(super) fn is_refused_type_name(word: &str) -> bool {
+    let lower = word.to_ascii_lowercase();
+    is_type_keyword(&lower) && (word == lower || is_keyword(word))
 }
 
 /// Returns `name` as it must be written in CQL. Adds quotes if the unquoted name would have a

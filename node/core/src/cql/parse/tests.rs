@@ -144,7 +144,7 @@ fn a_table_in_detail() {
 fn strings_and_constants() {
     let Statement::Modify(modify) = parsed(
         "INSERT INTO t (a,b,c,d,e,f) VALUES ('it''s', $$x'y$$, 0xCAfe, true, -1.5E+3, \
-         {'k':[(1,2)]}) -- end",
+         {'k':[(1,2)]}) -- end\n",
     ) else {
         unreachable!()
     };

@@ -11,52 +11,80 @@ use crate::{
 use std::str::FromStr;
 use winnow::{Parser, error::ParserError, stream::TokenSlice};
 
-/// Parses the name of a user type.
-type TypeName = for<'t> fn(&mut Input<'t>) -> Parsed<Name>;
+/// The parts of the grammar that differ between a statement and a stored type. The schema may have
+/// types that an earlier release took, and that a statement can no longer have.
+#[derive(Clone, Copy)]
+struct Origin {
+    /// Parses the name of a user type.
+    name: for<'t> fn(&mut Input<'t>) -> Parsed<Name>,
+    /// Parses the Java class of a custom type.
+    class: for<'t> fn(&mut Input<'t>) -> Parsed<String>,
+}
+
+/// Cassandra's classes of the types that have a name in CQL, without the suffix `Type`.
+const NAMED_CLASSES: &str = "Ascii Boolean Byte Bytes CounterColumn Decimal Double Duration Float \
+    InetAddress Int32 Integer List Long Map Set Short SimpleDate Time Timestamp TimeUUID Tuple UTF8 \
+    UUID";
 
 /// A type in a statement.
 pub(super) fn cql_type(input: &mut Input<'_>) -> Parsed<CqlType> {
-    any_type(input, words::type_name)
+    any_type(input, Origin { name: words::type_name, class: dumped_class })
 }
 
-fn any_type(input: &mut Input<'_>, name: TypeName) -> Parsed<CqlType> {
+fn any_type(input: &mut Input<'_>, origin: Origin) -> Parsed<CqlType> {
     match words::peek(input) {
-        Some(token) if token.kind == Kind::Text => {
-            words::token(input, Kind::Text).map(|text| CqlType::Custom(unquote(text, '\'')))
-        }
-        Some(token) if token.kind == Kind::Quoted => user_type(input, name),
+        Some(token) if token.kind == Kind::Text => (origin.class)(input).map(CqlType::Custom),
+        Some(token) if token.kind == Kind::Quoted => user_type(input, origin),
         Some(token) if words::symbol_ahead(input, 1, "<") => {
             let word = token.text.to_ascii_lowercase();
-            generic(input, &word, name)
+            generic(input, &word, origin)
         }
         Some(token) if !words::symbol_ahead(input, 1, ".") => {
             match CqlType::native(&token.text.to_ascii_lowercase()) {
                 Some(native) => words::any_word(input).map(|_| native),
-                None => user_type(input, name),
+                None => user_type(input, origin),
             }
         }
-        _ => user_type(input, name),
+        _ => user_type(input, origin),
     }
+}
+
+fn any_class(input: &mut Input<'_>) -> Parsed<String> {
+    words::token(input, Kind::Text).map(|text| unquote(text, '\''))
+}
+
+/// Parses a class that a dump of Cassandra can have: one with a package and without a name in CQL.
+/// ScyllaDB takes no class at all.
+fn dumped_class(input: &mut Input<'_>) -> Parsed<String> {
+    let start = Failure::from_input(input);
+    let text = any_class(input)?;
+    let class = text.split('(').next().unwrap_or_default();
+    let own = class.strip_prefix("org.apache.cassandra.db.marshal.");
+    let own = own.and_then(|class| class.strip_suffix("Type"));
+    if !class.contains('.') || NAMED_CLASSES.split_whitespace().any(|named| Some(named) == own) {
+        return Err(start.because("write the CQL name of this type without quotes, such as text"));
+    }
+    Ok(text)
 }
 
 /// Parses the name of a user type. The result contains a keyspace only if the name is qualified
 /// with one, because the parser does not know the client's current keyspace.
-fn user_type(input: &mut Input<'_>, name: TypeName) -> Parsed<CqlType> {
-    let Name { keyspace, name } = name(input)?;
+fn user_type(input: &mut Input<'_>, origin: Origin) -> Parsed<CqlType> {
+    let Name { keyspace, name } = (origin.name)(input)?;
     Ok(match keyspace {
         None => CqlType::UserType(name),
         Some(keyspace) => CqlType::UserTypeOf { keyspace, name },
     })
 }
 
-fn generic(input: &mut Input<'_>, word: &str, name: TypeName) -> Parsed<CqlType> {
+fn generic(input: &mut Input<'_>, word: &str, origin: Origin) -> Parsed<CqlType> {
     if !matches!(word, "list" | "set" | "map" | "tuple" | "frozen" | "vector") {
         return words::fail(input);
     }
     let start = Failure::from_input(input);
     words::any_word(input)?;
     words::symbol(input, "<")?;
-    let inner = |input: &mut Input<'_>| any_type(input, name);
+    let inner = |input: &mut Input<'_>| any_type(input, origin);
     let parsed = match word {
         "list" => CqlType::List(Box::new(inner(input)?)),
         "set" => CqlType::Set(Box::new(inner(input)?)),
@@ -67,7 +95,7 @@ fn generic(input: &mut Input<'_>, word: &str, name: TypeName) -> Parsed<CqlType>
             words::symbol(input, ",")?;
             CqlType::Map(Box::new(key), Box::new(inner(input)?))
         }
-        _ => vector(input, name)?,
+        _ => vector(input, origin)?,
     };
     words::symbol(input, ">")?;
     Ok(parsed)
@@ -89,8 +117,8 @@ fn freezable(kind: CqlType, start: Failure) -> Parsed<CqlType> {
     }
 }
 
-fn vector(input: &mut Input<'_>, name: TypeName) -> Parsed<CqlType> {
-    let element = any_type(input, name)?;
+fn vector(input: &mut Input<'_>, origin: Origin) -> Parsed<CqlType> {
+    let element = any_type(input, origin)?;
     words::symbol(input, ",")?;
     let before = *input;
     match words::token(input, Kind::Number)?.parse() {
@@ -117,8 +145,10 @@ impl FromStr for CqlType {
     fn from_str(text: &str) -> Result<Self, UnknownType> {
         let unknown = |_| UnknownType(text.to_owned());
         let tokens = lexer::tokens(text).map_err(unknown)?;
-        whole(|input: &mut Input<'_>| any_type(input, stored_name))
-            .parse_next(&mut TokenSlice::new(&tokens.list))
-            .map_err(unknown)
+        whole(|input: &mut Input<'_>| {
+            any_type(input, Origin { name: stored_name, class: any_class })
+        })
+        .parse_next(&mut TokenSlice::new(&tokens.list))
+        .map_err(unknown)
     }
 }

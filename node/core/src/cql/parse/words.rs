@@ -119,7 +119,8 @@ pub(super) fn type_name(input: &mut Input<'_>) -> Parsed<Name> {
     let before = *input;
     let found = name(input)?;
     let last = before.get(if found.keyspace.is_some() { 2 } else { 0 });
-    if last.is_some_and(|token| token.kind == Kind::Word && names::is_type_keyword(&found.name)) {
+    if last.is_some_and(|token| token.kind == Kind::Word && names::is_refused_type_name(token.text))
+    {
         let start = Failure::at(last.map_or(0, |token| token.offset));
         return Err(start.because("Invalid (reserved) user type name"));
     }

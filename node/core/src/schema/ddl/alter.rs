@@ -62,8 +62,8 @@ pub(super) fn alter(mut draft: Draft, alter: &AlterTable) -> Outcome {
         TableChange::Retype(column, kind) => retype(&mut draft, &table, column, kind)?,
         TableChange::Options(given) => {
             options::check_kind(given, false)?;
-            option_values::check_altered_cdc(given)?;
             set_options(&mut draft, &table, given)?;
+            option_values::check_altered_cdc(given)?;
         }
     }
     draft.touch(&keyspace, name);
@@ -192,7 +192,10 @@ fn drop(
         return invalid("Cannot drop columns from a non-CQL3 table");
     }
     let mut after = table.clone();
-    for name in names {
+    for (index, name) in names.iter().enumerate() {
+        if names[..index].contains(name) {
+            return invalid(format!("Column {name} is dropped twice"));
+        }
         let Some(column) = table.column(name) else {
             return invalid(format!("Column {name} was not found in table {}", table.name));
         };

@@ -4,6 +4,8 @@ use super::misconfigured;
 use crate::io::CqlError;
 use std::collections::BTreeMap;
 
+type Given = BTreeMap<String, String>;
+
 /// The valid values of a sub-option.
 #[derive(Clone, Copy)]
 enum Shape {
@@ -71,12 +73,22 @@ const STRATEGIES: [(&str, Option<[Options; 2]>); 7] = [
     ("UnifiedCompactionStrategy", None),
 ];
 
-pub(super) fn check(given: &BTreeMap<String, String>) -> Result<(), CqlError> {
+/// The package of the strategies. The schema stores a class without it.
+const PACKAGE: &str = "org.apache.cassandra.db.compaction.";
+
+/// Checks the sub-options, and returns them as the schema stores them.
+pub(super) fn stored(mut given: Given) -> Result<Given, CqlError> {
+    if let Some(class) = given.get_mut("class").filter(|class| class.starts_with(PACKAGE)) {
+        class.drain(..PACKAGE.len());
+    }
+    check(&given).map(|()| given)
+}
+
+fn check(given: &Given) -> Result<(), CqlError> {
     let Some(class) = given.get("class") else {
         return misconfigured("Missing sub-option 'class' for the 'compaction' option.");
     };
-    let short = class.strip_prefix("org.apache.cassandra.db.compaction.").unwrap_or(class);
-    let Some((_, own)) = STRATEGIES.iter().find(|(strategy, _)| *strategy == short) else {
+    let Some((_, own)) = STRATEGIES.iter().find(|(strategy, _)| strategy == class) else {
         return misconfigured(format!("Unable to find compaction strategy class '{class}'"));
     };
     let Some(own) = own else { return Ok(()) };

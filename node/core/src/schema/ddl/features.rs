@@ -18,24 +18,34 @@ pub(super) fn check(
     table: &Table,
     given: &[(String, Term)],
 ) -> Result<(), CqlError> {
-    let sub_option = |option: &str, key: &str| {
-        let (_, term) = given.iter().find(|(name, _)| name == option)?;
-        let mut pairs = options::text_map(option, term).ok()?.into_iter();
-        pairs.find(|(name, _)| name.eq_ignore_ascii_case(key)).map(|(_, value)| value)
-    };
-    if sub_option("tombstone_gc", "mode").is_some_and(|mode| mode == "repair")
-        && replicas(draft, &table.keyspace) == 1
-    {
-        return misconfigured(format!(
-            "tombstone_gc with mode = repair needs more than one replica, but keyspace {} has \
-             only one",
-            table.keyspace
-        ));
-    }
-    if sub_option("cdc", "enabled").is_some_and(|flag| option_values::is_true(&flag)) {
+    check_repair(draft, &table.keyspace, given)?;
+    if sub_option(given, "cdc", "enabled").is_some_and(|flag| option_values::is_true(&flag)) {
         return check_cdc(draft, table);
     }
     Ok(())
+}
+
+/// Refuses a `tombstone_gc` that waits for repairs in a keyspace that has nothing to repair.
+pub(super) fn check_repair(
+    draft: &Draft,
+    keyspace: &str,
+    given: &[(String, Term)],
+) -> Result<(), CqlError> {
+    if sub_option(given, "tombstone_gc", "mode").is_some_and(|mode| mode == "repair")
+        && replicas(draft, keyspace) == 1
+    {
+        return misconfigured(format!(
+            "tombstone_gc with mode = repair needs more than one replica, but keyspace {keyspace} \
+             has only one"
+        ));
+    }
+    Ok(())
+}
+
+fn sub_option(given: &[(String, Term)], option: &str, key: &str) -> Option<String> {
+    let (_, term) = given.iter().find(|(name, _)| name == option)?;
+    let mut pairs = options::text_map(option, term).ok()?.into_iter();
+    pairs.find(|(name, _)| name.eq_ignore_ascii_case(key)).map(|(_, value)| value)
 }
 
 fn replicas(draft: &Draft, keyspace: &str) -> u64 {

@@ -1,6 +1,6 @@
 //! CREATE and DROP INDEX.
 
-use super::{Draft, Outcome, check_characters, invalid, misconfigured, options, types};
+use super::{Draft, Outcome, invalid, misconfigured, options, types};
 use crate::{
     cql::{
         ast::{CreateIndex, Drop, IndexTarget},
@@ -27,7 +27,6 @@ pub(super) fn create(mut draft: Draft, create: &CreateIndex) -> Outcome {
         Some(name) => name.clone(),
         None => default_name(is_taken, &table.name, column),
     };
-    check_characters("index", &name)?;
     if !create.if_not_exists && indexes.iter().any(|index| index.name == name) {
         return invalid(format!("Index {name} already exists"));
     }

@@ -15,9 +15,11 @@ type Given = BTreeMap<String, String>;
 
 pub(super) fn create(mut draft: Draft, create: &CreateKeyspace) -> Outcome {
     let name = &create.name;
-    check_modifiable(&name.to_ascii_lowercase())?;
+    if check_modifiable(&name.to_ascii_lowercase()).is_err() {
+        return invalid(format!("Cannot create keyspace {name}: the system reserves this name"));
+    }
     check_name("keyspace", name)?;
-    if !create.options.iter().any(|(option, _)| option == "replication") {
+    if !check_options(&create.options)? {
         return misconfigured("Missing mandatory replication strategy class");
     }
     draft.put(SchemaTable::Keyspaces, [name], "durable_writes", Value::Boolean(true));
@@ -31,6 +33,7 @@ pub(super) fn create(mut draft: Draft, create: &CreateKeyspace) -> Outcome {
 pub(super) fn alter(mut draft: Draft, alter: &AlterKeyspace) -> Outcome {
     let name = &alter.name;
     check_modifiable(name)?;
+    check_options(&alter.options)?;
     if !draft.schema.has_keyspace(name) {
         return if alter.if_exists {
             Ok(None)
@@ -64,17 +67,31 @@ fn already_exists(name: &str) -> CqlError {
     CqlError::AlreadyExists { message, keyspace: name.to_owned(), table: String::new() }
 }
 
+/// Checks what does not depend on the keyspace. Returns whether the options name a replication
+/// strategy.
+fn check_options(options: &Options) -> Result<bool, CqlError> {
+    options::check_names(options, &["replication", "durable_writes", "tablets", "storage"])?;
+    match given_map(options, "replication")? {
+        Some(given) if given.contains_key("class") => Ok(true),
+        Some(given) if !given.is_empty() => {
+            misconfigured("Missing mandatory replication strategy class")
+        }
+        _ => Ok(false),
+    }
+}
+
+fn given_map(options: &Options, wanted: &str) -> Result<Option<Given>, CqlError> {
+    let given = options.iter().find(|(option, _)| option == wanted);
+    given.map(|(option, term)| options::text_map(option, term)).transpose()
+}
+
 fn write_options(
     draft: &mut Draft,
     name: &str,
     former: &Keyspace,
     options: &Options,
 ) -> Result<(), CqlError> {
-    options::check_names(options, &["replication", "durable_writes", "tablets", "storage"])?;
-    let map = |wanted: &str| {
-        let given = options.iter().find(|(option, _)| option == wanted);
-        given.map(|(option, term)| options::text_map(option, term)).transpose()
-    };
+    let map = |wanted| given_map(options, wanted);
     if let Some(given) = map("replication")? {
         former.check_altered(&given)?;
         let replication = replication(name, given, former, draft.context.data_centers)?;
@@ -171,12 +188,7 @@ fn replication(
             expand(&mut given, former, data_centers)?;
             data_centers.iter().map(String::as_str).collect()
         }
-        "EverywhereStrategy" => Vec::new(),
-        "LocalStrategy" => {
-            return misconfigured(
-                "Unable to use given strategy class: LocalStrategy is reserved for internal use.",
-            );
-        }
+        "EverywhereStrategy" | "LocalStrategy" => Vec::new(),
         _ => {
             return misconfigured(format!(
                 "Unable to find replication strategy class '{LOCATOR}{short}'"

@@ -3,7 +3,7 @@
 //! The rules are those of ScyllaDB. Values in a schema that was exported from Cassandra are valid,
 //! too.
 
-use super::{compaction, invalid, misconfigured, options};
+use super::{compaction, compression, invalid, misconfigured, options};
 use crate::{cql::ast::Term, io::CqlError, schema::json};
 use std::collections::BTreeMap;
 
@@ -19,13 +19,12 @@ pub(super) fn map(name: &str, term: &Term) -> Result<Option<Given>, CqlError> {
         _ => options::text_map(name, term)?,
     };
     match name {
-        "compaction" | "caching" if given.is_empty() => return Ok(None),
-        "compaction" => compaction::check(&given)?,
-        "compression" => check_compression(&given)?,
-        "caching" => return caching(given).map(Some),
-        _ => {}
+        "compaction" | "caching" if given.is_empty() => Ok(None),
+        "compaction" => compaction::stored(given).map(Some),
+        "compression" => compression::stored(given).map(Some),
+        "caching" => caching(given).map(Some),
+        _ => Ok(Some(given)),
     }
-    Ok(Some(given))
 }
 
 fn caching(mut given: Given) -> Result<Given, CqlError> {
@@ -48,86 +47,29 @@ fn caching(mut given: Given) -> Result<Given, CqlError> {
     Ok(given)
 }
 
-/// The sub-options of the table option `compression`. Those listed after `crc_check_chance` exist
-/// only in Cassandra, except for `compression_level`, which ScyllaDB also has.
-const COMPRESSION: [&str; 11] = [
-    "sstable_compression",
-    "class",
-    "chunk_length_in_kb",
-    "chunk_length_kb",
-    "crc_check_chance",
-    "enabled",
-    "min_compress_ratio",
-    "lz4_compressor_type",
-    "lz4_high_compressor_level",
-    "compression_level",
-    "max_compressed_length",
-];
-
-const COMPRESSORS: [&str; 5] =
-    ["LZ4Compressor", "SnappyCompressor", "DeflateCompressor", "ZstdCompressor", "NoopCompressor"];
-
-fn check_compression(given: &Given) -> Result<(), CqlError> {
-    if let Some(other) = given.keys().find(|option| !COMPRESSION.contains(&option.as_str())) {
-        return misconfigured(format!("Unknown compression option '{other}'."));
-    }
-    let is_off = given.get("enabled").is_some_and(|enabled| enabled == "false");
-    let class = given.get("sstable_compression").or_else(|| given.get("class"));
-    match class {
-        None if given.is_empty() || is_off => return Ok(()),
-        None => {
-            return misconfigured(
-                "Missing sub-option 'sstable_compression' for the 'compression' option.",
-            );
-        }
-        Some(class) => {
-            let short = class.strip_prefix("org.apache.cassandra.io.compress.").unwrap_or(class);
-            if !short.is_empty() && !COMPRESSORS.contains(&short) {
-                return misconfigured(format!("Unable to find compression class '{class}'"));
-            }
-            let is_foreign = |option: &&String| {
-                (*option == "compression_level" && short != "ZstdCompressor")
-                    || (option.starts_with("lz4_") && short != "LZ4Compressor")
-            };
-            if let Some(other) = given.keys().find(is_foreign) {
-                return misconfigured(format!("Unknown compression option '{other}'."));
-            }
-        }
-    }
-    // Only Cassandra knows the option `class`, and it allows larger chunks.
-    let most = if given.contains_key("class") { 1 << 20 } else { 128 };
-    for name in ["chunk_length_in_kb", "chunk_length_kb"] {
-        match given.get(name).map(|length| (length, length.parse::<i32>())) {
-            Some((length, Err(_))) => return wrong_integer(name, length),
-            Some((_, Ok(length))) if !(1..=most).contains(&length) || length.count_ones() != 1 => {
-                return misconfigured(format!(
-                    "{name} must be a power of 2 from 1 to {most} (got {length})"
-                ));
-            }
-            _ => {}
-        }
-    }
-    match given.get("crc_check_chance").map(|chance| (chance, chance.parse::<f64>())) {
-        Some((chance, Err(_))) => {
-            Err(CqlError::Syntax(format!("Invalid double value {chance} for crc_check_chance")))
-        }
-        Some((_, Ok(chance))) if !(0.0..=1.0).contains(&chance) => {
-            misconfigured("crc_check_chance must be between 0.0 and 1.0.")
-        }
-        _ => Ok(()),
-    }
-}
-
-fn wrong_integer<T>(name: &str, value: &str) -> Result<T, CqlError> {
-    Err(CqlError::Syntax(format!("Invalid integer value {value} for {name}")))
-}
-
 /// Checks the value of an option that is a text.
 pub(super) fn text(name: &str, text: String) -> Result<String, CqlError> {
-    if name == "speculative_retry" && !is_retry_policy(&text) {
-        return misconfigured(format!("Invalid value for '{name}': {text}"));
+    match name {
+        "speculative_retry" if is_retry_policy(&text) => Ok(stored_retry_policy(&text)),
+        "speculative_retry" => misconfigured(format!("Invalid value for '{name}': {text}")),
+        _ => Ok(text),
     }
-    Ok(text)
+}
+
+/// A valid retry policy in ScyllaDB's spelling, which Cassandra reads too. Unlike ScyllaDB, this does
+/// not round.
+fn stored_retry_policy(text: &str) -> String {
+    let text = text.to_ascii_uppercase();
+    let with_digits = |number: f64, digits: usize| {
+        let rounded = format!("{number:.digits$}");
+        if rounded.parse() == Ok(number) { rounded } else { number.to_string() }
+    };
+    match threshold(&text) {
+        Some((number, "MS")) => format!("{}ms", with_digits(number, 2)),
+        Some((number, _)) => format!("{}PERCENTILE", with_digits(number, 1)),
+        None if text == "NEVER" => "NONE".to_owned(),
+        None => text,
+    }
 }
 
 /// Whether the text is a valid retry policy, such as `NONE`, `99PERCENTILE`, `99p`, `50ms` or
@@ -138,14 +80,15 @@ fn is_retry_policy(text: &str) -> bool {
     if let Some((first, second)) =
         hybrid.and_then(|rest| rest.strip_suffix(')')).and_then(|parts| parts.split_once(','))
     {
-        return [first, second].iter().all(|part| is_threshold(part.trim()));
+        return [first, second].iter().all(|part| threshold(part.trim()).is_some());
     }
-    matches!(text.as_str(), "NONE" | "NEVER" | "ALWAYS") || is_threshold(&text)
+    matches!(text.as_str(), "NONE" | "NEVER" | "ALWAYS") || threshold(&text).is_some()
 }
 
-fn is_threshold(text: &str) -> bool {
-    let number = ["MS", "PERCENTILE", "P"].iter().find_map(|unit| text.strip_suffix(unit));
-    number.is_some_and(|number| number.trim().parse::<f64>().is_ok())
+/// The number and the unit of an upper-case threshold such as `50MS`.
+fn threshold(text: &str) -> Option<(f64, &'static str)> {
+    let with_unit = |unit| Some((text.strip_suffix(unit)?.trim().parse().ok()?, unit));
+    ["MS", "PERCENTILE", "P"].into_iter().find_map(with_unit)
 }
 
 /// Checks an option whose text is stored in `extensions`.

@@ -4,9 +4,9 @@ use super::{
     Draft, Outcome, check_name, compact, features, invalid, misconfigured, options, types,
 };
 use crate::{
-    cql::ast::{CreateTable, Drop, Term},
+    cql::ast::{CreateTable, Drop, Options, Term},
     io::{CqlError, SchemaChange, SchemaTarget},
-    schema::{Column, ColumnRole, Layout, RowKey, SchemaTable, Table},
+    schema::{Column, ColumnRole, EMPTY_TYPE, Layout, RowKey, SchemaTable, Table},
     value::{CqlType, Value},
 };
 use std::collections::{BTreeMap, BTreeSet};
@@ -37,17 +37,28 @@ pub(super) fn create(mut draft: Draft, create: &CreateTable) -> Outcome {
     let name = create.name.name.as_str();
     check_name("table", name)?;
     draft.check_keyspace(&keyspace)?;
-    if let Err(error) = define(&mut draft, &keyspace, create) {
-        // ScyllaDB and Cassandra report a wrong option before a wrong column.
-        let key = RowKey::new(SchemaTable::Tables, [&keyspace, name]);
-        write_options(&mut draft, &key, &options::take(&create.options, "id").1)?;
-        return Err(error);
-    }
+    define(&mut draft, &keyspace, create)
+        .map_err(|error| first_error(&mut draft, &keyspace, name, &create.options, error))?;
     if draft.schema.table(&keyspace, name).is_some() {
         return if create.if_not_exists { Ok(None) } else { Err(already_exists(&keyspace, name)) };
     }
     check_room(&draft, &keyspace, name)?;
     Ok(Some(draft.done(SchemaChange::Created, SchemaTarget::Table, &keyspace, name)))
+}
+
+/// The error of a `CREATE` that has failed with `error`. If an option is wrong too, ScyllaDB and
+/// Cassandra report the option.
+pub(super) fn first_error(
+    draft: &mut Draft,
+    keyspace: &str,
+    name: &str,
+    given: &Options,
+    error: CqlError,
+) -> CqlError {
+    let key = RowKey::new(SchemaTable::Tables, [keyspace, name]);
+    let given = options::take(given, "id").1;
+    let checked = write_options(draft, &key, &given);
+    checked.and_then(|()| features::check_repair(draft, keyspace, &given)).err().unwrap_or(error)
 }
 
 /// Writes the rows of a new table. The caller has checked that the table may be created.
@@ -61,13 +72,13 @@ pub(super) fn define(
     let layout = if create.compact_storage { compact::layout(&columns)? } else { Layout::Cql };
     let (keyspace, name) = (keyspace.to_owned(), name.to_owned());
     let table = Table { keyspace, name, base: None, layout, columns };
-    check_counters(&table)?;
     options::check_kind(&create.options, false)?;
     let (id, options) = options::take(&create.options, "id");
     let id = id.map_or(Ok(draft.context.table_id), table_id)?;
     write(draft, &table, id, &options)?;
     draft.put_at(&table.key(), "flags", Value::text_set(layout.flags().iter().copied()));
-    options::check_time_to_live(draft, &table)
+    options::check_time_to_live(draft, &table)?;
+    check_counters(&table)
 }
 
 pub(super) fn already_exists(keyspace: &str, table: &str) -> CqlError {
@@ -154,7 +165,10 @@ fn write_column(draft: &mut Draft, table: &Table, column: &Column) {
     );
     draft.put(SchemaTable::Columns, key, "kind", Value::text(column.role.name()));
     draft.put(SchemaTable::Columns, key, "position", Value::Int(column.position));
-    draft.put(SchemaTable::Columns, key, "type", Value::Text(column.kind.to_string()));
+    // Without quotes, drivers recognise the placeholder and hide it.
+    let is_placeholder = table.layout.is_dense() && column.is_empty();
+    let kind = if is_placeholder { EMPTY_TYPE.to_owned() } else { column.kind.to_string() };
+    draft.put(SchemaTable::Columns, key, "type", Value::Text(kind));
 }
 
 pub(super) fn table_id(term: &Term) -> Result<Uuid, CqlError> {
@@ -286,7 +300,7 @@ fn check_order(clustering: &[String], order: &[(String, bool)]) -> Result<(), Cq
 fn check_counters(table: &Table) -> Result<(), CqlError> {
     let mut values = table.columns.iter().filter(|column| !column.role.is_key());
     if table.is_counter() && values.any(|column| column.kind != CqlType::Counter) {
-        return invalid("Cannot mix counter and non counter columns in the same table");
+        return misconfigured("Cannot mix counter and non counter columns in the same table");
     }
     Ok(())
 }

@@ -215,10 +215,6 @@ fn wrong_tables_are_refused() {
         ("CREATE TABLE x (k int PRIMARY KEY, s int static)", "Static columns are only useful"),
         ("CREATE TABLE x (k int PRIMARY KEY, u nope)", "Unknown type ks.nope"),
         (
-            "CREATE TABLE x (k int PRIMARY KEY, v int, c counter)",
-            "Cannot mix counter and non counter",
-        ),
-        (
             "CREATE TABLE x (k list<int> PRIMARY KEY)",
             "Invalid non-frozen collection type for PRIMARY KEY component k",
         ),
@@ -373,7 +369,6 @@ fn indexes_are_changes_of_their_table() {
             "Index other is a duplicate of existing index of_class",
         ),
         ("CREATE CUSTOM INDEX other ON t (v)", "CUSTOM index requires specifying the index class"),
-        ("CREATE INDEX \"a-b\" ON t (v)", "is not a valid index name"),
         ("CREATE INDEX ON t (nope)", "No column definition found for column nope"),
         ("CREATE INDEX ON t (k)", "Cannot create secondary index on partition key column k"),
         (
@@ -461,4 +456,37 @@ fn what_is_too_wide_is_refused_before_it_is_looked_at() {
     wide(&mut world, &format!("ALTER TABLE t DROP (c1{})", ", c1".repeat(1_500)));
     world.ok("ALTER TABLE t DROP (c1, c2)");
     world.ok("ALTER TABLE t ADD more int");
+}
+
+#[test]
+fn options_are_stored_in_the_spelling_of_scylladb() {
+    let mut world =
+        World::with(&["CREATE TABLE t (k int PRIMARY KEY) WITH compaction = {'class': \
+         'org.apache.cassandra.db.compaction.LeveledCompactionStrategy'} AND compression = \
+         {'sstable_compression': 'SnappyCompressor', 'chunk_length_kb': 4}"]);
+    let key = RowKey::new(SchemaTable::Tables, ["ks", "t"]);
+    assert_eq!(world.schema.text_map(&key, "compaction")["class"], "LeveledCompactionStrategy");
+    let compression = Value::text_map([
+        ("chunk_length_in_kb", "4"),
+        ("sstable_compression", "org.apache.cassandra.io.compress.SnappyCompressor"),
+    ]);
+    assert_eq!(world.schema.rows().value(&key, "compression"), Some(compression));
+    for (given, stored) in [
+        ("99p", "99.0PERCENTILE"),
+        ("99.99percentile", "99.99PERCENTILE"),
+        ("10MS", "10.00ms"),
+        ("never", "NONE"),
+    ] {
+        let _ = world.ok(&format!("ALTER TABLE t WITH speculative_retry = '{given}'"));
+        assert_eq!(world.schema.text(&key, "speculative_retry"), stored);
+    }
+}
+
+#[test]
+fn the_placeholder_of_compact_storage_has_the_type_that_drivers_hide() {
+    let world =
+        World::with(&["CREATE TABLE t (k int, c int, PRIMARY KEY (k, c)) WITH COMPACT STORAGE"]);
+    let key = RowKey::new(SchemaTable::Columns, ["ks", "t", "value"]);
+    assert_eq!(world.schema.text(&key, "type"), "empty");
+    assert_eq!(world.schema.table("ks", "t").unwrap().columns.len(), 2);
 }

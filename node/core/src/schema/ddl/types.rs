@@ -16,6 +16,8 @@ pub(super) fn create(mut draft: Draft, create: &CreateType) -> Outcome {
     draft.check_keyspace(&keyspace)?;
     let name = &create.name.name;
     table::check_count(name, create.fields.len())?;
+    // ScyllaDB looks up the types of the fields only if the user type is new.
+    create.fields.iter().try_for_each(|(field, kind)| check_field(field, kind))?;
     if draft.schema.user_type(&keyspace, name).is_some() {
         let exists = || invalid(format!("A user type of name {keyspace}.{name} already exists"));
         return if create.if_not_exists { Ok(None) } else { exists() };
@@ -100,7 +102,7 @@ fn changed(
                     None => return unknown(from),
                 }
             }
-            if fields == before {
+            if *if_exists && fields == before {
                 return Ok(None);
             }
         }
@@ -235,18 +237,23 @@ fn of_field(
     kind: &CqlType,
 ) -> Result<CqlType, CqlError> {
     let kind = of_column(draft, keyspace, kind)?;
+    check_field(field, &kind)?;
+    if parts(draft, keyspace, &kind).contains(&CqlType::UserType(name.to_owned())) {
+        return invalid(format!(
+            "Cannot add new field {field} of type {kind} to type {keyspace}.{name}: \
+             {keyspace}.{name} would contain itself"
+        ));
+    }
+    Ok(kind)
+}
+
+fn check_field(field: &str, kind: &CqlType) -> Result<(), CqlError> {
     match kind {
         CqlType::Counter => invalid(format!("A user type cannot contain counters: field {field}")),
-        CqlType::UserType(_) => {
+        CqlType::UserType(_) | CqlType::UserTypeOf { .. } => {
             invalid(format!("A user type cannot contain non-frozen UDTs: field {field}"))
         }
-        kind if parts(draft, keyspace, &kind).contains(&CqlType::UserType(name.to_owned())) => {
-            invalid(format!(
-                "Cannot add new field {field} of type {kind} to type {keyspace}.{name}: \
-                 {keyspace}.{name} would contain itself"
-            ))
-        }
-        kind => Ok(kind),
+        _ => Ok(()),
     }
 }
 

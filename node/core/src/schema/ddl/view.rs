@@ -14,31 +14,36 @@ pub(super) fn create(mut draft: Draft, create: &CreateView) -> Outcome {
     let keyspace = draft.keyspace_of(&create.name)?;
     let name = create.name.name.as_str();
     check_name("materialized view", name)?;
+    define(&mut draft, &keyspace, create)
+        .map_err(|error| table::first_error(&mut draft, &keyspace, name, &create.options, error))?;
+    if draft.schema.table(&keyspace, name).is_some() {
+        let exists = || Err(table::already_exists(&keyspace, name));
+        return if create.if_not_exists { Ok(None) } else { exists() };
+    }
+    table::check_room(&draft, &keyspace, name)?;
+    Ok(Some(draft.done(SchemaChange::Created, SchemaTarget::Table, &keyspace, name)))
+}
+
+/// Writes the rows of a new view.
+fn define(draft: &mut Draft, keyspace: &str, create: &CreateView) -> Result<(), CqlError> {
     if create.compact_storage {
         return invalid("Cannot use 'COMPACT STORAGE' when defining a materialized view");
     }
-    if create.base.keyspace.as_ref().is_some_and(|of_base| *of_base != keyspace) {
+    if create.base.keyspace.as_ref().is_some_and(|of_base| of_base != keyspace) {
         return invalid("Cannot create a materialized view on a table in a separate keyspace");
     }
-    let base = draft.existing(&keyspace, &create.base.name)?;
-    check_base(&draft, &base)?;
-    let columns = columns(&draft, &base, create)?;
-    let (keyspace, name) = (keyspace, name.to_owned());
+    let base = draft.existing(keyspace, &create.base.name)?;
+    check_base(draft, &base)?;
+    let columns = columns(draft, &base, create)?;
+    let (keyspace, name) = (keyspace.to_owned(), create.name.name.clone());
     let base_name = Some(base.name.clone());
     let view = Table { keyspace, name, base: base_name, layout: Layout::Cql, columns };
     options::check_kind(&create.options, true)?;
     let (id, given) = options::take(&create.options, "id");
     let id = id.map_or(Ok(draft.context.table_id), table::table_id)?;
-    table::write(&mut draft, &view, id, &given)?;
-    options::check_time_to_live(&draft, &view)?;
-    write_own(&mut draft, &view, &base, create);
-    let (keyspace, name) = (&view.keyspace, &view.name);
-    if draft.schema.table(keyspace, name).is_some() {
-        let exists = || Err(table::already_exists(keyspace, name));
-        return if create.if_not_exists { Ok(None) } else { exists() };
-    }
-    table::check_room(&draft, keyspace, name)?;
-    Ok(Some(draft.done(SchemaChange::Created, SchemaTarget::Table, keyspace, name)))
+    table::write(draft, &view, id, &given)?;
+    write_own(draft, &view, &base, create);
+    options::check_time_to_live(draft, &view)
 }
 
 pub(super) fn alter(mut draft: Draft, alter: &AlterView) -> Outcome {

@@ -94,6 +94,10 @@ fn check_relation(base: &Table, relation: &Relation) -> Result<(), CqlError> {
         };
     }
     match columns.as_slice() {
+        [column] if base.layout.is_dense() && !column.role.is_key() => invalid(format!(
+            "Cannot restrict column {} of a COMPACT STORAGE table: it is not in the primary key",
+            column.name
+        )),
         [column] => check_values(column, relation),
         columns
             if columns
@@ -124,6 +128,11 @@ fn check_values(column: &Column, relation: &Relation) -> Result<(), CqlError> {
         matches!(relation.terms.as_slice(), [Term::Call(call, _)] if call == "element");
     if is_element && !matches!(column.kind.without_frozen(), CqlType::Map(..) | CqlType::List(_)) {
         return invalid(format!("Column {name} cannot be subscripted: not a map or list"));
+    }
+    let is_about_part =
+        is_element || matches!(relation.operator, Operator::Contains | Operator::ContainsKey);
+    if types::is_collection(&column.kind) && !is_about_part {
+        return invalid(format!("Cannot restrict column {name} as a whole: it is not frozen"));
     }
     let kind = match (relation.operator, column.kind.without_frozen()) {
         (

@@ -393,3 +393,69 @@ fn rare_forms_of_the_grammar_and_of_cassandra() {
         ],
     );
 }
+
+#[test]
+fn of_two_faults_the_one_that_scylladb_finds_first_is_reported() {
+    let view = |option: &str| {
+        format!("CREATE MATERIALIZED VIEW m AS SELECT * FROM missing PRIMARY KEY (k) WITH {option}")
+    };
+    answers(
+        &["CREATE TABLE t (k int PRIMARY KEY, v int)", "CREATE TYPE u (a int)"],
+        &[
+            ("CREATE KEYSPACE k WITH comment = 'a'", Syntax),
+            ("ALTER KEYSPACE missing WITH comment = 'a'", Syntax),
+            ("ALTER KEYSPACE missing WITH replication = {'replication_factor': 2}", Config),
+            (&view("bloom_filter_fp_chance = ''"), Syntax),
+            (&view("compression = {'crc_check_chance': 1}"), Config),
+            (&view("comment = 'a'"), Invalid),
+            ("ALTER TABLE t WITH cdc = {'colour': 'red'}", Config),
+            ("CREATE TABLE n (k int PRIMARY KEY, a counter, b int)", Config),
+            (
+                "CREATE TABLE n (k int PRIMARY KEY, a counter, b int) WITH default_time_to_live = 1",
+                Invalid,
+            ),
+            ("CREATE TYPE IF NOT EXISTS u (a u)", Invalid),
+            ("CREATE TYPE IF NOT EXISTS u (a frozen<missing>)", Taken),
+        ],
+    );
+}
+
+#[test]
+fn borderline_statements() {
+    let column = |kind: &str| format!("CREATE TABLE n (k int PRIMARY KEY, v {kind})");
+    let view = |base: &str, filter: &str| {
+        format!(
+            "CREATE MATERIALIZED VIEW m AS SELECT * FROM {base} WHERE {filter} PRIMARY KEY (v, k, c)"
+        )
+    };
+    let level = |level: &str| {
+        format!(
+            "ALTER TABLE t WITH compression = {{'sstable_compression': 'ZstdCompressor', \
+             'compression_level': {level}}}"
+        )
+    };
+    answers(
+        &[
+            "CREATE TABLE t (k int, c int, v int, l list<int>, PRIMARY KEY (k, c))",
+            "CREATE TABLE dense (k int, c int, v int, PRIMARY KEY (k, c)) WITH COMPACT STORAGE",
+        ],
+        &[
+            (&column("'Int32Type'"), Syntax),
+            (&column("'org.apache.cassandra.db.marshal.UTF8Type'"), Syntax),
+            (&view("t", "c IS NOT NULL AND v IS NOT NULL"), Taken),
+            (&view("t", "c IS NOT NULL AND v IS NOT NULL AND l IS NOT NULL"), Invalid),
+            (&view("dense", "c IS NOT NULL AND v IS NOT NULL"), Invalid),
+            (&level("22"), Taken),
+            (&level("23"), Config),
+            (&level("''"), Syntax),
+            ("CREATE KEYSPACE system WITH replication = {'class': 'LocalStrategy'}", Invalid),
+            ("CREATE KEYSPACE k WITH replication = {'class': 'LocalStrategy'}", Taken),
+            ("CREATE INDEX \"a-b\" ON t (v)", Taken),
+            ("CREATE TYPE complex (a int)", Syntax),
+            ("CREATE TYPE Complex (a int)", Taken),
+            ("CREATE TYPE Text (a int)", Syntax),
+            ("DROP TABLE t -- at last", Syntax),
+            ("DROP TABLE t -- at last\n", Taken),
+        ],
+    );
+}
