@@ -16,7 +16,7 @@ use crate::{
     schema::ddl::COLUMNS_MAX,
     value::{CqlType, Value},
 };
-use std::{cmp::Ordering, collections::BTreeMap};
+use std::{cmp::Ordering, collections::BTreeMap, mem};
 
 /// The maximum memory, in bytes, that the rows of one result may use. A larger result is refused.
 /// ScyllaDB limits unpaged results to 100 MB.
@@ -93,28 +93,31 @@ impl TableData {
 
 /// Runs a `SELECT` on the given table, and returns the matching rows. The caller must pass the
 /// table that the statement names in `FROM`.
-pub fn select(
-    table: &TableData,
+pub fn select(table: &TableData, select: &Select, moment: Moment) -> Result<ResultSet, CqlError> {
+    select_owned(table.clone(), select, moment)
+}
+
+/// Like [`select`], but `SELECT *` moves the rows into the result and does not copy them.
+pub fn select_owned(
+    mut table: TableData,
     select: &Select,
     mut moment: Moment,
 ) -> Result<ResultSet, CqlError> {
-    let outputs = outputs(table, &select.items)?;
+    let outputs = outputs(&table, &select.items)?;
     let conditions = select
         .filter
         .iter()
-        .map(|relation| Condition::new(table, relation))
+        .map(|relation| Condition::new(&table, relation))
         .collect::<Result<Vec<_>, _>>()?;
     let partition_limit = limit(select.partition_limit.as_ref())?;
     let limit = limit(select.limit.as_ref())?;
-    let order = Order::new(table, select, &outputs)?;
     if select.json || !select.groups.is_empty() {
-        return without_rows(table, select, outputs);
+        Order::new(&table, select, &outputs)?;
+        return without_rows(&table, select, outputs);
     }
-    let mut rows: Vec<&Row> = table
-        .rows
-        .iter()
-        .filter(|row| conditions.iter().all(|condition| condition.holds(table, row)))
-        .collect();
+    let (mut rows, table) = (mem::take(&mut table.rows), &table);
+    let order = Order::new(table, select, &outputs)?;
+    rows.retain(|row| conditions.iter().all(|condition| condition.holds(table, row)));
     rows.sort_by(|a, b| order.compare(a, b));
     if select.distinct {
         rows.dedup_by(|a, b| order.compare(a, b).is_eq());
@@ -125,14 +128,20 @@ pub fn select(
     if is_by_row(&outputs) {
         order.skip(&mut rows, &select.page, limit);
     }
-    let projected = project(table, &outputs, &rows, select.page.size, &mut moment)?;
-    let next = if is_by_row(&outputs) && projected.len() < rows.len() {
-        rows.truncate(projected.len());
-        rows.last().map(|last| order.after(last, select.page.start.rows + projected.len()))
-    } else {
-        None
+    let next_after = |count: usize| {
+        let last = rows.get(count.checked_sub(1)?).filter(|_| count < rows.len())?;
+        Some(order.after(last, select.page.start.rows + count))
     };
-    let rows = projected;
+    let (rows, next) = if select.items.is_empty() {
+        let count = whole_rows_in_page(&rows, select.page.size)?;
+        let next = next_after(count);
+        rows.truncate(count);
+        (rows, next)
+    } else {
+        let projected = project(table, &outputs, &rows, select.page.size, &mut moment)?;
+        let next = next_after(projected.len()).filter(|_| is_by_row(&outputs));
+        (projected, next)
+    };
     let columns = outputs.into_iter().map(|output| (output.name, output.kind)).collect();
     let (keyspace, name) = (table.keyspace.clone(), table.table.clone());
     Ok(ResultSet { keyspace, table: name, columns, rows, next })
@@ -163,11 +172,11 @@ fn without_rows(
 }
 
 /// Keeps the first `limit` rows of each partition.
-fn limit_partitions(table: &TableData, rows: &mut Vec<&Row>, limit: usize) {
+fn limit_partitions(table: &TableData, rows: &mut Vec<Row>, limit: usize) {
     let key = function::partition_key(table);
     let mut counts = BTreeMap::<Vec<_>, usize>::new();
-    rows.retain(|&row| {
-        let count = counts.entry(key.iter().map(|i| row.get(*i)).collect()).or_default();
+    rows.retain(|row| {
+        let count = counts.entry(key.iter().map(|i| row.get(*i).cloned()).collect()).or_default();
         *count += 1;
         *count <= limit
     });
@@ -264,17 +273,35 @@ fn is_by_row(outputs: &[Output]) -> bool {
     outputs.iter().all(|output| matches!(output.source, Source::Row(_)))
 }
 
+/// The number of rows in a page of `SELECT *`, which has the limits of [`project`].
+fn whole_rows_in_page(rows: &[Row], size: Option<usize>) -> Result<usize, CqlError> {
+    let (rows, mut bytes) = (rows.iter().take(size.unwrap_or(usize::MAX)), 0);
+    for (count, row) in rows.clone().enumerate() {
+        bytes += row.iter().map(Option::as_ref).map(cell_bytes).sum::<usize>();
+        if size.is_some() && bytes > PAGE_BYTES_MAX && count > 0 {
+            return Ok(count);
+        } else if bytes > RESULT_BYTES_MAX {
+            return Err(too_large());
+        }
+    }
+    Ok(rows.len())
+}
+
+fn cell_bytes(cell: Option<&Value>) -> usize {
+    cell.map_or(size_of::<Value>(), Value::bytes)
+}
+
 /// Computes the result from the selected rows. Stops after `size` rows, or earlier if the rows take
 /// up [`PAGE_BYTES_MAX`] bytes. If `size` is `None`, the result contains all rows.
 fn project(
     table: &TableData,
     outputs: &[Output],
-    rows: &[&Row],
+    rows: &[Row],
     size: Option<usize>,
     moment: &mut Moment,
 ) -> Result<Vec<Row>, CqlError> {
     let count = |counted: usize| Some(Value::Bigint(i64::try_from(counted).unwrap_or(i64::MAX)));
-    let has = |row: &&&Row, position: usize| row.get(position).is_some_and(Option::is_some);
+    let has = |row: &Row, position: usize| row.get(position).is_some_and(Option::is_some);
     let mut cell = |output: &Output, row: Option<&Row>| match &output.source {
         Source::Row(computed) => computed.value(table, row?, moment),
         Source::Extreme(computed, wanted) => {
@@ -292,7 +319,7 @@ fn project(
         let mut cells = Row::with_capacity(outputs.len());
         for output in outputs {
             let value = cell(output, row);
-            bytes += value.as_ref().map_or(size_of::<Value>(), Value::bytes);
+            bytes += cell_bytes(value.as_ref());
             if bytes > RESULT_BYTES_MAX {
                 return Err(too_large());
             }
@@ -301,7 +328,7 @@ fn project(
         Ok((cells, bytes))
     };
     if !is_by_row(outputs) {
-        return Ok(vec![result(rows.first().copied())?.0]);
+        return Ok(vec![result(rows.first())?.0]);
     }
     let mut projected = Vec::new();
     for row in rows.iter().take(size.unwrap_or(usize::MAX)) {
@@ -387,8 +414,8 @@ impl<'t> Order<'t> {
     }
 
     /// Removes the rows before this page, and those beyond the `LIMIT` of the statement.
-    fn skip(&self, rows: &mut Vec<&Row>, page: &Page, limit: usize) {
-        let is_before = |row: &&Row, last: &Row| {
+    fn skip(&self, rows: &mut Vec<Row>, page: &Page, limit: usize) {
+        let is_before = |row: &Row, last: &Row| {
             let cells = self.columns.iter().map(|(position, _)| row.get(*position));
             self.compare_keys(cells.zip(last.iter().map(Some))).is_le()
         };

@@ -236,7 +236,7 @@ impl Gossip {
     ) -> GossipEffects {
         if !self.ended {
             let version = self.me.version.saturating_add(1);
-            self.set_own_endpoint(Endpoint { schema_version, version, ..self.me.clone() });
+            self.set_own_endpoint(Endpoint { version, schema_version, ..self.me.clone() });
             self.has_unpushed_version = true;
             if now < self.version_push_at {
                 self.push_own_endpoint_to(|host| waiting.contains(&host));

@@ -126,7 +126,7 @@ impl Node {
     fn select(&self, select: &Select, session: Option<&str>) -> Result<ResultSet, CqlError> {
         let table = system::read::resolve(&self.schema, &select.from, session)?;
         let rows = self.system_rows(&table);
-        select::select(&system::table_data(table, rows), select, self.moment())
+        select::select_owned(system::table_data(table, rows), select, self.moment())
     }
 
     /// Returns the time and the random bits for CQL functions such as `now()`.

@@ -46,6 +46,20 @@ impl<'a> EncodedCell<'a> {
         postcard::from_bytes(split_bytes(self.bytes)?.1).ok()
     }
 
+    /// Like [`Self::decode`], but faster for a text.
+    pub fn value(self) -> Option<Value> {
+        match self.text() {
+            Some(text) => str::from_utf8(text).ok().map(Value::text),
+            None => self.decode()?.value,
+        }
+    }
+
+    /// The bytes of the value, if it is a text.
+    pub fn text(self) -> Option<&'a [u8]> {
+        let [1, TEXT, text @ ..] = split_number(split_bytes(self.bytes)?.1)?.1 else { return None };
+        Some(split_bytes(text)?.0)
+    }
+
     /// The name of the column.
     pub fn name(self) -> &'a str {
         str::from_utf8(self.column).unwrap_or_default()
@@ -141,6 +155,21 @@ impl Cells {
     /// The cell of a column.
     pub fn get(&self, column: &str) -> Option<Cell> {
         self.find(column.as_bytes())?.decode()
+    }
+
+    /// Stores the value of each named column in its place. The names must be sorted.
+    pub(crate) fn read_into<'a>(
+        &self,
+        places: impl IntoIterator<Item = (&'a str, &'a mut Option<Value>)>,
+    ) {
+        let mut cells = self.encoded().peekable();
+        for (name, place) in places {
+            while let Some(cell) = cells.next_if(|cell| cell.column <= name.as_bytes()) {
+                if cell.column == name.as_bytes() {
+                    *place = cell.value();
+                }
+            }
+        }
     }
 
     /// Whether there is no cell.
@@ -243,6 +272,7 @@ mod tests {
             let (taken, rest) = EncodedCell::take(&bytes).expect("a whole cell");
             let expected = (column.as_str(), cell.at, cell.value.is_some(), &[7_u8][..]);
             prop_assert_eq!((taken.name(), taken.at, taken.has_value, rest), expected);
+            prop_assert_eq!(&taken.value(), &cell.value);
             prop_assert_eq!(taken.decode(), Some(cell));
             prop_assert!(EncodedCell::take(&bytes[..bytes.len() - 2]).is_none());
         }

@@ -4,7 +4,7 @@
 //! while. Columns of a missing table are then ignored, and a type that cannot be parsed counts as a
 //! custom type.
 
-use super::{Cells, RowKey, Schema, SchemaTable, local_index};
+use super::{Cells, RowKey, Schema, SchemaTable, cells::EncodedCell, local_index};
 use crate::{
     ids::Micros,
     value::{CqlType, Value},
@@ -273,9 +273,10 @@ impl Schema {
 
     /// Like [`Table::is_counter`], but much faster than building the [`Table`] first.
     pub(crate) fn is_counter_table(&self, keyspace: &str, table: &str) -> bool {
-        let counter = Some(Value::text(CqlType::Counter.to_string()));
         let above = RowKey::new(SchemaTable::Columns, [keyspace, table]);
-        self.rows().live_below(&above).any(|(_, cells)| value(cells, "type") == counter)
+        self.rows()
+            .live_below(&above)
+            .any(|(_, cells)| cells.find(b"type").and_then(EncodedCell::text) == Some(b"counter"))
     }
 
     fn columns(&self, keyspace: &str, table: &str) -> Vec<Column> {

@@ -523,7 +523,7 @@ pub(super) fn encoded<T: Serialize>(value: &T) -> Vec<u8> {
 /// The hash of these bytes, one after the other.
 fn hash(key: &[u8], value: &[u8]) -> u128 {
     let hash = Sha256::new().chain_update(key).chain_update(value).finalize();
-    hash.iter().take(16).fold(0, |sum, &byte| sum << 8 | u128::from(byte))
+    hash.first_chunk().map_or(0, |first| u128::from_be_bytes(*first))
 }
 
 #[cfg(test)]

@@ -92,7 +92,7 @@ fn answer(
     };
     let mut data = table_data(table, rows);
     if KEYSPACES.contains(&data.keyspace.as_str()) {
-        return select::select(&data, select, moment);
+        return select::select_owned(data, select, moment);
     }
     if data.columns.iter().any(|(_, kind, _)| matches!(kind.without_frozen(), CqlType::UserType(_)))
     {
@@ -102,7 +102,7 @@ fn answer(
     }
     // The tables of users are empty, so the values of the filter do not matter.
     select::check_filter_names(&data, select)?;
-    select::select(&data, &Select { filter: Vec::new(), ..select.clone() }, moment)
+    select::select_owned(data, &Select { filter: Vec::new(), ..select.clone() }, moment)
 }
 
 /// Finds the table that a statement names. `session` is the keyspace that the session uses.

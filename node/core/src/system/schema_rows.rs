@@ -106,15 +106,11 @@ pub fn schema_table_rows(schema: &Schema, table: &str, part: &Part) -> Vec<Row> 
 }
 
 fn row(definition: &Table, key: &RowKey, cells: &Cells) -> Row {
-    let mut row: Row = key.parts.iter().map(|part| Some(Value::text(part))).collect();
+    let mut row = Row::with_capacity(definition.columns.len());
+    row.extend(key.parts.iter().map(|part| Some(Value::text(part))));
     row.resize(definition.columns.len().max(row.len()), None);
-    for (name, cell) in cells.iter() {
-        let mut others = definition.columns.iter().enumerate().skip(key.parts.len());
-        let place = others.find(|(_, column)| column.name == name).map(|(place, _)| place);
-        if let Some(value) = place.and_then(|place| row.get_mut(place)) {
-            *value = cell.value;
-        }
-    }
+    let names = definition.columns.iter().map(|column| column.name.as_str());
+    cells.read_into(names.zip(&mut row).skip(key.parts.len()));
     row
 }
 
@@ -178,6 +174,16 @@ mod tests {
                 .all(|row| row.len() == 19)
         );
         assert!(schema_table_rows(&world.schema, "triggers", &Part::below(vec![])).is_empty());
+    }
+
+    /// [`Cells::read_into`] needs this order.
+    #[test]
+    fn the_columns_after_the_key_are_sorted() {
+        for table in SchemaTable::ALL {
+            let definition = find_table(&Schema::default(), "system_schema", table.name()).unwrap();
+            let others = definition.columns.iter().filter(|column| !column.role.is_key());
+            assert!(others.map(|column| &column.name).is_sorted(), "{table:?}");
+        }
     }
 
     #[test]
