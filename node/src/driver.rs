@@ -106,8 +106,6 @@ impl Clock {
 pub struct DriverIo<S, O> {
     /// The clock. It must be the one that gave the time at which the state machine was created.
     pub clock: Clock,
-    /// The store.
-    pub store: S,
     /// The network.
     pub outgoing: O,
     /// The inputs.
@@ -124,6 +122,8 @@ pub struct DriverIo<S, O> {
     pub injections: Injections,
     /// Stops the loop when it is cancelled.
     pub stop: CancellationToken,
+    /// The store. It is dropped last, because closing it takes a while.
+    pub store: S,
 }
 
 /// The name of [`DriverIo`] in release 0.1.0.
@@ -131,9 +131,11 @@ pub type Surroundings<S, O> = DriverIo<S, O>;
 
 /// Runs one machine.
 pub struct Driver<M, S, O> {
-    machine: M,
-    io: DriverIo<S, O>,
+    // The fields are dropped in this order. The services stop when the inbox is dropped, and must not
+    // wait until a large schema is freed.
     askers: BTreeMap<RequestId, Asker>,
+    io: DriverIo<S, O>,
+    machine: M,
     /// Inputs that the last turn left unprocessed, because it had reached [`ROWS_MAX`].
     left: Vec<Delivery>,
     wake_at: Option<Duration>,
@@ -148,9 +150,9 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
     pub fn new(machine: M, io: DriverIo<S, O>) -> Self {
         let (askers, left, fsyncs) = (BTreeMap::new(), Vec::new(), Window::default());
         Self {
-            machine,
-            io,
             askers,
+            io,
+            machine,
             left,
             wake_at: None,
             has_deferred: false,

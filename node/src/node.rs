@@ -35,7 +35,7 @@ use tokio_util::sync::CancellationToken;
 
 /// The time limit for announcing a shutdown to peers.
 const DRAIN: Duration = Duration::from_secs(5);
-/// The time that connections get to close gracefully after the driver loop of the node has stopped.
+/// The time that connections get to close gracefully when the node stops.
 const FAREWELL: Duration = Duration::from_millis(100);
 
 /// Why a node does not start.
@@ -286,11 +286,10 @@ impl Running {
     /// store is closed, unless the disk does not answer.
     pub async fn stop(mut self) {
         self.stop.cancel();
-        if let Some(driver) = self.driver.take() {
-            drop(timeout(2 * DRAIN, tokio::task::spawn_blocking(move || driver.join())).await);
-        }
+        let driver = self.driver.take();
+        let stopped = tokio::task::spawn_blocking(move || driver.map(thread::JoinHandle::join));
         let farewell = async { while self.tasks.join_next().await.is_some() {} };
-        drop(timeout(FAREWELL, farewell).await);
+        drop(future::join(timeout(2 * DRAIN, stopped), timeout(FAREWELL, farewell)).await);
         self.tasks.shutdown().await;
     }
 }
