@@ -161,16 +161,22 @@ impl Admin {
 
     /// Every row of the schema, one line each.
     pub async fn schema(&self) -> Result<Vec<String>, ErrorText> {
+        let mut rows = Vec::new();
+        self.read_schema(|part| rows.extend(part)).await?;
+        Ok(rows)
+    }
+
+    /// Passes the lines of [`Self::schema`] to `take`, in parts as they arrive.
+    pub async fn read_schema(&self, mut take: impl FnMut(Vec<String>)) -> Result<(), ErrorText> {
         let mut client = self.client.clone();
         let mut stream =
             self.within(client.get_schema(Request::new(v1::GetSchemaRequest {}))).await?;
-        let mut rows = Vec::new();
         while let Some(part) =
             self.within(async { stream.message().await.map(tonic::Response::new) }).await?
         {
-            rows.extend(part.rows);
+            take(part.rows);
         }
-        Ok(rows)
+        Ok(())
     }
 
     async fn within<T>(

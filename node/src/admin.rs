@@ -3,7 +3,7 @@
 use crate::{
     disk, listeners,
     port::{Asked, Port, PortError},
-    report,
+    report, schema_text,
 };
 use futures::{StreamExt as _, stream, stream::BoxStream};
 use group0_api::{
@@ -14,7 +14,6 @@ use group0_api::{
 use group0_core::{
     ids::Generation,
     io::{AdminReply, AdminRequest, Order, RecoveryPlan, RecoveryStep},
-    schema::{Cell, RowKey, Rows},
 };
 use std::{
     net::IpAddr,
@@ -22,12 +21,9 @@ use std::{
     path::{Path, PathBuf},
     time::Duration,
 };
-use tokio::{net::TcpListener, task::spawn_blocking};
+use tokio::{net::TcpListener, sync::mpsc, task::spawn_blocking};
 use tonic::{Request, Response, Status, transport::Server};
 
-/// The maximum size in bytes of one message in the answer to `GetSchema`. Any schema line that
-/// exceeds this size gets a message of its own. gRPC clients accept 4 MiB by default.
-const SCHEMA_MESSAGE_BYTES: usize = 1 << 20;
 /// The maximum length of the text of a recovery plan in bytes. Every survivor stores it.
 const PLAN_TEXT: usize = 64 << 10;
 /// The interval between keep-alive pings on an idle connection from an operator. It is also the
@@ -271,9 +267,16 @@ impl admin_server::Admin for Admin {
             return Err(unexpected());
         };
         // A large schema takes a while, and other requests must not wait for it.
-        let messages = spawn_blocking(move || schema_messages(lines(&rows)));
-        let messages = messages.await.map_err(|_| Status::from(PortError::Unanswered))?;
-        Ok(Response::new(stream::iter(messages.into_iter().map(Ok)).boxed()))
+        let (sender, mut made) = mpsc::channel(2);
+        let making = spawn_blocking(move || {
+            drop(schema_text::messages(&rows).try_for_each(|part| sender.blocking_send(Ok(part))));
+        });
+        // An incomplete copy must not look complete.
+        let failure = stream::once(making).filter_map(async |ended| {
+            ended.err().map(|_| Err(Status::from(PortError::Unanswered)))
+        });
+        let messages = stream::poll_fn(move |context| made.poll_recv(context));
+        Ok(Response::new(messages.chain(failure).boxed()))
     }
 
     async fn get_evidence(
@@ -354,50 +357,9 @@ impl admin_server::Admin for Admin {
     }
 }
 
-/// One line per row and one per deletion, sorted, so that equal schemas give equal lines.
-fn lines(rows: &Rows) -> Vec<String> {
-    let cells = rows.cells.iter().map(|(key, cells)| {
-        let cells: Vec<_> = cells.iter().map(|(column, cell)| cell_text(column, &cell)).collect();
-        format!("{} {{{}}}", key_text(key), cells.join(", "))
-    });
-    let deletions =
-        rows.deletions.iter().map(|(key, at)| format!("{} deleted@{}", key_text(key), at.0));
-    let mut lines: Vec<_> = cells.chain(deletions).collect();
-    lines.sort();
-    lines
-}
-
-/// Packs the lines into as few messages as possible, in order.
-fn schema_messages(lines: Vec<String>) -> Vec<v1::SchemaRows> {
-    let mut messages: Vec<v1::SchemaRows> = Vec::new();
-    let mut room = 0;
-    for line in lines {
-        if let Some(message) = messages.last_mut().filter(|_| line.len() <= room) {
-            room -= line.len();
-            message.rows.push(line);
-        } else {
-            room = SCHEMA_MESSAGE_BYTES.saturating_sub(line.len());
-            messages.push(v1::SchemaRows { rows: vec![line] });
-        }
-    }
-    messages
-}
-
-fn key_text(key: &RowKey) -> String {
-    format!("{:?}{:?}", key.table, key.parts)
-}
-
-fn cell_text(column: &str, cell: &Cell) -> String {
-    match &cell.value {
-        Some(value) => format!("{column}={value:?}@{}", cell.at.0),
-        None => format!("{column} deleted@{}", cell.at.0),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use group0_core::{ids::Micros, schema::SchemaTable, value::Value};
     use tonic::transport::server::TcpConnectInfo;
 
     #[test]
@@ -414,29 +376,5 @@ mod tests {
                 .insert(TcpConnectInfo { local_addr: None, remote_addr: address.parse().ok() });
             assert_eq!(may_change(&request), may, "{address}");
         }
-    }
-
-    #[test]
-    fn a_message_of_the_schema_has_as_many_lines_as_fit() {
-        let lines: Vec<_> = [1 << 10, 1 << 19, 1 << 19, 3 << 20, 1, 1 << 20, 5]
-            .map(|bytes| "x".repeat(bytes))
-            .into();
-        let messages = schema_messages(lines.clone());
-        assert_eq!(messages.iter().map(|it| it.rows.len()).collect::<Vec<_>>(), [2, 1, 1, 1, 1, 1]);
-        assert_eq!(messages.into_iter().flat_map(|it| it.rows).collect::<Vec<_>>(), lines);
-        assert_eq!(schema_messages(Vec::new()), []);
-    }
-
-    #[test]
-    fn a_schema_is_one_line_a_row() {
-        let key = RowKey { table: SchemaTable::Tables, parts: ["ks", "t"].map(Into::into).into() };
-        let cell = |at, value| Cell { at: Micros(at), value };
-        let mut rows = Rows::default();
-        rows.put(&key, "a", cell(1, Some(Value::Int(5))));
-        rows.put(&key, "b", cell(2, None));
-        rows.deletions.insert(key, Micros(0));
-        let expected =
-            [r#"Tables["ks", "t"] deleted@0"#, r#"Tables["ks", "t"] {a=Int(5)@1, b deleted@2}"#];
-        assert_eq!(lines(&rows), expected);
     }
 }

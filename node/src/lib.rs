@@ -36,6 +36,7 @@ pub mod port;
 pub mod program;
 pub mod report;
 pub mod rpc;
+mod schema_text;
 pub mod seeds;
 pub mod settings;
 pub mod telemetry;

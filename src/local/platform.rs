@@ -128,12 +128,13 @@ impl LocalPlatform {
     /// Writes every row of the node's schema to a file, including the row's timestamps. Each run of
     /// the upgrade uses separate files.
     async fn back_up(&self, node: &PodName, run_id: &str) -> Result<(), Failure> {
-        let rows = self.admin(node).await?.schema().await.map_err(Failure::Unknown)?;
+        let mut text = String::new();
+        let append = |rows: Vec<String>| text.extend(rows.iter().flat_map(|row| [row, "\n"]));
+        self.admin(node).await?.read_schema(append).await.map_err(Failure::Unknown)?;
         let folder = self.folder.path().join("backup").join(run_id);
         let unknown =
             |error: std::io::Error| Failure::Unknown(format!("{}: {error}", folder.display()));
         fs::create_dir_all(&folder).map_err(unknown)?;
-        let text = rows.join("\n") + "\n";
         folder::replace(&folder.join(format!("{node}.rows")), &text)
             .map_err(|error| Failure::Unknown(error.to_string()))
     }
