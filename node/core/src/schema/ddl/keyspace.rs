@@ -92,8 +92,9 @@ fn write_options(
     options: &Options,
 ) -> Result<(), CqlError> {
     let map = |wanted| given_map(options, wanted);
+    let tablets = map("tablets")?.filter(|given| !given.is_empty());
     if let Some(given) = map("replication")? {
-        former.check_altered(&given)?;
+        former.check_altered(&given, tablets.as_ref())?;
         let replication = replication(name, given, former, draft.context.data_centers)?;
         draft.put(SchemaTable::Keyspaces, [name], "replication", Value::text_map(replication));
     }
@@ -101,7 +102,7 @@ fn write_options(
         let durable = Value::Boolean(option_values::is_true(&options::scalar(option, term)?));
         draft.put(SchemaTable::Keyspaces, [name], "durable_writes", durable);
     }
-    if let Some(given) = map("tablets")? {
+    if let Some(given) = tablets {
         write_tablets(draft, name, former, &given)?;
     }
     if let Some(given) = map("storage")? {
@@ -139,14 +140,16 @@ impl Keyspace {
         }
     }
 
-    /// Checks the new replication of a keyspace with tablets. In ScyllaDB, one statement can raise
-    /// or lower a replication factor of such a keyspace by at most 1.
-    fn check_altered(&self, given: &Given) -> Result<(), CqlError> {
+    /// Checks a new replication (`given`) against the tablets of an existing keyspace. In ScyllaDB,
+    /// one statement can raise or lower a replication factor of a keyspace with tablets by at most 1.
+    fn check_altered(&self, given: &Given, tablets: Option<&Given>) -> Result<(), CqlError> {
+        let can_have = given.get("class").is_none_or(|it| it.ends_with("NetworkTopologyStrategy"));
+        let is_asked = tablets.is_some_and(|it| it.get("enabled").is_none_or(|on| on == "true"));
+        if self.exists && self.has_tablets != (can_have && (self.has_tablets || is_asked)) {
+            return invalid("Cannot alter replication strategy vnode/tablets flavor");
+        }
         if !self.has_tablets {
             return Ok(());
-        }
-        if given.get("class").is_some_and(|class| !class.ends_with("NetworkTopologyStrategy")) {
-            return invalid("Cannot alter replication strategy vnode/tablets flavor");
         }
         if given.contains_key("replication_factor") {
             return invalid(

@@ -404,6 +404,11 @@ fn of_two_faults_the_one_that_scylladb_finds_first_is_reported() {
         &[
             ("CREATE KEYSPACE k WITH comment = 'a'", Syntax),
             ("ALTER KEYSPACE missing WITH comment = 'a'", Syntax),
+            (
+                "ALTER KEYSPACE ks WITH replication = {'class': 'NetworkTopologyStrategy', 'dcl': 3} \
+              AND tablets = {'initial': 8}",
+                Invalid,
+            ),
             ("ALTER KEYSPACE missing WITH replication = {'replication_factor': 2}", Config),
             (&view("bloom_filter_fp_chance = ''"), Syntax),
             (&view("compression = {'crc_check_chance': 1}"), Config),
