@@ -101,10 +101,14 @@ impl Databases {
         let Ok(access) = &self.access else { return };
         for (name, member) in &cached.members {
             let Some(pod) = member.pod.known() else { continue };
-            if self.followed.get(name).is_some_and(|(uid, ..)| *uid == pod.uid) {
+            let address = member.admin.map(|admin| admin.ip());
+            // A new pod has no address at first.
+            let is_current = |(uid, route, _): &(String, Route, Follow)| {
+                *uid == pod.uid && address.is_none_or(|address| route.leads_to(address))
+            };
+            if self.followed.get(name).is_some_and(is_current) {
                 continue;
             }
-            let address = member.admin.map(|admin| admin.ip());
             let route = Route::Pod { pods: pods.clone(), name: name.name.clone(), address };
             let source = Poll {
                 access: access.clone(),

@@ -80,6 +80,11 @@ impl Route {
         }
     }
 
+    /// Whether this is the route to a pod that is known to have this address.
+    pub(crate) fn leads_to(&self, wanted: IpAddr) -> bool {
+        matches!(self, Self::Pod { address: Some(address), .. } if *address == wanted)
+    }
+
     /// Returns the route to the node's loopback address. A pod's loopback address is reachable only
     /// through the port-forward. A direct route is returned unchanged.
     pub fn to_loopback(&self) -> Self {
