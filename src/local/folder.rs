@@ -91,41 +91,66 @@ pub fn remove(path: &Path) -> Result<(), Error> {
 
 /// Replaces a file as a whole. The new content is durable when this returns.
 pub fn replace(path: &Path, text: impl AsRef<[u8]>) -> Result<(), Error> {
-    rename_over(path, text.as_ref(), File::sync_data)
-        .map_err(|error| cannot_write(path, &error))?;
-    let parent =
-        path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    let synced = File::open(parent).and_then(|folder| folder.sync_all());
-    synced.map_err(|error| {
-        Error::failure(format!(
-            "{}: was written, but may be lost in a power failure: {error}",
-            path.display()
-        ))
-    })
+    let mut replacement = Replacement::of(path);
+    replacement.append(text.as_ref());
+    replacement.finish()
 }
 
 /// Replaces a file as a whole, but does not wait until the new content is on disk. After a power
 /// failure the file may have its old content. On some file systems it may be empty.
 pub fn replace_without_waiting(path: &Path, text: &str) -> Result<(), Error> {
-    rename_over(path, text.as_bytes(), |_| Ok(())).map_err(|error| cannot_write(path, &error))
+    let mut replacement = Replacement::of(path);
+    replacement.append(text.as_bytes());
+    replacement.rename(|_| Ok(()))
 }
 
-fn cannot_write(path: &Path, error: &io::Error) -> Error {
-    Error::failure(format!("{}: cannot be written: {error}; nothing was changed", path.display()))
+/// The new content of a file, written in parts. The file stays as it is until [`Self::finish`].
+#[derive(Debug)]
+pub(super) struct Replacement<'a> {
+    path: &'a Path,
+    /// If `path` is a symbolic link, it stays one: the file that it points to is replaced.
+    target: PathBuf,
+    new: PathBuf,
+    /// The file at `new`, or the first error.
+    file: io::Result<File>,
 }
 
-fn rename_over(
-    path: &Path,
-    bytes: &[u8],
-    sync: impl Fn(&File) -> io::Result<()>,
-) -> io::Result<()> {
-    // A symbolic link stays one: the file that it points to is replaced.
-    let path = &path.canonicalize().unwrap_or_else(|_| path.to_owned());
-    let mut name = path.file_name().unwrap_or_default().to_owned();
-    name.push(".new");
-    let new = path.with_file_name(name);
-    let mut file = File::create(&new)?;
-    file.write_all(bytes)?;
-    sync(&file)?;
-    fs::rename(&new, path)
+impl<'a> Replacement<'a> {
+    pub(super) fn of(path: &'a Path) -> Self {
+        let target = path.canonicalize().unwrap_or_else(|_| path.to_owned());
+        let mut name = target.file_name().unwrap_or_default().to_owned();
+        name.push(".new");
+        let new = target.with_file_name(name);
+        let file = File::create(&new);
+        Self { path, target, new, file }
+    }
+
+    /// Appends to the new content. [`Self::finish`] reports a failure.
+    pub(super) fn append(&mut self, bytes: &[u8]) {
+        if let Ok(Err(error)) = self.file.as_mut().map(|file| file.write_all(bytes)) {
+            self.file = Err(error);
+        }
+    }
+
+    /// Replaces the file. The new content is durable when this returns.
+    pub(super) fn finish(self) -> Result<(), Error> {
+        let path = self.path;
+        self.rename(File::sync_data)?;
+        let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty());
+        let synced = File::open(parent.unwrap_or(Path::new("."))).and_then(|it| it.sync_all());
+        synced.map_err(|error| {
+            Error::failure(format!(
+                "{}: was written, but may be lost in a power failure: {error}",
+                path.display()
+            ))
+        })
+    }
+
+    fn rename(self, sync: impl Fn(&File) -> io::Result<()>) -> Result<(), Error> {
+        let synced = self.file.and_then(|file| sync(&file));
+        synced.and_then(|()| fs::rename(&self.new, &self.target)).map_err(|error| {
+            let path = self.path.display();
+            Error::failure(format!("{path}: cannot be written: {error}; nothing was changed"))
+        })
+    }
 }

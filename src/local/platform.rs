@@ -1,7 +1,7 @@
 //! Implements [`Platform`] for a local cluster: observes and changes the nodes on this machine.
 
 use super::{
-    folder::{self, Folder},
+    folder::{Folder, Replacement},
     node::{Cluster, Node},
     object::LocalObject,
     set::LocalSet,
@@ -128,15 +128,16 @@ impl LocalPlatform {
     /// Writes every row of the node's schema to a file, including the row's timestamps. Each run of
     /// the upgrade uses separate files.
     async fn back_up(&self, node: &PodName, run_id: &str) -> Result<(), Failure> {
-        let mut text = String::new();
-        let append = |rows: Vec<String>| text.extend(rows.iter().flat_map(|row| [row, "\n"]));
-        self.admin(node).await?.read_schema(append).await.map_err(Failure::Unknown)?;
+        let admin = self.admin(node).await?;
         let folder = self.folder.path().join("backup").join(run_id);
         let unknown =
             |error: std::io::Error| Failure::Unknown(format!("{}: {error}", folder.display()));
         fs::create_dir_all(&folder).map_err(unknown)?;
-        folder::replace(&folder.join(format!("{node}.rows")), &text)
-            .map_err(|error| Failure::Unknown(error.to_string()))
+        let path = folder.join(format!("{node}.rows"));
+        let mut copy = Replacement::of(&path);
+        let append = |rows: Vec<String>| copy.append((rows.join("\n") + "\n").as_bytes());
+        admin.read_schema(append).await.map_err(Failure::Unknown)?;
+        copy.finish().map_err(|error| Failure::Unknown(error.to_string()))
     }
 }
 
