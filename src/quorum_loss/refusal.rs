@@ -337,8 +337,8 @@ impl Judge<'_> {
         let has_left = |node: &Survivor<'_>| {
             node.reached == Reached::Left && node.facts.members.iter().any(is_lost)
         };
-        let message = "A lost host is still a member, but this node has already left recovery \
-                       mode. To put the node back into recovery mode, run this statement on it: \
+        let message = "A lost host is still a member, but this node's stored state `recovery` was \
+                       already deleted. To store it again, run this statement on the node: \
                        UPDATE system.scylla_local SET value = 'recovery' WHERE key = \
                        'group0_upgrade_state' IF value = null; then restart the node, and continue \
                        the recovery.";
@@ -418,9 +418,10 @@ impl Judge<'_> {
         }
         let tablets = self.those(|node| node.details.has_tablets);
         if !tablets.is_empty() {
-            let message = "Some tables use tablets. After a recovery on the ScyllaDB release that \
-                           the survivors run, the cluster would look healthy but crash at the next \
-                           CREATE TABLE. Copy the data out while it can be read, and ask \
+            let message = "Some tables use tablets. After a recovery through the state `recovery`, \
+                           the cluster would look healthy but crash at the next CREATE TABLE. \
+                           The other procedure needs release 2025.2, and survivors that have not \
+                           begun this one. Copy the data out while it can be read, and ask \
                            ScyllaDB's support.";
             return Err(Refusal::new(Code::Tablets, tablets, message));
         }

@@ -196,7 +196,9 @@ fn synchronize_window_millis(observed: &Observation) -> Option<i64> {
 fn with_runbook(plan: &Plan, why: &Blocker) -> String {
     let page = plan.runbook().or_else(|| why.how_to().map(str::to_owned));
     let link = page.map_or_else(String::new, |page| format!("; see {}", manual::link(&page)));
-    cut(&why.to_string(), MAX_MESSAGE_CHARS - link.len()) + &link
+    let text = why.to_string();
+    let text = if link.is_empty() { &text } else { text.trim_end_matches('.') };
+    cut(text, MAX_MESSAGE_CHARS - link.len()) + &link
 }
 
 /// The text, cut to the maximum length of a message.
