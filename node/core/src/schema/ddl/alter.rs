@@ -61,8 +61,8 @@ pub(super) fn alter(mut draft: Draft, alter: &AlterTable) -> Outcome {
         }
         TableChange::Retype(column, kind) => retype(&mut draft, &table, column, kind)?,
         TableChange::Options(given) => {
-            options::check_kind(given, false)?;
             set_options(&mut draft, &table, given)?;
+            options::check_kind(given, false)?;
             option_values::check_altered_cdc(given)?;
         }
     }

@@ -66,6 +66,8 @@ fn check_class(create: &CreateIndex) -> Result<(), CqlError> {
 
 pub(super) fn drop(mut draft: Draft, drop: &Drop) -> Outcome {
     let keyspace = draft.keyspace_of(&drop.name)?;
+    // ScyllaDB refuses a missing keyspace even with `IF EXISTS`, though not for tables.
+    draft.check_keyspace(&keyspace)?;
     let name = &drop.name.name;
     let Some(index) = draft.schema.indexes(&keyspace).into_iter().find(|index| index.name == *name)
     else {

@@ -456,6 +456,8 @@ fn borderline_statements() {
             ("CREATE KEYSPACE system WITH replication = {'class': 'LocalStrategy'}", Invalid),
             ("CREATE KEYSPACE k WITH replication = {'class': 'LocalStrategy'}", Taken),
             ("CREATE INDEX \"a-b\" ON t (v)", Taken),
+            ("DROP INDEX IF EXISTS missing.i", Invalid),
+            ("DROP TABLE IF EXISTS missing.t", Taken),
             ("CREATE TYPE complex (a int)", Syntax),
             ("CREATE TYPE Complex (a int)", Taken),
             ("CREATE TYPE Text (a int)", Syntax),
