@@ -31,7 +31,7 @@ use uuid::Uuid;
 
 /// If a task shows no effect, it is repeated after this time. Each task may be carried out twice.
 const REPEAT_AFTER: SignedDuration = SignedDuration::from_secs(30);
-/// The time after which a request to remove a host is repeated. The interval is long because a
+/// The time after which a request to remove a host is repeated while the node seems to work on it. A
 /// removal may take hours. Meanwhile, the node refuses each repeated request and logs it.
 const REPEAT_REMOVAL_AFTER: SignedDuration = SignedDuration::from_mins(5);
 /// A survivor that has not started after this time is reported like any other node that does not
@@ -308,7 +308,8 @@ fn carry_out(
     let action = action(name, &task);
     let last = recovery.last.as_ref().filter(|last| last.node == *name && last.task == task);
     let is_removal = matches!(task, DatabaseTask::RemoveHost { .. });
-    let pause = if is_removal { REPEAT_REMOVAL_AFTER } else { REPEAT_AFTER };
+    let is_running = is_removal && !is_idle(input, name);
+    let pause = if is_running { REPEAT_REMOVAL_AFTER } else { REPEAT_AFTER };
     if let Some(until) = last.map(|last| last.at + pause).filter(|until| *until > input.now) {
         let failure = input.journal.failed_action.clone();
         let failure = failure.filter(|failed| failed.action == action.request());
@@ -332,6 +333,13 @@ fn carry_out(
     planned.journal.database_recovery = Some(recovery);
     planned.actions = vec![action];
     planned
+}
+
+/// Whether the node reports that no host is leaving and no repair runs. A request to remove a host
+/// was then refused, or has never reached the node.
+fn is_idle(input: &PlanInput<'_>, name: &PodName) -> bool {
+    let node = input.observed.nodes.get(name).and_then(|view| fresh(input.spec, &view.node).ok());
+    node.and_then(|node| node.database.as_ref()).is_some_and(|it| it.under_way.is_empty())
 }
 
 /// Returns the hash (SHA-256, in hexadecimal) by which a person approves a recovery plan. The hash

@@ -269,7 +269,8 @@ impl Cluster {
         };
         let api = Api { mode: Some("NORMAL".into()), leader: None, complaint: None };
         let details = suggest_recovery(&facts).then(Details::default);
-        Ok(Database { facts, api, heartbeats: None, under_way: vec![], rehearsal: None, details })
+        let under_way = self.removal.iter().map(|_| "a node leaves the cluster".into()).collect();
+        Ok(Database { facts, api, heartbeats: None, under_way, rehearsal: None, details })
     }
 
     /// Runs a CQL statement of a recovery on a node.
