@@ -387,6 +387,12 @@ pub fn scylla_nodes() -> Vec<Ipv4Addr> {
     list.split(',').filter(|one| !one.is_empty()).map(|one| one.parse().unwrap()).collect()
 }
 
+/// Returns the program in `GROUP0_SCYLLA_PROGRAM`, which starts a real ScyllaDB node. If there is one,
+/// it runs in each pod instead of `group0-node`, with the same environment.
+pub fn scylla_program() -> Option<PathBuf> {
+    std::env::var_os("GROUP0_SCYLLA_PROGRAM").map(PathBuf::from)
+}
+
 /// The number at the end of a pod's name.
 fn ordinal(name: &str) -> usize {
     name.rsplit('-').next().and_then(|text| text.parse().ok()).unwrap_or_default()
@@ -403,7 +409,8 @@ fn start(pod: &Pod, address: Ipv4Addr, logs: &Path, folder: &Path) -> Child {
     let log = OpenOptions::new().create(true).append(true).open(logs.join("log")).unwrap();
     let variables = pod.spec.iter().flat_map(|spec| &spec.containers[0].env).flatten();
     let value = |variable: &EnvVar| variable.value.clone().unwrap_or_else(|| address.to_string());
-    let mut command = Command::new(binary::group0_node());
+    let mut command =
+        Command::new(scylla_program().unwrap_or_else(|| binary::group0_node().into()));
     command.env_clear().envs(variables.map(|variable| (variable.name.clone(), value(variable))));
     command.env("GROUP0_WORKDIR", folder).current_dir(folder).kill_on_drop(true);
     command.stdin(Stdio::null()).stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap()
@@ -420,6 +427,9 @@ async fn terminate(process: &mut Child) {
 
 /// The result of the readiness probe.
 async fn is_ready(address: Ipv4Addr) -> bool {
+    if scylla_program().is_some() {
+        return TcpStream::connect(SocketAddr::from((address, 9042))).await.is_ok();
+    }
     let asked = async {
         let mut stream = TcpStream::connect(SocketAddr::from((address, 10_000))).await.ok()?;
         stream

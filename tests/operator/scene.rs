@@ -101,10 +101,17 @@ impl Scene {
         set["spec"]["updateStrategy"] = json!({"type": "RollingUpdate"});
         let sidecar = json!({"name": "scylla-manager-agent", "image": "agent"});
         set["spec"]["template"]["spec"]["containers"].as_array_mut().unwrap().push(sidecar);
-        let env = set["spec"]["template"]["spec"]["containers"][0]["env"].as_array_mut().unwrap();
-        env.push(json!({"name": "GROUP0_SCYLLA_RELEASE", "value": "6.0.4"}));
-        env.push(json!({"name": "GROUP0_CONSISTENT_CLUSTER_MANAGEMENT", "value": "true"}));
-        scene.add_cluster(serde_json::from_value(set).unwrap()).await;
+        scene.add_cluster(as_scylla(serde_json::from_value(set).unwrap())).await;
+        scene.until_ready(replicas).await;
+        Some(scene)
+    }
+
+    /// Like [`Self::of_scylla`], but with local volumes, and with a StatefulSet that has no owner.
+    pub async fn of_scylla_with_volumes(replicas: usize) -> Option<Self> {
+        let scene = Self::empty().await?;
+        scene
+            .add_cluster(as_scylla(on_volumes(stateful_set(SET, 0, replicas, &[scene.pod]))))
+            .await;
         scene.until_ready(replicas).await;
         Some(scene)
     }
@@ -511,6 +518,15 @@ fn on_volumes(set: StatefulSet) -> StatefulSet {
     }]);
     set["spec"]["template"]["spec"]["containers"][0]["volumeMounts"] =
         json!([{"name": "data", "mountPath": "/data"}]);
+    serde_json::from_value(set).unwrap()
+}
+
+/// The same StatefulSet, with nodes that imitate ScyllaDB.
+fn as_scylla(set: StatefulSet) -> StatefulSet {
+    let mut set = serde_json::to_value(set).unwrap();
+    let env = set["spec"]["template"]["spec"]["containers"][0]["env"].as_array_mut().unwrap();
+    env.push(json!({"name": "GROUP0_SCYLLA_RELEASE", "value": "6.0.4"}));
+    env.push(json!({"name": "GROUP0_CONSISTENT_CLUSTER_MANAGEMENT", "value": "true"}));
     serde_json::from_value(set).unwrap()
 }
 

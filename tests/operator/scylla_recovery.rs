@@ -1,0 +1,144 @@
+//! Tests `recovery.carryOut` with `dialect: ScyllaDB`. With `GROUP0_SCYLLA_PROGRAM`, the pods run
+//! a real ScyllaDB.
+
+use crate::{
+    operator::Operator,
+    scene::{Scene, is_true},
+};
+use group0_node::cql::client::{Answer, CqlClient};
+use group0_operator::crd::{Group0UpgradeStatus, NodeStatus};
+use serde_json::{Value, json};
+use std::net::{Ipv4Addr, SocketAddr};
+
+/// The Kubernetes nodes that are lost. The third one has the pods 0 and 3.
+const LOST: [usize; 2] = [1, 2];
+
+#[derive(PartialEq)]
+enum Topology {
+    OnGossip,
+    OnRaft,
+}
+
+#[derive(PartialEq)]
+enum Kills {
+    None,
+    AtEachTask,
+}
+
+fn survives(node: &NodeStatus) -> bool {
+    ["db-0", "db-3"].contains(&node.pod_name.as_str())
+}
+
+/// The record of the recovery in the operator's journal.
+fn record(status: &Group0UpgradeStatus) -> Value {
+    serde_json::to_value(status).unwrap()["journal"]["databaseRecovery"].take()
+}
+
+async fn execute(scene: &Scene, pod: u32, statement: &str) -> Answer {
+    let address = SocketAddr::from((Ipv4Addr::from_bits(scene.pod.to_bits() + pod), 9042));
+    let answer = CqlClient::connect(address).await.unwrap().query(statement).await;
+    answer.unwrap_or_else(|error| panic!("{statement} on db-{pod}: {error}"))
+}
+
+/// Creates the `Group0Upgrade`, and returns its status when the cluster is at rest.
+async fn prepare(scene: &Scene, topology: Topology) -> Group0UpgradeStatus {
+    scene
+        .upgrade(json!({"clusterRef": {"dialect": "ScyllaDB"}, "recovery": {"carryOut": true}}))
+        .await;
+    let waits = |status: &Group0UpgradeStatus| {
+        status.blocked_by == "AwaitingApproval" && is_true(status, "RecoveryPossible")
+    };
+    let waiting = scene.until("to wait for approval", waits).await;
+    if topology == Topology::OnGossip {
+        return waiting;
+    }
+    scene.edit(json!({"approvedRunID": waiting.run_id})).await;
+    scene.complete().await
+}
+
+/// Waits until the recovery has ended.
+async fn finish(scene: &Scene, mut operator: Operator, kills: Kills) -> Operator {
+    let mut last = Value::Null;
+    loop {
+        let is_further = |status: &Group0UpgradeStatus| {
+            let record = record(status);
+            let task = json!([record["last"]["node"], record["last"]["task"]]);
+            !record["endedAt"].is_null() || (!record["last"].is_null() && task != last)
+        };
+        let record = record(&scene.until("at its next task", is_further).await);
+        if !record["endedAt"].is_null() {
+            return operator;
+        }
+        last = json!([record["last"]["node"], record["last"]["task"]]);
+        if kills == Kills::AtEachTask {
+            operator.kill().await;
+            eprintln!("killed at {last}");
+            operator = scene.operator(0);
+        }
+    }
+}
+
+async fn recover(replicas: usize, topology: Topology, kills: Kills) {
+    let Some(scene) = Scene::of_scylla_with_volumes(replicas).await else { return };
+    let keyspace = format!(
+        "CREATE KEYSPACE ks WITH replication = {{'class': 'SimpleStrategy', 'replication_factor': {replicas}}}"
+    );
+    execute(&scene, 0, &keyspace).await;
+    let operator = scene.operator(0);
+    let before = prepare(&scene, topology).await;
+
+    LOST.into_iter().for_each(|machine| scene.lose_machine(machine));
+    let lost = before.nodes.iter().filter(|node| !survives(node));
+    let lost: Vec<_> = lost.map(|node| json!({"hostID": node.host_id, "reason": "gone"})).collect();
+    scene.edit(json!({"recovery": {"confirmDead": lost}})).await;
+    let has_plan = |status: &Group0UpgradeStatus| {
+        status.blocked_by == "AwaitingApproval"
+            && status.recovery.as_ref().is_some_and(|it| !it.plan_hash.is_empty())
+    };
+    let plan = scene.until("to have a plan", has_plan).await.recovery.unwrap();
+    scene.edit(json!({"recovery": {"approvedPlanHash": plan.plan_hash}})).await;
+    let operator = finish(&scene, operator, kills).await;
+
+    let survivors = if replicas > 3 { &[0, 3][..] } else { &[0] };
+    for &pod in survivors {
+        execute(&scene, pod, &format!("CREATE TABLE ks.t{pod} (k int PRIMARY KEY)")).await;
+        let Answer::Rows(members) = execute(&scene, pod, "SELECT * FROM system.raft_state").await
+        else {
+            panic!("system.raft_state has no rows")
+        };
+        assert_eq!(members.rows.len(), survivors.len(), "db-{pod}: {members:?}");
+    }
+    let after = scene.until("done", |it| it.recovery.as_ref().is_some_and(|it| it.step == "Done"));
+    let group = |status: &Group0UpgradeStatus| status.nodes[0].raft.clone().unwrap().group_id;
+    assert_ne!(group(&after.await), group(&before));
+    operator.terminate().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn two_survivors_of_five_get_a_new_group_0() {
+    recover(5, Topology::OnGossip, Kills::None).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "takes minutes: a request that a killed operator has not sent is repeated after 30 s"]
+async fn killed_with_one_survivor_of_three_and_the_topology_on_gossip() {
+    recover(3, Topology::OnGossip, Kills::AtEachTask).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "takes minutes: a request that a killed operator has not sent is repeated after 30 s"]
+async fn killed_with_one_survivor_of_three_and_the_topology_on_raft() {
+    recover(3, Topology::OnRaft, Kills::AtEachTask).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "takes minutes: a request that a killed operator has not sent is repeated after 30 s"]
+async fn killed_with_two_survivors_of_five_and_the_topology_on_gossip() {
+    recover(5, Topology::OnGossip, Kills::AtEachTask).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "takes minutes: a request that a killed operator has not sent is repeated after 30 s"]
+async fn killed_with_two_survivors_of_five_and_the_topology_on_raft() {
+    recover(5, Topology::OnRaft, Kills::AtEachTask).await;
+}
