@@ -211,3 +211,22 @@ async fn go_driver(phase: &str, go: Option<&Go>, addresses: &[String]) {
         tell(&format!("{phase}: Go driver: all statements answered"));
     }
 }
+
+/// Runs `tests/compare` with a second node in the place of ScyllaDB. Each node's dump of the generated
+/// schemas must load in the other one.
+#[tokio::test]
+async fn two_nodes_agree_on_generated_statements_and_dumps() {
+    let Some(environments) = had(environment::set_up()) else { return };
+    let mut clusters = [Cluster::new(1), Cluster::new(1)];
+    for cluster in &mut clusters {
+        cluster.node(0).start(&Start::default());
+        cluster.settled().await;
+    }
+    let mut command = Command::new(environments.scylla("python"));
+    command.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/compare/run"));
+    command.args(clusters.iter().map(|cluster| cluster.nodes()[0].address().to_string()));
+    let output = command.args(["--cases", "50", "--dumps"]).output().await.expect("Python runs");
+    let printed = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+    assert!(printed.contains("statements: 1000 of 1000 agree"), "{printed}");
+    assert!(output.status.success() && !printed.contains("seed "), "{printed}");
+}
