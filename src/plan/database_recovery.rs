@@ -43,6 +43,7 @@ const BEGUN_BY_HAND: &str = "the operator cannot carry out this plan, because th
                              already deleted the id of the old group 0";
 const SCHEMA_MOVES: &str =
     "the operator cannot carry out this plan, because the schema is still moving to Raft";
+const SCHEMA_RETURNS: &str = "the survivors move their schema to the new group 0";
 const NOT_ORDERED: &str =
     "alternatively, set spec.recovery.carryOut to true to let the operator carry out the plan";
 
@@ -81,6 +82,10 @@ pub(super) fn decide(input: &PlanInput<'_>) -> Course {
     }
     let situation = situation(input, lost);
     if quorum_loss::is_over(&situation) {
+        if journal.active_database_recovery().is_some() && !quorum_loss::is_on_raft(&situation) {
+            let waits = Blocker::RecoveryStepRunning { step: SCHEMA_RETURNS.into() };
+            return Course::Recover(input.wait(Phase::Recovering, vec![waits]));
+        }
         let ended = |recovery: &DatabaseRecovery| DatabaseRecovery {
             ended_at: recovery.ended_at.or(Some(input.now)),
             ..recovery.clone()

@@ -131,6 +131,12 @@ pub fn is_over(situation: &Situation) -> bool {
     !survivors.is_empty() && survivors.iter().all(|node| node.reached == Reached::Joined)
 }
 
+/// Whether every survivor has its schema on Raft. ScyllaDB lists the voters of a new group 0 seconds
+/// earlier, and until then it changes the schema through gossip.
+pub fn is_on_raft(situation: &Situation) -> bool {
+    survivors::of(situation).iter().all(|node| node.facts.schema == Progress::Raft)
+}
+
 /// Returns instructions for the manual work that remains once [`is_over`] is true. They end with
 /// the commands that replace one lost pod, provided that `namespace` is given and every remaining
 /// member answers. While a member does not answer, a pod that seems lost could belong to a survivor
