@@ -131,10 +131,17 @@ pub fn is_over(situation: &Situation) -> bool {
     !survivors.is_empty() && survivors.iter().all(|node| node.reached == Reached::Joined)
 }
 
-/// Whether every survivor has its schema on Raft. ScyllaDB lists the voters of a new group 0 seconds
-/// earlier, and until then it changes the schema through gossip.
+/// Whether every voter answers and has its schema on Raft. ScyllaDB lists the voters of a new group 0
+/// seconds earlier. Until then it changes the schema through gossip, or refuses changes.
 pub fn is_on_raft(situation: &Situation) -> bool {
-    survivors::of(situation).iter().all(|node| node.facts.schema == Progress::Raft)
+    let survivors = survivors::of(situation);
+    let has_moved = |host: &Uuid| {
+        let mut all = survivors.iter().map(|node| node.facts);
+        all.any(|facts| facts.host_id == *host && facts.schema == Progress::Raft)
+    };
+    survivors
+        .iter()
+        .all(|node| has_moved(&node.facts.host_id) && node.facts.voters.iter().all(has_moved))
 }
 
 /// Returns instructions for the manual work that remains once [`is_over`] is true. They end with

@@ -87,7 +87,9 @@ async fn recover(replicas: usize, topology: Topology, kills: Kills) {
     let operator = scene.operator(0);
     let before = prepare(&scene, topology).await;
 
-    LOST.into_iter().for_each(|machine| scene.lose_machine(machine));
+    for machine in LOST {
+        scene.lose_machine(machine);
+    }
     let lost = before.nodes.iter().filter(|node| !survives(node));
     let lost: Vec<_> = lost.map(|node| json!({"hostID": node.host_id, "reason": "gone"})).collect();
     scene.edit(json!({"recovery": {"confirmDead": lost}})).await;
