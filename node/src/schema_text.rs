@@ -15,7 +15,7 @@ use std::{fmt::Write as _, iter};
 /// gRPC clients accept 4 MiB by default.
 const MESSAGE_BYTES: usize = 256 << 10;
 
-/// What follows the key in a line.
+/// The part of a line after its key.
 enum Rest<'a> {
     Deletion(Micros),
     Cells(&'a Cells),
