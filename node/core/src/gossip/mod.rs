@@ -7,8 +7,8 @@
 //!   report. An identity holds the host's generation, its address, and a count that the host raises
 //!   whenever it is wrongly declared down.
 //! - Each host publishes one [`Endpoint`] about itself ([`exchange`]), and pushes each change to
-//!   every live peer at once, except in a burst of schema changes. To make up for lost pushes, hosts also exchange digests of all
-//!   endpoints that they know. A host sends its digest:
+//!   every live peer at once, except in a burst of schema changes. To make up for lost pushes,
+//!   hosts also exchange digests of all endpoints that they know. A host sends its digest:
 //!   - periodically, to one random live peer;
 //!   - periodically, to the seed addresses that seem dead, and to at least one other host that
 //!     seems dead;

@@ -78,6 +78,16 @@ fn a_node_that_cannot_commit_its_log_delays_reads_only_briefly() {
 }
 
 #[test]
+fn a_manual_write_does_not_wait_for_the_log() {
+    let mut world = upgraded(3);
+    let [leader, followers @ ..] = roles(&world);
+    world.cut(leader, &followers);
+    world.client(leader, CREATE);
+    let order = world.client(leader, super::recovery::ENTER);
+    assert!(world.acknowledges(order));
+}
+
+#[test]
 fn a_shutdown_answers_the_reads_that_wait() {
     let mut world = upgraded(3);
     let [leader, follower, _] = roles(&world);
