@@ -45,6 +45,8 @@ pub struct Group {
     pub(super) stored_applied: u64,
     /// The index of the last log entry on disk, once the last output is persisted.
     pub(super) stored_last: u64,
+    /// The term and the index of the last confirmation of log entries that this member has sent.
+    pub(super) confirmed: (u64, u64),
     /// Requested changes that are not proposed yet.
     pub(super) waiting: Vec<Change>,
     /// See [`MAX_WAITING_READS`].
@@ -111,6 +113,7 @@ impl Group {
             stored_hard: hard,
             stored_applied: configured,
             stored_last,
+            confirmed: (0, 0),
             waiting: Vec::new(),
             waiting_reads: Vec::new(),
             configured,
@@ -146,7 +149,21 @@ impl Group {
                 self.settle_log();
                 self.step_inner(inner);
             }
+            MessageType::MsgAppend if inner.entries.is_empty() => self.step_commit(inner),
             _ => self.step_inner(inner),
+        }
+    }
+
+    /// Handles an append without entries. If it advances the commit index, this member does not
+    /// repeat its last confirmation, which saves one of four messages for each command. If that
+    /// confirmation was lost, the leader asks again after the next heartbeat, with the same commit
+    /// index.
+    fn step_commit(&mut self, append: eraftpb::Message) {
+        let (committed, sent) = (self.node.raft.raft_log.committed, self.node.raft.msgs.len());
+        self.step_inner(append);
+        let (raft, confirmed) = (&mut self.node.raft, Some(self.confirmed));
+        if raft.raft_log.committed > committed && raft.msgs.len() > sent {
+            raft.msgs.pop_if(|reply| confirmation(reply) == confirmed);
         }
     }
 
@@ -467,4 +484,10 @@ fn member_progress(progress: &Progress) -> MemberProgress {
         active: progress.recent_active,
         in_snapshot: progress.pending_snapshot > 0,
     }
+}
+
+/// The term and the last index, if the message confirms log entries.
+pub(super) fn confirmation(message: &eraftpb::Message) -> Option<(u64, u64)> {
+    (message.get_msg_type() == MessageType::MsgAppendResponse && !message.reject)
+        .then_some((message.term, message.index))
 }

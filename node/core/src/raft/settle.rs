@@ -10,6 +10,7 @@
 use super::{
     convert::{entry_out, message_out, snapshot_out},
     group::Group,
+    group::confirmation,
     output::{Output, RaftWrite},
     parts::in_parts,
     stored::HardState,
@@ -103,6 +104,7 @@ impl Group {
     fn send(&mut self, messages: Vec<eraftpb::Message>) {
         let me = self.node.raft.id;
         for message in messages.into_iter().filter(|message| message.from == me) {
+            self.confirmed = confirmation(&message).unwrap_or(self.confirmed);
             let is_ahead = self.may_precede_writes(&message);
             let parts = message_out(&self.names, message).into_iter().flat_map(in_parts);
             if is_ahead { &mut self.output.ahead } else { &mut self.output.send }.extend(parts);

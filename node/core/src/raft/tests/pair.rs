@@ -323,3 +323,31 @@ fn a_removal_cancels_a_waiting_addition_of_the_host() {
             .all(|number| !members.group(number).configuration().contains(&HostId::of(3)))
     );
 }
+
+#[test]
+fn a_follower_confirms_a_command_once() {
+    let mut members = Members::three_voters();
+    members.group(1).propose(Bytes::from_static(b"command")).unwrap();
+    members.deliver_messages();
+    for number in 2..=3 {
+        let outputs = members.seen(number);
+        assert_eq!(outputs.iter().flat_map(sent).count(), 1);
+        assert_eq!(outputs.iter().flat_map(|output| &output.committed).count(), 1);
+    }
+}
+
+#[test]
+fn a_lost_confirmation_is_repeated_after_the_next_heartbeat() {
+    let mut members = Members::three_voters();
+    members.group(1).propose(Bytes::from_static(b"command")).unwrap();
+    for append in sent(&members.group(1).take()) {
+        members.groups.get_mut(&append.to).unwrap().step(append);
+    }
+    assert_eq!(sent(&members.group(3).take()).len(), 1, "this confirmation is lost");
+    members.deliver_messages();
+    let last = members.group(1).last_index();
+    assert_eq!(members.group(3).status().applied, last);
+    assert_eq!(members.group(1).matched(HostId::of(3)), Some(last - 1));
+    members.ticks(1);
+    assert_eq!(members.group(1).matched(HostId::of(3)), Some(last));
+}
