@@ -8,6 +8,7 @@
 //! continue under the same identity, because other members may have counted its votes or
 //! acknowledgements.
 
+mod size;
 mod space;
 mod tables;
 mod wal;
@@ -15,12 +16,14 @@ mod witness;
 
 use group0_core::io::{Image, Persist, Write};
 use redb::{Database, DatabaseError, StorageBackend, StorageError, backends::FileBackend};
+use size::Size;
 use std::{
     fs::{self, File},
     io::{self, ErrorKind},
     path::{Path, PathBuf},
     sync::{Mutex, MutexGuard, PoisonError},
     thread,
+    time::Instant,
 };
 use tables::Meta;
 use wal::{Change, Wal};
@@ -34,14 +37,15 @@ pub const FILE: &str = "group0.redb";
 /// The name of a new database until it is complete.
 const UNFINISHED: &str = "group0.redb.new";
 /// The maximum size of redb's page cache in bytes. A small cache is enough, because the node reads
-/// the file only once, at startup.
-const CACHE_BYTES: usize = 16 << 20;
+/// the whole file only once, and the operating system caches it too.
+const CACHE_BYTES: usize = 4 << 20;
 /// The format of a database without a write-ahead log. Release 0.1.0 writes it.
 const FORMAT_WITHOUT_WAL: u64 = 1;
-/// The current database format, in which the latest transactions are in a write-ahead log. The
-/// tables are the same as in [`FORMAT_WITHOUT_WAL`], so a migration from that format just creates
-/// the log.
-const FORMAT: u64 = 2;
+/// The current database format. A migration only creates the write-ahead log if it is missing,
+/// because each format can hold the rows of the formats before it:
+/// - From format 2 on, the latest transactions are in a write-ahead log.
+/// - From format 3 on, the log is larger, and the history of group 0 may have compressed blocks.
+const FORMAT: u64 = 3;
 
 /// The name prefix of threads that open a database.
 const OPENING: &str = "open-database ";
@@ -107,15 +111,16 @@ pub enum DiskError {
 /// The open store.
 #[derive(Debug)]
 pub struct Disk {
-    database: Database,
     path: PathBuf,
     witness: Option<Witness>,
     progress: Mutex<Progress>,
 }
 
 /// The part of the store that changes with each transaction.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct Progress {
+    database: Database,
+    size: Size,
     wal: Option<Wal>,
     /// Counts the transactions in `wal`, too.
     meta: Meta,
@@ -169,6 +174,8 @@ impl Disk {
             FileBackend::new(wal.map_err(io_error)?).map_err(|error| open_error(&path, error))?;
         sync(workdir).map_err(io_error)?;
         let disk = Self::recover(database, Some(Box::new(wal)), &path, witnessed)?;
+        // The log may grow only now, after the database has the format that allows it.
+        disk.progress().wal.iter_mut().try_for_each(Wal::grow).map_err(io_error)?;
         witness.record(disk.progress().meta.commits).map_err(io_error)?;
         Ok(Self { witness: Some(witness), ..disk })
     }
@@ -194,7 +201,7 @@ impl Disk {
         Self::recover(database_on(storage, name)?, None, name, None)
     }
 
-    /// Like [`Self::on`], with a write-ahead log.
+    /// Like [`Self::on`], with a small write-ahead log.
     pub fn with_wal_on<S: StorageBackend>(
         storage: S,
         wal: S,
@@ -210,21 +217,19 @@ impl Disk {
     /// as interrupted by a crash, and drop it. So this function compares the number of stored
     /// transactions with `witnessed`, a count that is kept in a separate file.
     fn recover(
-        database: Database,
+        mut database: Database,
         wal: Option<Box<dyn StorageBackend>>,
         path: &Path,
         witnessed: Option<u64>,
     ) -> Result<Self, DiskError> {
-        let mut disk =
-            Self { database, path: path.to_owned(), witness: None, progress: Mutex::default() };
-        disk.verify()?;
-        let stored = tables::meta(&disk.database).map_err(|error| disk.error(error))?;
+        verify(&mut database, path)?;
+        let stored = tables::meta(&database).map_err(|error| redb_error(path, error))?;
         let format = if wal.is_some() { FORMAT } else { FORMAT_WITHOUT_WAL };
         if stored.format > format {
-            return Err(DiskError::Format { path: disk.path, found: stored.format });
+            return Err(DiskError::Format { path: path.to_owned(), found: stored.format });
         }
         let opened = wal.map(|file| {
-            if stored.format < FORMAT {
+            if stored.format <= FORMAT_WITHOUT_WAL {
                 Wal::create(&*file)?;
             }
             Wal::open(file, stored.checkpoints)
@@ -232,22 +237,30 @@ impl Disk {
         let (wal, logged) = opened.transpose().map_err(|error| io_error(path, &error))?.unzip();
         let commits = stored.commits + logged.unwrap_or(0);
         if let Some(witnessed) = witnessed.filter(|witnessed| commits < *witnessed) {
-            return Err(disk.corrupt(&format!(
-                "it contains only {commits} of the {witnessed} transactions that were made durable"
-            )));
+            return Err(corrupt(
+                path,
+                &format!(
+                    "it contains only {commits} of the {witnessed} transactions that were made durable"
+                ),
+            ));
         }
-        let mut progress = Progress { wal, meta: Meta { format, commits, ..stored } };
-        disk.checkpoint(&mut progress, &[]).map_err(|error| disk.error(error))?;
-        Ok(Self { progress: Mutex::new(progress), ..disk })
+        let meta = Meta { format, commits, ..stored };
+        let mut progress = Progress { database, size: Size::default(), wal, meta };
+        progress.checkpoint(&[]).map_err(|error| redb_error(path, error))?;
+        Ok(Self { path: path.to_owned(), witness: None, progress: Mutex::new(progress) })
     }
 
     /// Reads all rows of all tables.
     pub fn load(&self) -> Result<Image, DiskError> {
         let mut progress = self.progress();
         if progress.wal.as_ref().is_some_and(|wal| !wal.is_empty()) {
-            self.checkpoint(&mut progress, &[]).map_err(|error| self.error(error))?;
+            progress.checkpoint(&[]).map_err(|error| self.error(error))?;
         }
-        tables::load(&self.database).map_err(|error| self.error(error))
+        let image = tables::load(&progress.database).map_err(|error| self.error(error))?;
+        let bytes = image.iter().map(|(_, key, value)| (key.len() + value.len()) as u64);
+        progress.size = Size::of(bytes.sum());
+        drop(progress);
+        Ok(image)
     }
 
     /// Makes a transaction and all earlier ones durable. If [`Persist::is_deferred`] is set, the
@@ -257,15 +270,10 @@ impl Disk {
         self.try_commit(&mut self.progress(), persist).map_err(|error| self.error(error))
     }
 
-    fn verify(&mut self) -> Result<(), DiskError> {
-        match self.database.check_integrity() {
-            Ok(true) => Ok(()),
-            Ok(false) => Err(self.corrupt("a checksum is wrong")),
-            Err(DatabaseError::Storage(StorageError::Corrupted(cause))) => {
-                Err(self.corrupt(&cause))
-            }
-            Err(error) => Err(open_error(&self.path, error)),
-        }
+    /// Does work that would otherwise delay a later transaction or waste space: moves the write-ahead
+    /// log into the database, and compacts the database. Changes no row. Meant for an idle node.
+    pub fn tidy(&self) -> Result<(), DiskError> {
+        self.progress().tidy().map_err(|error| self.error(error))
     }
 
     fn try_commit(&self, progress: &mut Progress, persist: &Persist) -> Result<(), redb::Error> {
@@ -278,21 +286,9 @@ impl Disk {
             }
             wal.sync()?;
         } else {
-            self.checkpoint(progress, &persist.writes)?;
+            progress.checkpoint(&persist.writes)?;
         }
         Ok(self.witness.iter().try_for_each(|witness| witness.record(progress.meta.commits))?)
-    }
-
-    /// Durably writes the transactions of the write-ahead log and then `writes` to the database.
-    fn checkpoint(&self, progress: &mut Progress, writes: &[Write]) -> Result<(), redb::Error> {
-        let mut changes = progress.wal.as_ref().map_or(Ok(vec![]), Wal::changes)?;
-        changes.extend(writes.iter().map(Change::from));
-        progress.meta.checkpoints += 1;
-        tables::write(&self.database, &changes, progress.meta)?;
-        if let Some(wal) = &mut progress.wal {
-            wal.restart(progress.meta.checkpoints);
-        }
-        Ok(())
     }
 
     fn progress(&self) -> MutexGuard<'_, Progress> {
@@ -300,15 +296,42 @@ impl Disk {
     }
 
     fn error(&self, error: redb::Error) -> DiskError {
-        match error {
-            redb::Error::Corrupted(cause) => self.corrupt(&cause),
-            redb::Error::Io(error) => io_error(&self.path, &error),
-            other => self.corrupt(&other.to_string()),
+        redb_error(&self.path, error)
+    }
+}
+
+impl Progress {
+    /// Durably writes the transactions of the write-ahead log and then `writes` to the database.
+    fn checkpoint(&mut self, writes: &[Write]) -> Result<(), redb::Error> {
+        let mut changes = self.wal.as_ref().map_or(Ok(vec![]), Wal::changes)?;
+        changes.extend(writes.iter().map(Change::from));
+        self.meta.checkpoints += 1;
+        self.size.add(tables::write(&self.database, &changes, self.meta)?);
+        if let Some(wal) = &mut self.wal {
+            wal.restart(self.meta.checkpoints);
         }
+        Ok(())
     }
 
-    fn corrupt(&self, cause: &str) -> DiskError {
-        corrupt(&self.path, cause)
+    fn tidy(&mut self) -> Result<(), redb::Error> {
+        if self.wal.as_ref().is_some_and(Wal::is_worth_a_checkpoint) {
+            self.checkpoint(&[])?;
+        }
+        if self.size.take_compaction() {
+            let start = Instant::now();
+            self.database.compact()?;
+            tracing::info!(target: "storage", took = ?start.elapsed(), "compacted the database");
+        }
+        Ok(())
+    }
+}
+
+fn verify(database: &mut Database, path: &Path) -> Result<(), DiskError> {
+    match database.check_integrity() {
+        Ok(true) => Ok(()),
+        Ok(false) => Err(corrupt(path, "a checksum is wrong")),
+        Err(DatabaseError::Storage(StorageError::Corrupted(cause))) => Err(corrupt(path, &cause)),
+        Err(error) => Err(open_error(path, error)),
     }
 }
 
@@ -333,6 +356,14 @@ fn sync(path: &Path) -> io::Result<()> {
 
 fn database_on(storage: impl StorageBackend, name: &Path) -> Result<Database, DiskError> {
     Database::builder().create_with_backend(storage).map_err(|error| open_error(name, error))
+}
+
+fn redb_error(path: &Path, error: redb::Error) -> DiskError {
+    match error {
+        redb::Error::Corrupted(cause) => corrupt(path, &cause),
+        redb::Error::Io(error) => io_error(path, &error),
+        other => corrupt(path, &other.to_string()),
+    }
 }
 
 fn open_error(path: &Path, error: DatabaseError) -> DiskError {

@@ -37,11 +37,13 @@ const TURN: usize = 256;
 /// The number of rows returned to CQL clients at which one turn of the driver loop stops taking
 /// inputs. The remaining inputs wait for the next turn. Long rows count as one row per KiB.
 ///
-/// The limit protects the node's memory. Without it, one turn could answer 256 queries of
-/// `system.group0_history`, each with up to 100,000 rows.
+/// The limit protects the node's memory. Without it, one turn could answer 256 queries that each
+/// select the columns of `system.peers` many times.
 const ROWS_MAX: usize = 10_000;
 /// The shortest time between two [`Input::Measured`].
 const MEASURED_EVERY: Duration = Duration::from_millis(200);
+/// After this time without a transaction, the node counts as idle and calls [`Store::tidy`].
+const IDLE_AFTER: Duration = Duration::from_secs(1);
 
 /// The state machine that the driver runs.
 pub trait Machine: std::marker::Send + 'static {
@@ -67,11 +69,20 @@ pub trait Store: std::marker::Send + 'static {
     /// Returns once the transaction and all earlier ones are durable. May return earlier if
     /// [`Persist::is_deferred`] is set.
     fn commit(&mut self, persist: &Persist) -> Result<(), DiskError>;
+
+    /// Does work that no request waits for. The driver calls it once when the node becomes idle.
+    fn tidy(&mut self) -> Result<(), DiskError> {
+        Ok(())
+    }
 }
 
 impl Store for Disk {
     fn commit(&mut self, persist: &Persist) -> Result<(), DiskError> {
         Self::commit(self, persist)
+    }
+
+    fn tidy(&mut self) -> Result<(), DiskError> {
+        Self::tidy(self)
     }
 }
 
@@ -141,6 +152,8 @@ pub struct Driver<M, S, O> {
     wake_at: Option<Duration>,
     /// Whether the store has a transaction that may not be durable yet.
     has_deferred: bool,
+    /// The end of the last transaction, unless the store was tidied since then.
+    written: Option<Instant>,
     fsyncs: Window,
     measured: Duration,
 }
@@ -156,6 +169,7 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
             left,
             wake_at: None,
             has_deferred: false,
+            written: None,
             fsyncs,
             measured: Duration::ZERO,
         }
@@ -284,18 +298,27 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
             self.reply(reply);
         }
         self.wake_at = wake_at;
+        if self.written.take_if(|written| written.elapsed() >= IDLE_AFTER).is_some() {
+            self.with_store(S::tidy)?;
+        }
         Ok(())
+    }
+
+    /// Lets `/readyz` report a disk that does not answer during the call.
+    fn with_store<T>(&mut self, call: impl FnOnce(&mut S) -> T) -> T {
+        self.io.health.set_committing(true);
+        let result = call(&mut self.io.store);
+        self.io.health.set_committing(false);
+        result
     }
 
     fn persist(&mut self, persist: &Persist) -> Result<(), DiskError> {
         self.io.injections.strike("before", &persist.points);
         if !persist.writes.is_empty() || (self.has_deferred && !persist.is_deferred) {
             let begin = Instant::now();
-            self.io.health.set_committing(true);
-            let committed = self.io.store.commit(persist);
-            self.io.health.set_committing(false);
-            committed?;
+            self.with_store(|store| store.commit(persist))?;
             let took = begin.elapsed();
+            self.written = Some(begin + took);
             self.has_deferred = persist.is_deferred;
             if !persist.is_deferred {
                 self.fsyncs.record(took);

@@ -2,7 +2,10 @@
 
 use group0_core::io::{Persist, Table, Write};
 use group0_node::disk::{Disk, DiskError, FILE, WAL_FILE};
-use redb::{StorageBackend, backends::InMemoryBackend};
+use redb::{
+    StorageBackend, TableDefinition,
+    backends::{FileBackend, InMemoryBackend},
+};
 use std::{
     fs::{self, File},
     io,
@@ -196,7 +199,7 @@ fn a_deferred_transaction_is_synced_by_the_next_other_one() {
 fn transactions_of_any_size_survive_checkpoints_and_restarts() {
     let workdir = tempfile::tempdir().expect("a directory");
     let mut expected = Vec::new();
-    for size in [50_000, 0, 262_100, 1, 300_000, 50_000, 0] {
+    for size in [200_000, 0, (1 << 20) - 44, 1, 1_200_000, 200_000, 0] {
         let disk = Disk::open(workdir.path()).expect("it opens");
         assert!(disk.load().expect("it loads") == expected, "before size {size}");
         expected.clear();
@@ -228,4 +231,149 @@ fn a_damaged_or_missing_write_ahead_log_is_refused_and_can_be_put_back() {
     assert!(error.to_string().contains("group0.wal is missing"), "{error}");
     fs::write(&path, whole).expect("written");
     assert_eq!(Disk::open(workdir.path()).and_then(|disk| disk.load()).expect("whole").len(), 2);
+}
+
+#[test]
+fn a_store_of_format_2_opens_with_the_transactions_in_its_small_log() {
+    let workdir = tempfile::tempdir().expect("a directory");
+    let path = workdir.path().join(FILE);
+    let backend = |path: &Path| {
+        let file = File::options().read(true).write(true).create_new(true).open(path);
+        FileBackend::new(file.expect("a new file")).expect("a backend")
+    };
+    let wal = workdir.path().join(WAL_FILE);
+    let disk = Disk::with_wal_on(backend(&path), backend(&wal), &path).expect("a store");
+    commit(&disk, vec![put(Table::Local, b"key", b"only in the log")]);
+    drop(disk);
+    let database = redb::Database::open(&path).expect("the database");
+    let transaction = database.begin_write().expect("a transaction");
+    let meta = transaction.open_table(TableDefinition::<&str, u64>::new("meta"));
+    meta.expect("the table").insert("format", 2).expect("written");
+    transaction.commit().expect("written");
+    drop(database);
+    assert_eq!(fs::metadata(&wal).expect("the log").len(), 256 << 10);
+    for _ in 0..2 {
+        let image = Disk::open(workdir.path()).and_then(|disk| disk.load()).expect("it opens");
+        assert_eq!(image, [(Table::Local, b"key".to_vec(), b"only in the log".to_vec())]);
+        assert_eq!(fs::metadata(&wal).expect("the log").len(), 1 << 20);
+    }
+}
+
+#[test]
+fn an_idle_store_shrinks_after_most_rows_are_deleted() {
+    let workdir = tempfile::tempdir().expect("a directory");
+    let size = || fs::metadata(workdir.path().join(FILE)).expect("the database").len();
+    let disk = Disk::open(workdir.path()).expect("a new database");
+    let row = |table, number: u32| (table, number.to_be_bytes().to_vec(), vec![7; 1_000]);
+    let put = |(table, key, value)| Write::Put(table, key, value);
+    // The rows that stay are written in between, so their pages are all over the file.
+    for round in 0..10 {
+        let deleted =
+            (round * 1_200..(round + 1) * 1_200).map(|number| row(Table::RaftLog, number));
+        commit(
+            &disk,
+            deleted.chain([row(Table::ALL[round as usize % 5], round)]).map(put).collect(),
+        );
+    }
+    let mut expected = disk.load().expect("it loads");
+    expected.retain(|(table, ..)| *table != Table::RaftLog);
+    let before = size();
+    let deleted = |number: u32| Write::Delete(Table::RaftLog, number.to_be_bytes().to_vec());
+    commit(&disk, (0..12_000).map(deleted).collect());
+    disk.tidy().expect("a healthy disk");
+    assert!(size() < before / 20, "{before} bytes before, {} after", size());
+    drop(disk);
+    assert!(Disk::open(workdir.path()).and_then(|disk| disk.load()).expect("it opens") == expected);
+}
+
+/// A file in memory that records all calls.
+#[derive(Debug, Default)]
+struct Recording {
+    memory: InMemoryBackend,
+    calls: Arc<Mutex<Vec<Call>>>,
+}
+
+#[derive(Debug)]
+enum Call {
+    SetLen(u64),
+    Write(u64, Vec<u8>),
+    Sync,
+}
+
+impl Recording {
+    fn record(&self, call: Call) {
+        self.calls.lock().expect("no panic").push(call);
+    }
+}
+
+impl StorageBackend for Recording {
+    fn len(&self) -> io::Result<u64> {
+        self.memory.len()
+    }
+
+    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+        self.memory.read(offset, out)
+    }
+
+    fn set_len(&self, length: u64) -> io::Result<()> {
+        self.record(Call::SetLen(length));
+        self.memory.set_len(length)
+    }
+
+    fn sync_data(&self) -> io::Result<()> {
+        self.record(Call::Sync);
+        Ok(())
+    }
+
+    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+        self.record(Call::Write(offset, data.to_vec()));
+        self.memory.write(offset, data)
+    }
+}
+
+/// The file after a crash that follows these calls. Of the calls after the last sync, only those
+/// whose index `survives` have reached the disk.
+fn after_crash(calls: &[Call], survives: fn(usize) -> bool) -> InMemoryBackend {
+    let synced = calls.iter().rposition(|call| matches!(call, Call::Sync)).unwrap_or(0);
+    let file = InMemoryBackend::new();
+    for (_, call) in
+        calls.iter().enumerate().filter(|(index, _)| *index < synced || survives(*index))
+    {
+        match call {
+            Call::SetLen(length) => file.set_len(*length).expect("in memory"),
+            // A write fails if the call that extended the file was lost.
+            Call::Write(offset, data) => drop(file.write(*offset, data)),
+            Call::Sync => {}
+        }
+    }
+    file
+}
+
+#[test]
+fn a_crash_during_a_compaction_loses_nothing() {
+    let storage = Recording::default();
+    let calls = Arc::clone(&storage.calls);
+    let disk = Disk::on(storage, Path::new("memory")).expect("a new database");
+    for round in 0..10_u8 {
+        let rows = |table, count| (0..count).map(move |key| put(table, &[round, key], &[key; 900]));
+        commit(&disk, rows(Table::RaftLog, 150).chain(rows(Table::Schema, 10)).collect());
+    }
+    let mut expected = disk.load().expect("it loads");
+    expected.retain(|(table, ..)| *table == Table::Schema);
+    commit(&disk, vec![Write::DeleteRange(Table::RaftLog, vec![], vec![u8::MAX])]);
+    let begin = calls.lock().expect("no panic").len();
+    disk.tidy().expect("a healthy disk");
+    let calls = std::mem::take(&mut *calls.lock().expect("no panic"));
+    let is_last_before_sync = |end: &usize| matches!(calls.get(*end), None | Some(Call::Sync));
+    let ends: Vec<_> = (begin..=calls.len()).filter(is_last_before_sync).collect();
+    assert!(ends.len() > 3, "the database was compacted");
+    let fates: [fn(usize) -> bool; 4] = [|_| true, |_| false, |i| i % 2 == 0, |i| i % 2 == 1];
+    for end in ends {
+        for (fate, survives) in fates.into_iter().enumerate() {
+            let file = after_crash(&calls[..end], survives);
+            let image = Disk::on(file, Path::new("memory")).and_then(|disk| disk.load());
+            let image = image.unwrap_or_else(|error| panic!("call {end}, fate {fate}: {error}"));
+            assert!(image == expected, "call {end}, fate {fate}");
+        }
+    }
 }

@@ -40,6 +40,11 @@ impl Store for Recorded {
         note(&self.log, "persist");
         if self.is_full { Err(DiskError::Full { path: "/x/group0.redb".into() }) } else { Ok(()) }
     }
+
+    fn tidy(&mut self) -> Result<(), DiskError> {
+        note(&self.log, "tidy");
+        Ok(())
+    }
 }
 
 impl Outgoing for Recorded {
@@ -218,4 +223,22 @@ async fn it_wakes_the_machine_when_asked_to() {
     assert_eq!(*world.log.lock().expect("no panic"), ["asked", "woken"]);
     tokio::time::sleep(Duration::from_secs(20)).await;
     assert_eq!(*world.log.lock().expect("no panic"), ["asked", "woken"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_store_is_tidied_once_after_a_second_without_a_transaction() {
+    let world = world(false);
+    let ask = async |request| world.port.admin(request).expect("the driver runs").next().await;
+    let tidied = || world.log.lock().expect("no panic").iter().filter(|it| **it == "tidy").count();
+    for _ in 0..3 {
+        ask(AdminRequest::Proceed(Order::default())).await;
+        tokio::time::sleep(Duration::from_millis(900)).await;
+    }
+    ask(AdminRequest::GetStatus).await;
+    assert_eq!(tidied(), 0);
+    for _ in 0..2 {
+        tokio::time::sleep(Duration::from_secs(2)).await;
+        ask(AdminRequest::GetStatus).await;
+        assert_eq!(tidied(), 1);
+    }
 }

@@ -10,9 +10,9 @@ use std::{
 /// How often a node whose disk is full looks for free space.
 const EVERY: Duration = Duration::from_secs(5);
 
-/// The free space that a node needs to start again, in bytes. Its first transactions take some
-/// hundred KiB.
-const NEEDED: usize = 4 << 20;
+/// The free space that a node needs to start again, in bytes. It first moves its write-ahead log
+/// into the database, which can take several MiB.
+const NEEDED: usize = 8 << 20;
 
 /// The file with which the space is tried.
 const PROBE: &str = "group0.space";

@@ -22,10 +22,12 @@ use std::io;
 
 /// The name of the file in the work directory.
 pub const FILE: &str = "group0.wal";
-/// The size of the file in bytes. The file holds only a few hundred schema changes, so moving them
-/// into the database (a checkpoint) takes a few milliseconds. The size is part of the on-disk
-/// format.
-const BYTES: usize = 256 << 10;
+/// The size of the file in bytes, which is part of the on-disk format. A checkpoint writes each page
+/// of the database once, however many transactions have changed it. So a larger file means less work
+/// in total, but a longer pause for each checkpoint.
+const BYTES: usize = 1 << 20;
+/// The size of the file before [`Wal::grow`], and in format 2.
+const FIRST_BYTES: usize = 256 << 10;
 const HEADER_BYTES: usize = 16;
 
 /// A [`Write`] with borrowed bytes. The first field is the index of the table in [`Table::ALL`].
@@ -60,9 +62,16 @@ pub struct Wal {
 impl Wal {
     /// Durably replaces the content of the file with an empty log.
     pub fn create(file: &dyn StorageBackend) -> io::Result<()> {
-        file.set_len(BYTES as u64)?;
-        file.write(0, &vec![0; BYTES])?;
-        file.sync_data()
+        fill(file, 0, FIRST_BYTES)
+    }
+
+    /// Durably extends the file to its full size. A crash leaves one of the two sizes.
+    pub fn grow(&mut self) -> io::Result<()> {
+        if self.bytes.len() < BYTES {
+            fill(&*self.file, self.bytes.len(), BYTES)?;
+            self.bytes.resize(BYTES, 0);
+        }
+        Ok(())
     }
 
     /// Reads the records that follow `checkpoint`, and returns the log and the number of these
@@ -72,11 +81,12 @@ impl Wal {
     /// power failure, the log may end at a torn record that has intact records behind it. Without a
     /// checkpoint, overwriting the torn record could make them part of the log again.
     pub fn open(file: Box<dyn StorageBackend>, checkpoint: u64) -> io::Result<(Self, u64)> {
-        if file.len()? != BYTES as u64 {
+        let size = usize::try_from(file.len()?).unwrap_or(0);
+        if ![FIRST_BYTES, BYTES].contains(&size) {
             let cause = format!("its write-ahead log {FILE} is missing or has the wrong size");
             return Err(io::Error::new(io::ErrorKind::InvalidData, cause));
         }
-        let mut bytes = vec![0; BYTES];
+        let mut bytes = vec![0; size];
         file.read(0, &mut bytes)?;
         let (end, count) = records(&bytes, checkpoint)
             .fold((0, 0), |(end, count), writes| (end + HEADER_BYTES + writes.len(), count + 1));
@@ -118,10 +128,23 @@ impl Wal {
         self.end == 0
     }
 
+    /// Whether the records take enough space that an idle node makes a checkpoint.
+    pub const fn is_worth_a_checkpoint(&self) -> bool {
+        self.end >= BYTES / 16
+    }
+
     /// Empties the log, after the checkpoint with this number has become durable.
     pub const fn restart(&mut self, checkpoint: u64) {
         (self.end, self.checkpoint) = (0, checkpoint);
     }
+}
+
+/// Durably sets the size of the file to `to`, and writes zeros after `from`. The zeros make the file
+/// system allocate the space now.
+fn fill(file: &dyn StorageBackend, from: usize, to: usize) -> io::Result<()> {
+    file.set_len(to as u64)?;
+    file.write(from as u64, &vec![0; to - from])?;
+    file.sync_data()
 }
 
 /// Encodes a record at the start of `room`. Returns `None` if it does not fit.

@@ -70,16 +70,15 @@ impl Invariant for AppliedOnce {
         let group = turn.group.as_ref().map(|group| group.id);
         for write in &turn.persist.writes {
             match write {
+                // Each row is first stored by itself. Other keys belong to blocks of such rows.
                 Write::Put(Table::History, key, row) => {
-                    let at = key
-                        .as_slice()
-                        .try_into()
-                        .map(u64::from_be_bytes)
-                        .ok()
-                        .and_then(|at| usize::try_from(at).ok());
-                    self.append(group, turn.host, at.unwrap_or(usize::MAX), row, events)?;
+                    let Ok(key) = key.as_slice().try_into() else { continue };
+                    let at = usize::try_from(u64::from_be_bytes(key)).unwrap_or(usize::MAX);
+                    self.append(group, turn.host, at, row, events)?;
                 }
-                Write::DeleteRange(Table::History, ..) => drop(self.lengths.insert(turn.host, 0)),
+                Write::DeleteRange(Table::History, from, _) if from.is_empty() => {
+                    self.lengths.insert(turn.host, 0);
+                }
                 _ => {}
             }
         }

@@ -92,7 +92,10 @@ impl Invariant for Linear {
         let Some(group) = &turn.group else { return Ok(()) };
         self.group_of.insert(turn.pid, group.id);
         for write in &turn.persist.writes {
-            if let Write::Put(Table::History, key, row) = write {
+            // Each row is first stored by itself, with its number as the key.
+            if let Write::Put(Table::History, key, row) = write
+                && key.len() == size_of::<u64>()
+            {
                 let order = self.orders.entry(group.id).or_insert_with(|| {
                     self.groups.push((group.id, self.groups.is_empty() && !self.has_recovered));
                     BTreeMap::new()

@@ -230,9 +230,7 @@ fn output(table: &TableData, expression: &SelectExpression) -> Result<Output, Cq
         SelectExpression::Count(column) => {
             (format!("system.count({column})"), Source::Count(table.position(column)?))
         }
-        SelectExpression::Call(function, arguments)
-            if matches!(function.as_str(), "min" | "max" | "sum" | "avg") =>
-        {
+        SelectExpression::Call(function, arguments) if is_aggregate(function) => {
             return aggregate(table, function, arguments);
         }
         expression => {
@@ -245,6 +243,11 @@ fn output(table: &TableData, expression: &SelectExpression) -> Result<Output, Cq
         }
     };
     Ok(Output { name, kind: CqlType::Bigint, source })
+}
+
+/// Whether the function computes one value from all rows. `count` is an expression of its own.
+pub(crate) fn is_aggregate(function: &str) -> bool {
+    matches!(function, "min" | "max" | "sum" | "avg")
 }
 
 fn aggregate(

@@ -32,12 +32,26 @@ impl Command {
 
     /// Encodes the command as the data of a log entry.
     pub fn encode(&self) -> Vec<u8> {
-        postcard::to_allocvec(self).unwrap_or_default()
+        let Self { rows, previous, state, creator, description } = self;
+        let rest = postcard::to_allocvec(&(previous, state, creator, description));
+        let rest = rest.unwrap_or_default();
+        let mut bytes = Vec::with_capacity(rows.encoded_size_max() + rest.len());
+        rows.encode_into(&mut bytes);
+        bytes.extend(rest);
+        bytes
     }
 
     /// Decodes the data of a log entry. `None` if it holds no command.
     pub fn read(data: &[u8]) -> Option<Self> {
-        postcard::from_bytes(data).ok()
+        Self::take(data).map(|(command, _)| command)
+    }
+
+    /// Like [`Self::read`], and returns the bytes after the command.
+    pub(super) fn take(data: &[u8]) -> Option<(Self, &[u8])> {
+        let (rows, rest) = Rows::take(data)?;
+        let ((previous, state, creator, description), rest) =
+            postcard::take_from_bytes(rest).ok()?;
+        Some((Self { rows, previous, state, creator, description }, rest))
     }
 }
 

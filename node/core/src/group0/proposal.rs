@@ -45,7 +45,7 @@ impl Source {
 impl Proposal {
     /// Decodes a proposal. Returns `None` if the data does not begin with a command.
     pub fn read(data: &Bytes) -> Option<Self> {
-        let (command, rest) = postcard::take_from_bytes(data).ok()?;
+        let (command, rest) = Command::take(data)?;
         let encoded = data.slice(..data.len() - rest.len());
         Some(Self { command, encoded, source: postcard::from_bytes(rest).ok() })
     }

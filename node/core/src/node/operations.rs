@@ -49,7 +49,7 @@ const IN_FLIGHT_MAX: usize = 64;
 const MERGE_BYTES_MAX: usize = MAX_COMMAND_BYTES / 2;
 
 /// `system.group0_history` describes each change by its statement, cut to at most this many bytes.
-/// Each row of that table stays in memory for a week and is part of every snapshot.
+/// Each row of that table is kept for a week and is part of every snapshot.
 const DESCRIBED_BYTES_MAX: usize = 1_024;
 
 /// How to reduce the size of a schema row that is too large for any command.
@@ -575,7 +575,7 @@ fn oversized(rows: &Rows) -> Option<String> {
     Some(format!(
         "column {column} of system_schema.{}, row {}",
         key.table.name(),
-        key.parts.join(".")
+        key.parts.to_vec().join(".")
     ))
 }
 

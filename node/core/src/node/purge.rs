@@ -129,9 +129,9 @@ impl Node {
         let (members, group) = (self.all_members()?, self.group0.with_member(self.host)?);
         let mut versions: BTreeSet<Uuid> = members.iter().map(|it| it.schema_version).collect();
         versions.retain(|version| !self.history.is_ahead(*version));
-        for row in self.history.rows().rev() {
-            versions.remove(&row.state.0);
-            if row.state == state || versions.is_empty() {
+        for applied in self.history.states().rev() {
+            versions.remove(&applied.0);
+            if applied == state || versions.is_empty() {
                 break;
             }
         }

@@ -159,14 +159,11 @@ impl Node {
     }
 
     fn apply_command(&mut self, index: u64, bytes: &Bytes) {
-        let command: Command = match postcard::from_bytes(bytes) {
-            Ok(command) => command,
-            Err(error) => {
-                return tracing::error!(
-                    target: "raft_group0", %error,
-                    "a schema change in the log of group 0 cannot be read and is skipped"
-                );
-            }
+        let Some(command) = Command::read(bytes) else {
+            return tracing::error!(
+                target: "raft_group0", index,
+                "a schema change in the log of group 0 cannot be read and is skipped"
+            );
         };
         if self.history.admits(&command) {
             self.merge_rows(&command.rows);

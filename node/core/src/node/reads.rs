@@ -44,10 +44,8 @@ enum Awaited {
 impl Node {
     /// Answers a statement that changes no schema, in this step or a later one.
     pub(super) fn read_when_current(&mut self, id: RequestId, request: ClientRequest) {
-        // An answer from the history can take 100 MiB, so a step must not answer many such reads.
         // A write must run before `Node::settle`, so that the node reacts to it in the same step.
-        let is_write = matches!(request.statement, Statement::Modify(_));
-        if is_write || system_table(&request) == Some("group0_history") {
+        if matches!(request.statement, Statement::Modify(_)) {
             return self.run_statement(id, &request);
         }
         let (awaited, until) = (Awaited::Applied(self.reads.last_index), self.reads.fresh_until);

@@ -254,11 +254,7 @@ impl Node {
             digests: known.map(|_| self.schema.digests().clone()),
             state: state_reply(self),
             version: self.schema_version(),
-            history: if snapshot.is_some() {
-                self.history.rows().cloned().collect()
-            } else {
-                vec![]
-            },
+            history: if snapshot.is_some() { self.history.unpack().collect() } else { vec![] },
             snapshot,
         };
         self.reply(id, PeerReply::Migration(Box::new(migration)));

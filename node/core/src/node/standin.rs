@@ -27,7 +27,7 @@ impl Node {
     /// Whether the topology is on Raft. `None` if this node does not stand in for ScyllaDB.
     pub(super) fn topology_has_moved(&self) -> Option<bool> {
         self.scylla_release()?;
-        Some(self.history.rows().any(|row| row.description == MOVED))
+        Some(self.history.unpack().any(|row| row.description == MOVED))
     }
 
     /// Starts to move the topology to Raft, and answers at once, as ScyllaDB does. If the topology

@@ -215,18 +215,19 @@ fn schema_events(schema: &Schema, merged: &Merged) -> Vec<SchemaEvent> {
         schema.rows().is_live(&key) || merged.gone.is_live(&key)
     };
     // The columns and versions of views are in the same system tables as those of tables.
-    let reported = |(keyspace, target, name): (String, Element, String)| {
-        let target = if target == Element::Table && is_view(&keyspace, &name) {
+    let reported = |(keyspace, target, name)| {
+        let target = if target == Element::Table && is_view(keyspace, name) {
             Element::View
         } else {
             target
         };
         (keyspace, target, name)
     };
-    let elements: BTreeSet<_> =
-        merged.touched().into_iter().filter_map(element).map(reported).collect();
-    let events = elements.iter().filter_map(|(keyspace, target, name)| {
-        let key = element_key(keyspace, *target, name);
+    let touched = merged.changed.keys().chain(merged.gone.keys());
+    let touched: BTreeSet<_> = touched.filter_map(element).collect();
+    let elements: BTreeSet<_> = touched.into_iter().map(reported).collect();
+    let events = elements.into_iter().filter_map(|(keyspace, target, name)| {
+        let key = element_key(keyspace, target, name);
         let (was, is) = (merged.gone.is_live(&key), schema.rows().is_live(&key));
         let was = was || (is && !merged.changed.is_live(&key));
         let change = match (was, is) {
@@ -237,9 +238,9 @@ fn schema_events(schema: &Schema, merged: &Merged) -> Vec<SchemaEvent> {
         };
         Some(SchemaEvent {
             change,
-            target: (*target).into(),
-            keyspace: keyspace.clone(),
-            name: name.clone(),
+            target: target.into(),
+            keyspace: keyspace.to_owned(),
+            name: name.to_owned(),
         })
     });
     let mut events: Vec<_> = events.collect();
@@ -281,10 +282,10 @@ impl From<Element> for SchemaTarget {
 }
 
 /// The schema element that a row belongs to.
-fn element(key: &RowKey) -> Option<(String, Element, String)> {
-    let keyspace = key.parts.first()?.clone();
-    let Some(name) = key.parts.get(1).cloned() else {
-        return Some((keyspace, Element::Keyspace, String::new()));
+fn element(key: &RowKey) -> Option<(&str, Element, &str)> {
+    let keyspace = key.parts.get(0)?;
+    let Some(name) = key.parts.get(1) else {
+        return Some((keyspace, Element::Keyspace, ""));
     };
     let element = match key.table {
         SchemaTable::Types => Element::Type,

@@ -26,9 +26,8 @@ const SNITCHES: &str = "org.apache.cassandra.locator";
 pub(super) type Named = BTreeMap<&'static str, Value>;
 
 impl Node {
-    /// Answers a read-only statement. If the statement reads only the schema, its execution is
-    /// deferred and happens outside this state machine, so that an expensive query does not delay
-    /// the node.
+    /// Answers a read-only statement. A statement that reads the schema or its history runs outside
+    /// this state machine, so that an expensive query does not delay the node.
     pub(super) fn answer_client(&self, id: RequestId, request: &ClientRequest) -> Reply {
         let keyspace = request.keyspace.as_deref();
         let answer = match &request.statement {
@@ -36,6 +35,11 @@ impl Node {
             Statement::Select(select)
                 if select.from.keyspace.as_deref().or(keyspace) == Some("system") =>
             {
+                if select.from.name == "group0_history" {
+                    let (select, history) = (Box::new(select.clone()), self.history.clone());
+                    let query = SchemaQuery::History { select, moment: self.moment(), history };
+                    return self.schema_read(id, keyspace, query);
+                }
                 self.select(select, keyspace).map(ClientReply::Rows)
             }
             Statement::Select(select) => {
@@ -145,7 +149,6 @@ impl Node {
             "peers" => self.peer_rows(),
             "scylla_local" => self.scylla_local_rows(),
             "discovery" => self.discovery_rows(),
-            "group0_history" => self.history_rows(),
             "raft" => self.raft_rows(),
             "raft_state" => self.raft_state_rows(),
             "topology" => self.topology_rows(),
@@ -223,19 +226,6 @@ impl Node {
             row
         });
         known.collect()
-    }
-
-    fn history_rows(&self) -> Vec<Named> {
-        let mut rows: Vec<_> = self.history.rows().collect();
-        rows.sort_by_key(|row| std::cmp::Reverse(row.state));
-        let named = |row: &crate::group0::HistoryRow| {
-            Named::from([
-                ("key", Value::text("history")),
-                ("state_id", Value::Uuid(row.state.0)),
-                ("description", Value::text(&row.description)),
-            ])
-        };
-        rows.into_iter().map(named).collect()
     }
 
     /// A single row with the state of the whole group. The entries of the log are not shown.

@@ -1,6 +1,9 @@
 //! The cells of one schema row, as compact in memory as on disk.
 
-use super::{Cell, rows::encoded};
+use super::{
+    Cell,
+    rows::{LENGTH_MAX, append, encoded, encoded_size},
+};
 use crate::{ids::Micros, value::Value};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, ser::SerializeTuple as _};
 use std::{collections::BTreeMap, fmt, sync::Arc};
@@ -40,6 +43,25 @@ impl<'a> EncodedCell<'a> {
             _ => return None,
         };
         Some((Self { column, at, has_value, bytes: &bytes[..bytes.len() - rest.len()] }, rest))
+    }
+
+    /// The cells that follow each other in `bytes`.
+    pub fn all(mut bytes: &'a [u8]) -> impl Iterator<Item = Self> {
+        std::iter::from_fn(move || {
+            let (cell, rest) = Self::take(bytes)?;
+            bytes = rest;
+            Some(cell)
+        })
+    }
+
+    /// Whether the cell can be decoded, and has the size that encoding it again would give.
+    fn is_canonical(self) -> bool {
+        let size = self.text().map_or_else(
+            || self.decode().map(|cell| encoded_size(&cell)),
+            |text| str::from_utf8(text).ok().map(|text| encoded_size(&(self.at, 1_u8, TEXT, text))),
+        );
+        let name = str::from_utf8(self.column).ok().map(|name| encoded_size(&name));
+        size.zip(name).is_some_and(|(size, name)| size + name == self.bytes.len())
     }
 
     pub fn decode(self) -> Option<Cell> {
@@ -115,13 +137,36 @@ impl Cells {
         Some((Self(bytes[..bytes.len() - rest.len()].into()), rest))
     }
 
+    /// Like [`Self::take`] for bytes from a peer. Rows with equal cells must have equal bytes, so
+    /// cells in another order or encoding are decoded and encoded again.
+    pub(super) fn take_checked(bytes: &[u8]) -> Option<(Self, &[u8])> {
+        Self::take_canonical(bytes).or_else(|| postcard::take_from_bytes(bytes).ok())
+    }
+
+    fn take_canonical(bytes: &[u8]) -> Option<(Self, &[u8])> {
+        let (count, mut rest) = split_number(bytes)?;
+        if encoded_size(&count) != bytes.len() - rest.len() {
+            return None;
+        }
+        let mut previous = None;
+        for _ in 0..count {
+            let (cell, after) = EncodedCell::take(rest)?;
+            if previous >= Some(cell.column) || !cell.is_canonical() {
+                return None;
+            }
+            (previous, rest) = (Some(cell.column), after);
+        }
+        Some((Self(bytes[..bytes.len() - rest.len()].into()), rest))
+    }
+
     /// Joins cells to a row. If a column occurs several times, its first cell is kept.
     pub(super) fn join<'a>(cells: impl IntoIterator<Item = EncodedCell<'a>>) -> Self {
         let mut cells: Vec<_> = cells.into_iter().collect();
         cells.sort_by_key(|cell| cell.column);
         cells.dedup_by_key(|cell| cell.column);
-        let mut bytes = encoded(&cells.len());
-        bytes.reserve(cells.iter().map(|cell| cell.bytes.len()).sum());
+        let size = cells.iter().map(|cell| cell.bytes.len()).sum::<usize>();
+        let mut bytes = Vec::with_capacity(LENGTH_MAX + size);
+        append(&mut bytes, &cells.len());
         for cell in cells {
             bytes.extend_from_slice(cell.bytes);
         }
@@ -140,12 +185,7 @@ impl Cells {
 
     /// Like [`Self::iter`], but decodes no value.
     pub(super) fn encoded(&self) -> impl Iterator<Item = EncodedCell<'_>> {
-        let mut rest = self.entries();
-        std::iter::from_fn(move || {
-            let (cell, after) = EncodedCell::take(rest)?;
-            rest = after;
-            Some(cell)
-        })
+        EncodedCell::all(self.entries())
     }
 
     pub(super) fn find(&self, column: &[u8]) -> Option<EncodedCell<'_>> {
@@ -200,7 +240,7 @@ impl Cells {
 
 impl Default for Cells {
     fn default() -> Self {
-        Self::from(BTreeMap::new())
+        Self(Arc::from([0]))
     }
 }
 

@@ -2,7 +2,8 @@
 //!
 //! [`Rows`] holds the rows of a schema or of a change, and merges them. [`Cells`] is the content of
 //! a row. [`Schema`] is a whole schema with its digest and size. Cloning it is cheap. The module
-//! `store` encodes a schema for the disk, and `lookup` reads it as tables and columns.
+//! `store` encodes a schema for the disk, `encoding` encodes rows for the network and the log, and
+//! `lookup` reads a schema as tables and columns.
 //! `local_index` encodes the target of an index. `buckets` finds the rows in which two schemas
 //! differ.
 //!
@@ -14,9 +15,11 @@ mod cells;
 mod creation;
 pub mod ddl;
 mod describe;
+mod encoding;
 mod json;
 mod local_index;
 mod lookup;
+mod parts;
 #[cfg(test)]
 mod reload;
 mod rows;
@@ -29,6 +32,7 @@ pub use creation::{Creation, Ids};
 pub use describe::{ClusterDescription, describe};
 pub(crate) use lookup::EMPTY_TYPE;
 pub use lookup::{Column, ColumnRole, DroppedColumn, Index, Layout, Table};
+pub use parts::Parts;
 pub use rows::{Cell, Merged, RowKey, Rows, SchemaTable};
 pub use size::BYTES_MAX;
 pub use store::CorruptSchema;
@@ -117,14 +121,27 @@ impl Schema {
         self.tables
     }
 
-    /// Updates the derived values after the rows have changed.
-    fn account_for(&mut self, merged: &Merged) {
-        for (key, row) in merged.changed.summaries() {
+    /// A schema of rows in canonical form.
+    fn of_canonical(rows: &Rows) -> Self {
+        let count = |table| rows.live_below(&RowKey::new(table, [])).count();
+        let tables = count(SchemaTable::Tables) + count(SchemaTable::Views);
+        let mut schema = Self { rows: rows.clone(), tables, ..Self::default() };
+        schema.account_for_added(rows);
+        schema
+    }
+
+    fn account_for_added(&mut self, rows: &Rows) {
+        for (key, row) in rows.summaries() {
             self.digests.add(key, row.digest);
             self.digest = self.digest.wrapping_add(row.digest);
             self.bytes += row.bytes;
             self.newest = self.newest.max(row.newest);
         }
+    }
+
+    /// Updates the derived values after the rows have changed.
+    fn account_for(&mut self, merged: &Merged) {
+        self.account_for_added(&merged.changed);
         for (key, row) in merged.gone.summaries() {
             self.digests.add(key, row.digest.wrapping_neg());
             self.digest = self.digest.wrapping_sub(row.digest);

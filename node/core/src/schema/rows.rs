@@ -10,12 +10,12 @@
 //! This module does not interpret the rows. [`super::Schema`] keeps the digest of a whole schema up
 //! to date.
 
-use super::{Cells, cells::EncodedCell};
+use super::{Cells, Parts, cells::EncodedCell};
 use crate::{ids::Micros, value::Value};
 use imbl::OrdMap;
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
-use std::{collections::BTreeSet, ops::Bound, sync::Arc};
+use std::{collections::BTreeSet, ops::Bound};
 
 /// A table of `system_schema`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -46,17 +46,8 @@ pub enum SchemaTable {
 pub struct RowKey {
     /// The table.
     pub table: SchemaTable,
-    /// The parts of the key. The keyspace comes first. Clones of the key share them.
-    #[serde(serialize_with = "as_slice", deserialize_with = "as_vec")]
-    pub parts: Arc<[String]>,
-}
-
-fn as_slice<S: Serializer>(parts: &Arc<[String]>, serializer: S) -> Result<S::Ok, S::Error> {
-    parts.as_ref().serialize(serializer)
-}
-
-fn as_vec<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Arc<[String]>, D::Error> {
-    Vec::deserialize(deserializer).map(Arc::from)
+    /// The parts of the key. The keyspace comes first.
+    pub parts: Parts,
 }
 
 /// A cell with its write timestamp.
@@ -138,7 +129,7 @@ impl SchemaTable {
 impl RowKey {
     /// The key with these parts.
     pub fn new<const N: usize>(table: SchemaTable, parts: [&str; N]) -> Self {
-        Self { table, parts: parts.iter().map(|&part| part.to_owned()).collect() }
+        Self { table, parts: Parts::of(parts.into_iter()) }
     }
 
     /// Whether `other` is this key or a key below it.
@@ -148,11 +139,11 @@ impl RowKey {
 
     /// A part of the key. Empty if the key has fewer parts.
     pub fn part(&self, index: usize) -> &str {
-        self.parts.get(index).map_or("", String::as_str)
+        self.parts.get(index).unwrap_or_default()
     }
 
     fn prefix(&self, length: usize) -> Self {
-        Self { table: self.table, parts: self.parts[..length].into() }
+        Self { table: self.table, parts: self.parts.prefix(length) }
     }
 }
 
@@ -228,14 +219,24 @@ impl Rows {
 
     /// Writes a cell while a change is being built. Replaces an existing cell.
     pub fn put(&mut self, key: &RowKey, column: &str, cell: Cell) {
-        let bytes = encoded(&(column, cell));
-        self.extend(key, EncodedCell::take(&bytes).map(|(cell, _)| cell).as_slice());
+        self.put_all(key, [(column, cell)]);
+    }
+
+    /// Like [`Self::put`] for several different columns, but encodes the row only once.
+    pub fn put_all<'a>(&mut self, key: &RowKey, cells: impl IntoIterator<Item = (&'a str, Cell)>) {
+        // Most rows fit into this capacity.
+        let mut bytes = Vec::with_capacity(1_024);
+        for cell in cells {
+            append(&mut bytes, &cell);
+        }
+        self.extend(key, EncodedCell::all(&bytes));
     }
 
     /// Writes several cells of a row.
-    fn extend(&mut self, key: &RowKey, cells: &[EncodedCell<'_>]) {
-        let former = self.cells.get(key).into_iter().flat_map(Cells::encoded);
-        let row = Cells::join(cells.iter().copied().chain(former));
+    fn extend<'a>(&mut self, key: &RowKey, cells: impl IntoIterator<Item = EncodedCell<'a>>) {
+        let mut all: Vec<EncodedCell<'_>> = cells.into_iter().collect();
+        all.extend(self.cells.get(key).into_iter().flat_map(Cells::encoded));
+        let row = Cells::join(all);
         self.cells.insert(key.clone(), row);
     }
 
@@ -283,19 +284,20 @@ impl Rows {
             self.cells.insert(key.clone(), Cells::join(kept));
         }
         // A narrower deletion in the same merge may cover more cells of this row.
-        gone.extend(key, &covered);
+        gone.extend(key, covered);
     }
 
     fn merge_row(&mut self, key: &RowKey, cells: &Cells, merged: &mut Merged) {
-        let won = self.winning(key, cells);
+        let former = self.cells.get(key).cloned();
+        let won = self.winning(key, cells, former.as_ref());
         if won.is_empty() {
             return;
         }
-        if let Some(former) = self.cells.get(key).cloned() {
+        if let Some(former) = former {
             let gone = former.encoded().filter(|cell| won.find(cell.column).is_some());
             let gone: Vec<_> = gone.collect();
             if !gone.is_empty() {
-                merged.gone.extend(key, &gone);
+                merged.gone.extend(key, gone);
             }
             self.cells.insert(key.clone(), Cells::join(won.encoded().chain(former.encoded())));
         } else {
@@ -304,9 +306,8 @@ impl Rows {
         merged.changed.cells.insert(key.clone(), won);
     }
 
-    /// The cells of another version of the row that replace ours.
-    fn winning(&self, key: &RowKey, cells: &Cells) -> Cells {
-        let ours = self.cells.get(key);
+    /// The cells of another version of the row that replace `ours`, the version in these rows.
+    fn winning(&self, key: &RowKey, cells: &Cells, ours: Option<&Cells>) -> Cells {
         if ours == Some(cells) {
             return Cells::default();
         }
@@ -337,7 +338,8 @@ impl Rows {
             .deletions
             .iter()
             .filter(|(key, at)| other.covered_since(key).is_none_or(|since| **at > since));
-        let cells = self.cells.iter().map(|(key, cells)| (key.clone(), other.winning(key, cells)));
+        let winning = |key, cells| other.winning(key, cells, other.cells.get(key));
+        let cells = self.cells.iter().map(|(key, cells)| (key.clone(), winning(key, cells)));
         Self {
             deletions: deletions.map(|(key, &at)| (key.clone(), at)).collect(),
             cells: cells.filter(|(_, cells)| !cells.is_empty()).collect(),
@@ -358,25 +360,6 @@ impl Rows {
         });
         let deletions = self.deletions.iter();
         rows.chain(deletions.map(|(key, at)| (key, Summary::of(key, [(*at, &*encoded(at))]))))
-    }
-
-    /// The size of the buffer that [`Self::encode_into`] needs. A few bytes of it may remain free.
-    pub fn encoded_size_max(&self) -> usize {
-        let cells = self.cells.iter().map(|(key, cells)| encoded_size(key) + cells.bytes().len());
-        let deletions = self.deletions.keys().map(|key| encoded_size(key) + LENGTH_MAX);
-        cells.chain(deletions).sum::<usize>() + 2 * LENGTH_MAX
-    }
-
-    /// Appends these rows to `bytes` in the postcard format. For a whole schema, this is much
-    /// faster than `Serialize`, because it copies the already encoded cells of each row as one
-    /// block.
-    pub fn encode_into(&self, bytes: &mut Vec<u8>) {
-        bytes.extend(encoded(&self.cells.len()));
-        for (key, cells) in &self.cells {
-            bytes.extend(encoded(key));
-            bytes.extend_from_slice(cells.bytes());
-        }
-        bytes.extend(encoded(&self.deletions));
     }
 
     /// The total size in bytes of all cells and deletions, each encoded with its key. A transfer to
@@ -466,7 +449,7 @@ impl Summary {
 }
 
 /// The maximum size of an encoded length.
-const LENGTH_MAX: usize = 10;
+pub(super) const LENGTH_MAX: usize = 10;
 
 struct Pieces {
     max_bytes: usize,
@@ -510,14 +493,21 @@ fn keys_below<T>(map: &OrdMap<RowKey, T>, above: &RowKey) -> Vec<RowKey> {
         .collect()
 }
 
-fn encoded_size<T: Serialize>(value: &T) -> usize {
+pub(super) fn encoded_size<T: Serialize>(value: &T) -> usize {
     postcard::experimental::serialized_size(value).unwrap_or_default()
 }
 
 /// Encodes rows or a part of them. Encoding to memory does not fail for their types.
 pub(super) fn encoded<T: Serialize>(value: &T) -> Vec<u8> {
     // Most keys and cells fit into this capacity.
-    postcard::to_extend(value, Vec::with_capacity(64)).unwrap_or_default()
+    let mut bytes = Vec::with_capacity(64);
+    append(&mut bytes, value);
+    bytes
+}
+
+/// Like [`encoded`], but appends to `bytes`.
+pub(super) fn append<T: Serialize>(bytes: &mut Vec<u8>, value: &T) {
+    *bytes = postcard::to_extend(value, std::mem::take(bytes)).unwrap_or_default();
 }
 
 /// The hash of these bytes, one after the other.

@@ -1,7 +1,10 @@
 //! The schema on disk. The store has one entry for each schema row. The entry holds the row's cells
 //! and its deletion (tombstone), if any. The entries are sorted by the key of the row.
 
-use super::{Cells, Merged, RowKey, Rows, Schema, SchemaTable, rows::encoded};
+use super::{
+    Cells, Merged, Parts, RowKey, Rows, Schema, SchemaTable,
+    rows::{LENGTH_MAX, append},
+};
 use crate::{
     ids::Micros,
     io::{Table, Write},
@@ -28,12 +31,14 @@ impl Schema {
     }
 
     fn write(&self, key: &RowKey) -> Write {
-        let cells = self.rows.cells.get(key).cloned().unwrap_or_default();
-        let deletion = self.rows.deletions.get(key).copied();
-        if cells.is_empty() && deletion.is_none() {
+        let (cells, deletion) = (self.rows.cells.get(key), self.rows.deletions.get(key));
+        if cells.is_none() && deletion.is_none() {
             return Write::Delete(Table::Schema, encode_key(key));
         }
-        let entry = [cells.bytes(), &encoded(&deletion)].concat();
+        let cells = cells.cloned().unwrap_or_default();
+        let mut entry = Vec::with_capacity(cells.bytes().len() + 1 + LENGTH_MAX);
+        entry.extend_from_slice(cells.bytes());
+        append(&mut entry, &deletion);
         Write::Put(Table::Schema, encode_key(key), entry)
     }
 
@@ -56,9 +61,7 @@ impl Schema {
             }
         }
         // The store holds the result of merges, so its rows are in canonical form.
-        let mut schema = Self { rows: rows.clone(), ..Self::default() };
-        schema.account_for(&Merged { changed: rows, gone: Rows::default() });
-        Ok(schema)
+        Ok(Self::of_canonical(&rows))
     }
 }
 
@@ -68,7 +71,9 @@ const ESCAPE: u8 = 0xff;
 const END: u8 = 0x01;
 
 fn encode_key(key: &RowKey) -> Vec<u8> {
-    let mut bytes = vec![key.table as u8];
+    // Most keys fit into this capacity.
+    let mut bytes = Vec::with_capacity(64);
+    bytes.push(key.table as u8);
     for part in key.parts.iter() {
         for &byte in part.as_bytes() {
             bytes.push(byte);
@@ -84,15 +89,19 @@ fn encode_key(key: &RowKey) -> Vec<u8> {
 fn decode_key(bytes: &[u8]) -> Option<RowKey> {
     let (&table, rest) = bytes.split_first()?;
     let table = *SchemaTable::ALL.get(usize::from(table))?;
-    let (mut parts, mut part, mut rest) = (Vec::new(), Vec::new(), rest.iter());
+    let (mut text, mut ends, mut rest) = (Vec::with_capacity(rest.len()), vec![0], rest.iter());
     while let Some(&byte) = rest.next() {
         match (byte, if byte == 0 { rest.next()? } else { &ESCAPE }) {
-            (byte, &ESCAPE) => part.push(byte),
-            (_, &END) => parts.push(String::from_utf8(std::mem::take(&mut part)).ok()?),
+            (byte, &ESCAPE) => text.push(byte),
+            (_, &END) => ends.push(text.len()),
             _ => return None,
         }
     }
-    part.is_empty().then(|| RowKey { table, parts: parts.into() })
+    let text = str::from_utf8(&text).ok()?;
+    let is_valid =
+        ends.last() == Some(&text.len()) && ends.iter().all(|end| text.is_char_boundary(*end));
+    let parts = ends.array_windows().map(|&[start, end]| &text[start..end]);
+    is_valid.then(|| RowKey { table, parts: Parts::of(parts) })
 }
 
 #[cfg(test)]

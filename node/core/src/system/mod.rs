@@ -2,8 +2,8 @@
 //! user keyspaces and system keyspaces.
 //!
 //! [`catalog`] defines the tables, [`schema_rows`] builds the rows, and [`read`] answers statements
-//! from them. The rows of the keyspace `system` are not built here, because they show the state of
-//! the node. Each component of the node builds the rows that show its own state.
+//! from them. `history_rows` builds the rows of `system.group0_history`. The other tables of the
+//! keyspace `system` show the state of the node, so each component of the node builds its own rows.
 
 use crate::{
     cql::select::{self, TableData},
@@ -12,6 +12,7 @@ use crate::{
 };
 
 pub mod catalog;
+mod history_rows;
 pub mod read;
 pub mod schema_rows;
 

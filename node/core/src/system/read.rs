@@ -1,19 +1,20 @@
-//! Queries that read the schema. Their cost grows with the schema, so the node's state machine does
-//! not run them. Instead, it replies with a [`SchemaRead`], which any thread can run.
+//! Queries that read the schema or its history. Their cost grows with the data, so the node's state
+//! machine does not run them. Instead, it replies with a [`SchemaRead`], which any thread can run.
 
-use super::{KEYSPACES, Part, find_table, schema_table_rows, table_data};
+use super::{KEYSPACES, Part, find_table, history_rows, schema_table_rows, table_data};
 use crate::{
     cql::{
         ast::{Describe, Name, Select},
         function::Moment,
         select,
     },
+    group0::History,
     io::{ClientReply, CqlError, ResultSet},
     schema::{ClusterDescription, Schema, SchemaTable, Table, describe},
     value::CqlType,
 };
 
-/// A statement that reads only the schema, together with a snapshot of the schema at the time of
+/// A statement that reads the schema or its history, with a snapshot of the schema at the time of
 /// the request. The snapshot shares its memory with the node's schema.
 #[derive(Clone, Debug)]
 pub struct SchemaRead {
@@ -25,7 +26,7 @@ pub struct SchemaRead {
     pub query: SchemaQuery,
 }
 
-/// A statement that reads only the schema.
+/// A statement that reads the schema or its history.
 #[derive(Clone, Debug)]
 pub enum SchemaQuery {
     /// `SELECT` from `system_schema` or from a table of a user, which is always empty.
@@ -34,6 +35,15 @@ pub enum SchemaQuery {
         select: Box<Select>,
         /// For functions such as `now()`.
         moment: Moment,
+    },
+    /// `SELECT` from `system.group0_history`.
+    History {
+        /// The statement.
+        select: Box<Select>,
+        /// For functions such as `now()`.
+        moment: Moment,
+        /// The history at the time of the request.
+        history: History,
     },
     /// `DESCRIBE`
     Describe {
@@ -45,12 +55,15 @@ pub enum SchemaQuery {
 }
 
 impl SchemaRead {
-    /// The encoded size in bytes of the schema rows from which the answer is built. In memory, the
+    /// The encoded size in bytes of the rows from which the answer is built. In memory, the
     /// answer takes several times this size.
     pub fn size(&self) -> usize {
         let rows = self.schema.rows();
         let select = match &self.query {
             SchemaQuery::Select { select, .. } => select,
+            SchemaQuery::History { select, history, .. } => {
+                return history_rows::size(history, select);
+            }
             SchemaQuery::Describe { .. } => {
                 return rows.cells.values().map(|cells| cells.bytes().len()).sum();
             }
@@ -69,6 +82,12 @@ impl SchemaRead {
         let result = match self.query {
             SchemaQuery::Select { select, moment } => {
                 answer(&self.schema, &select, keyspace, moment)
+            }
+            SchemaQuery::History { select, moment, history } => {
+                resolve(&self.schema, &select.from, keyspace).and_then(|table| {
+                    let data = table_data(table, history_rows::of(&history, &select));
+                    select::select_owned(data, &select, moment)
+                })
             }
             SchemaQuery::Describe { statement, cluster } => {
                 describe(&self.schema, &statement, keyspace, &cluster)

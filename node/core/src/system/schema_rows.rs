@@ -5,6 +5,7 @@ use crate::{
     cql::{
         ast::{Operator, Select, SelectExpression, Term},
         paging::Page,
+        select,
     },
     schema::{Cells, RowKey, Schema, SchemaTable, Table},
     value::Value,
@@ -36,23 +37,9 @@ impl Part {
     pub fn of(definition: &Table, select: &Select) -> Self {
         let part = Self::below(key_prefix(definition, select));
         let keys = definition.columns.iter().filter(|column| column.role.is_key()).count();
-        let is_sorted_by_key = select.order.is_empty() && !select.distinct;
-        let Page { size, start } = &select.page;
-        let after = start.after.as_ref().filter(|row| is_sorted_by_key && row.len() == keys);
+        let after = last_key(select).filter(|row| row.len() == keys);
         let after = after.and_then(|row| row.iter().map(|value| text(value.as_ref())).collect());
-        let counts = select.items.iter().any(|item| {
-            matches!(item.expression, SelectExpression::CountAll | SelectExpression::Count(_))
-        });
-        let has_more_conditions = select.filter.len() > part.below.len();
-        let needs_all = counts || has_more_conditions || !is_sorted_by_key;
-        let before = if after.is_some() { 0 } else { start.rows };
-        let limit = match &select.limit {
-            Some(Term::Number(number)) => number.parse().unwrap_or(usize::MAX),
-            _ => usize::MAX,
-        };
-        // A client may send any number of rows in its paging state.
-        let page = |size| before.saturating_add(size).saturating_add(1);
-        let most = if needs_all { usize::MAX } else { size.map_or(usize::MAX, page).min(limit) };
+        let most = rows_needed(select, part.below.len(), after.is_some());
         Self { after, most, ..part }
     }
 
@@ -73,6 +60,37 @@ impl Part {
         });
         rows.into_iter().flatten().take(self.most)
     }
+}
+
+/// The primary key of the last row of the page before, if the result is sorted by that key.
+pub(super) fn last_key(select: &Select) -> Option<&Row> {
+    select.page.start.after.as_ref().filter(|_| is_sorted_by_key(select))
+}
+
+const fn is_sorted_by_key(select: &Select) -> bool {
+    select.order.is_empty() && !select.distinct
+}
+
+/// The number of rows, in the order of their keys, that the requested page needs. `met` is the number
+/// of conditions that all of these rows meet. If `continues` is set, they begin after [`last_key`].
+pub(super) fn rows_needed(select: &Select, met: usize, continues: bool) -> usize {
+    let aggregates = select.items.iter().any(|item| match &item.expression {
+        SelectExpression::CountAll | SelectExpression::Count(_) => true,
+        SelectExpression::Call(function, _) => select::is_aggregate(function),
+        _ => false,
+    });
+    if aggregates || select.filter.len() > met || !is_sorted_by_key(select) {
+        return usize::MAX;
+    }
+    let Page { size, start } = &select.page;
+    let before = if continues { 0 } else { start.rows };
+    let limit = match &select.limit {
+        Some(Term::Number(number)) => number.parse().unwrap_or(usize::MAX),
+        _ => usize::MAX,
+    };
+    // A client may send any number of rows in its paging state.
+    let page = |size| before.saturating_add(size).saturating_add(1);
+    size.map_or(usize::MAX, page).min(limit)
 }
 
 fn text(value: Option<&Value>) -> Option<String> {
@@ -122,7 +140,8 @@ fn key_prefix(definition: &Table, select: &Select) -> Vec<String> {
     keys.map_while(|column| fixed(select, &column.name)).collect()
 }
 
-fn fixed(select: &Select, column: &str) -> Option<String> {
+/// The text to which the `SELECT` restricts a column with `=`.
+pub(super) fn fixed(select: &Select, column: &str) -> Option<String> {
     let relation =
         select.filter.iter().find(|relation| relation.columns == [column] && !relation.of_token)?;
     match (relation.operator, relation.terms.as_slice()) {
@@ -276,6 +295,17 @@ mod tests {
                 select.page.start = next;
             }
             assert_eq!(rows, whole, "{text} in pages of {size}");
+        }
+    }
+
+    #[test]
+    fn an_aggregate_needs_all_rows_whatever_the_page_and_the_limit() {
+        let definition = find_table(&Schema::default(), "system_schema", "tables").unwrap();
+        for item in ["count(*)", "max(table_name)", "min(gc_grace_seconds)"] {
+            let text = format!("SELECT {item} FROM system_schema.tables LIMIT 1");
+            let Ok(Statement::Select(mut select)) = parse(&text) else { unreachable!() };
+            select.page.size = Some(2);
+            assert_eq!(Part::of(&definition, &select).most, usize::MAX, "{item}");
         }
     }
 

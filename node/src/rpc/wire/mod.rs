@@ -76,14 +76,7 @@ pub fn from_versioned<T: DeserializeOwned>(
     bytes: &[u8],
     what: &'static str,
 ) -> Result<T, WireError> {
-    match bytes.split_first() {
-        None => Err(WireError::Missing(what)),
-        Some((&FORMAT, rest)) => match postcard::take_from_bytes(rest) {
-            Ok((value, [])) => Ok(value),
-            _ => Err(WireError::Bad(what)),
-        },
-        Some((&format, _)) => Err(WireError::Format(format)),
-    }
+    whole(after_version(bytes, what)?, what)
 }
 
 /// Serializes schema rows and the history of group 0 in the same format as [`versioned`]. This
@@ -98,6 +91,29 @@ fn versioned_schema(rows: &Rows, history: &[HistoryRow]) -> Bytes {
     bytes.into()
 }
 
+/// The reverse of [`versioned_schema`].
+fn schema_from_versioned(bytes: &[u8]) -> Result<(Rows, Vec<HistoryRow>), WireError> {
+    let what = "a schema";
+    let (rows, rest) = Rows::take(after_version(bytes, what)?).ok_or(WireError::Bad(what))?;
+    Ok((rows, whole(rest, what)?))
+}
+
+fn after_version<'a>(bytes: &'a [u8], what: &'static str) -> Result<&'a [u8], WireError> {
+    match bytes.split_first() {
+        None => Err(WireError::Missing(what)),
+        Some((&FORMAT, rest)) => Ok(rest),
+        Some((&format, _)) => Err(WireError::Format(format)),
+    }
+}
+
+/// Decodes a value that must take all of the bytes.
+fn whole<T: DeserializeOwned>(bytes: &[u8], what: &'static str) -> Result<T, WireError> {
+    match postcard::take_from_bytes(bytes) {
+        Ok((value, [])) => Ok(value),
+        _ => Err(WireError::Bad(what)),
+    }
+}
+
 /// Adds the format version to a gossip datagram, which the core has serialized already.
 pub fn versioned_bytes(datagram: &[u8]) -> Bytes {
     let mut bytes = Vec::with_capacity(datagram.len() + 1);
@@ -108,11 +124,7 @@ pub fn versioned_bytes(datagram: &[u8]) -> Bytes {
 
 /// The reverse of [`versioned_bytes`].
 pub fn bytes_from_versioned(bytes: &Bytes) -> Result<Bytes, WireError> {
-    match bytes.first() {
-        None => Err(WireError::Missing("a datagram")),
-        Some(&FORMAT) => Ok(bytes.slice(1..)),
-        Some(&format) => Err(WireError::Format(format)),
-    }
+    after_version(bytes, "a datagram").map(|rest| bytes.slice_ref(rest))
 }
 
 fn id(uuid: Uuid) -> Bytes {

@@ -2,7 +2,7 @@
 
 use super::{
     WireError, from_versioned, group, group_bytes, header, id, path_from, path_to, raft, request,
-    state_from, state_to, uuid, versioned, versioned_schema,
+    schema_from_versioned, state_from, state_to, uuid, versioned, versioned_schema,
 };
 use bytes::Bytes;
 use group0_api::v1;
@@ -138,7 +138,7 @@ pub fn migration_from(head: v1::MigrationHead, bytes: &[u8]) -> Answered {
         return Err(WireError::Bad("the length of the schema"));
     }
     let (state, path) = state_from(head.state.as_ref().ok_or(WireError::Missing("the state"))?)?;
-    let (rows, history) = from_versioned(bytes, "a schema")?;
+    let (rows, history) = schema_from_versioned(bytes)?;
     let migration = Migration {
         rows,
         digests: head.digests.map(|it| from_versioned(&it, "digests")).transpose()?,

@@ -211,6 +211,12 @@ impl Draft<'_> {
         self.rows.put(key, column, Cell::of(self.context.at, value));
     }
 
+    fn put_all<'c>(&mut self, key: &RowKey, values: impl IntoIterator<Item = (&'c str, Value)>) {
+        let at = self.context.at;
+        let cells = values.into_iter().map(|(column, value)| (column, Cell::of(at, value)));
+        self.rows.put_all(key, cells);
+    }
+
     fn delete<const N: usize>(&mut self, table: SchemaTable, parts: [&str; N]) {
         self.rows.deletions.insert(RowKey::new(table, parts), self.context.at);
     }

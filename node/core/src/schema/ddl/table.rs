@@ -125,9 +125,7 @@ fn write_options(
     key: &RowKey,
     given: &[(String, Term)],
 ) -> Result<(), CqlError> {
-    for (column, value) in options::defaults() {
-        draft.put_at(key, column, value);
-    }
+    draft.put_all(key, options::defaults());
     options::write(draft, key, given)
 }
 
@@ -155,20 +153,18 @@ pub(super) fn rewrite_column(draft: &mut Draft, table: &Table, name: &str) {
 }
 
 fn write_column(draft: &mut Draft, table: &Table, column: &Column) {
-    let key = [table.keyspace.as_str(), &table.name, &column.name];
-    draft.put(SchemaTable::Columns, key, "clustering_order", Value::text(column.role.order()));
-    draft.put(
-        SchemaTable::Columns,
-        key,
-        "column_name_bytes",
-        Value::Blob(column.name.clone().into_bytes()),
-    );
-    draft.put(SchemaTable::Columns, key, "kind", Value::text(column.role.name()));
-    draft.put(SchemaTable::Columns, key, "position", Value::Int(column.position));
     // Without quotes, drivers recognise the placeholder and hide it.
     let is_placeholder = table.layout.is_dense() && column.is_empty();
     let kind = if is_placeholder { EMPTY_TYPE.to_owned() } else { column.kind.to_string() };
-    draft.put(SchemaTable::Columns, key, "type", Value::Text(kind));
+    let cells = [
+        ("clustering_order", Value::text(column.role.order())),
+        ("column_name_bytes", Value::Blob(column.name.clone().into_bytes())),
+        ("kind", Value::text(column.role.name())),
+        ("position", Value::Int(column.position)),
+        ("type", Value::Text(kind)),
+    ];
+    let key = RowKey::new(SchemaTable::Columns, [&table.keyspace, &table.name, &column.name]);
+    draft.put_all(&key, cells);
 }
 
 pub(super) fn table_id(term: &Term) -> Result<Uuid, CqlError> {
