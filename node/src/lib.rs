@@ -14,6 +14,7 @@
 //! * [`telemetry`] writes the logs
 //! * [`program`] restarts the process in place
 //! * [`descriptors`] reads and raises the limit of open files
+//! * [`huge_pages`] limits transparent huge pages to the start
 //!
 //! `group0-core` makes all decisions. It accesses no files, sockets, clocks or environment
 //! variables, so this crate does that for it.
@@ -28,6 +29,7 @@ pub mod disk;
 pub mod driver;
 pub mod health;
 pub mod http;
+pub mod huge_pages;
 pub mod injection;
 pub mod listeners;
 pub mod metrics;

@@ -5,7 +5,7 @@ use clap::Parser;
 use futures::FutureExt as _;
 use group0_node::{
     config::{Config, ConfigError, Layers, default_path},
-    descriptors, disk,
+    descriptors, disk, huge_pages,
     node::{Ended, Running, StartError},
     program::Program,
     telemetry,
@@ -60,6 +60,7 @@ fn main() -> ExitCode {
     telemetry::start();
     report_damage();
     descriptors::raise();
+    huge_pages::allow(true);
     let runtime = match tokio::runtime::Runtime::new() {
         Ok(runtime) => runtime,
         Err(error) => return failed(&error, Exit::Failure).into(),
@@ -91,6 +92,7 @@ async fn run(path: Option<PathBuf>, program: &Program) -> Exit {
         Err(error @ StartError::Config(_)) => return failed(&error, Exit::Misconfigured),
         Err(error) => return failed(&error, Exit::Failure),
     };
+    huge_pages::allow(false);
     match attend(&running, &mut signals, path.as_deref(), config).await {
         Some(Ended::Restart) => restart(running, &mut signals.end, program).await,
         Some(ended) => exit(&ended),
