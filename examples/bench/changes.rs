@@ -2,18 +2,22 @@
 
 use crate::{
     Why, agreement,
-    load::{Load, percentile},
+    load::percentile,
     options::{Options, Part},
     report,
-    schema::{self, Changing, Statement, create},
+    schema::{self, Statement, create},
     setup::Setup,
-    turns::{self, Targets},
+    turns::{self, ALTER, Changes, Targets, Turns},
 };
+use std::time::Duration;
 
 /// The number of clients at once.
 const MANY: usize = 64;
-/// The maximum number of tables that a client creates.
-const TABLES_MAX: usize = 20;
+/// The maximum number of tables that are created in one turn. All turns together stay below the
+/// limit of 10,000 tables.
+const TABLES_MAX: usize = 640;
+/// The label of the processor time.
+const WORK: &str = "  processor time of three nodes for a change";
 
 /// Measures the parts that the options ask for.
 pub async fn measure(options: &Options, setup: &mut Setup) -> Result<(), Why> {
@@ -23,11 +27,18 @@ pub async fn measure(options: &Options, setup: &mut Setup) -> Result<(), Why> {
     schema::prepare(&on_leader.nodes, MANY).await?;
     if options.has(Part::One) {
         report::title("one client, on the leader")?;
-        let turns = turns::measure(&on_leader, 1, options.time(), setup.folder()).await?;
+        let (turns, work) = run(&on_leader, 1, ALTER, options, setup).await?;
         report::times("ALTER TABLE", &turns.changes, turns.puts())?;
         let (change, write) = (turns.changes.percentile(50), percentile(&turns.writes, 50));
         report::time("ALTER TABLE, p50, beside the disk", change, Some(("fdatasync", write)))?;
+        let bare = percentile(&turns.replicated, 50);
+        report::time("ALTER TABLE, p50, beside bare replication", change, Some(("bare", bare)))?;
+        report::time(WORK, work, None)?;
         agreement::measure(&on_all.nodes).await?;
+        let creating: Changes = (|_, change| create(2 * MANY, change), TABLES_MAX);
+        let (turns, work) = run(&on_leader, 1, creating, options, setup).await?;
+        report::times("CREATE TABLE", &turns.changes, turns.puts())?;
+        report::time(WORK, work, None)?;
     }
     if options.has(Part::Many) {
         report::title(&format!("{MANY} clients, on the leader"))?;
@@ -47,9 +58,26 @@ async fn many(
     options: &Options,
     setup: &Setup,
 ) -> Result<(), Why> {
-    let turns = turns::measure(targets, MANY, options.time(), setup.folder()).await?;
-    report::rate("ALTER TABLE", &turns.changes, turns.puts())?;
-    let mut creating = Load::new(Changing::clients(&targets.nodes, MANY, create).await?);
-    creating.run(options.time(), TABLES_MAX).await?;
-    report::rate("CREATE TABLE", &creating.outcome, turns.puts())
+    for (what, changes) in [("ALTER TABLE", ALTER), ("CREATE TABLE", (create, TABLES_MAX / MANY))] {
+        let (turns, work) = run(targets, MANY, changes, options, setup).await?;
+        report::rate(what, &turns.changes, turns.puts())?;
+        report::time(WORK, work, None)?;
+    }
+    Ok(())
+}
+
+/// Returns the figures of a load, and the processor time of all nodes for one change. That time
+/// includes the heartbeats of the idle nodes while etcd has its turn.
+async fn run(
+    targets: &Targets,
+    clients: usize,
+    changes: Changes,
+    options: &Options,
+    setup: &Setup,
+) -> Result<(Turns, Duration), Why> {
+    let before = setup.nodes()?.processor_time()?;
+    let turns = turns::measure(targets, clients, changes, options.time(), setup.folder()).await?;
+    let used = setup.nodes()?.processor_time()?.saturating_sub(before);
+    let count = u32::try_from(turns.changes.latencies.len()).unwrap_or(u32::MAX);
+    Ok((turns, used.checked_div(count).unwrap_or_default()))
 }

@@ -1,11 +1,10 @@
 //! Measures the machine itself. No replicated change can be faster than one round trip between two
 //! servers plus one write to disk.
 
-use crate::{Why, etcd::VALUE_BYTES, load::percentile, report};
+use crate::{Why, bare, etcd::VALUE_BYTES, load::percentile, report};
 use std::{
     fs::OpenOptions,
     io::{self, Read as _, Write as _},
-    net::{Ipv4Addr, TcpListener, TcpStream},
     path::{Path, PathBuf},
     thread,
     time::{Duration, Instant},
@@ -24,7 +23,9 @@ pub async fn measure(folder: &Path) -> Result<(), Why> {
     report::time(&what, percentile(&trips, 50), None)?;
     let writes = writes(folder).await?;
     let what = format!("fdatasync of an append of {VALUE_BYTES} bytes, p50");
-    report::time(&what, percentile(&writes, 50), None)
+    report::time(&what, percentile(&writes, 50), None)?;
+    let replicated = percentile(&bare::writes(folder).await?, 50);
+    report::time("bare replication to three files, p50", replicated, None)
 }
 
 /// Returns the durations of appends to a file in this folder. Each is complete when the data is on
@@ -48,11 +49,7 @@ fn appends(path: &PathBuf) -> io::Result<Vec<Duration>> {
 
 /// Two threads, one on each end of a connection.
 fn round_trips() -> io::Result<Vec<Duration>> {
-    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
-    let mut near = TcpStream::connect(listener.local_addr()?)?;
-    let (mut far, _) = listener.accept()?;
-    near.set_nodelay(true)?;
-    far.set_nodelay(true)?;
+    let (mut near, mut far) = bare::connection()?;
     thread::spawn(move || {
         let mut bytes = [0; VALUE_BYTES];
         while far.read_exact(&mut bytes).and_then(|()| far.write_all(&bytes)).is_ok() {}

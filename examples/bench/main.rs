@@ -8,11 +8,13 @@
 //! an error or a signal.
 //!
 //! [`floor`] measures the machine: no replicated change can be faster than a round trip plus a
-//! write to disk. [`changes`] measures schema changes by one client and by many. [`sizes`] measures
+//! write to disk. [`bare`] measures the fastest replication that three servers can reach here.
+//! [`changes`] measures schema changes by one client and by many. [`sizes`] measures
 //! how the figures grow with the number of tables, and [`cycles`] measures what dropped tables
 //! leave behind.
 
 mod agreement;
+mod bare;
 mod changes;
 mod cql;
 mod cycles;

@@ -165,6 +165,21 @@ impl Nodes {
         (0..NODES).map(of_node).collect()
     }
 
+    /// The processor time that the threads of all nodes have used so far.
+    pub fn processor_time(&self) -> Result<Duration, Why> {
+        let of_thread = |thread: fs::DirEntry| {
+            let text = fs::read_to_string(thread.path().join("schedstat")).ok()?;
+            text.split_whitespace().next()?.parse().ok().map(Duration::from_nanos)
+        };
+        let of_node = |index| {
+            let pid = self.pid(index).ok_or_else(|| format!("node {index} does not run"))?;
+            let path = format!("/proc/{}/task", pid.as_raw_nonzero());
+            let threads = fs::read_dir(&path).map_err(|error| format!("{path}: {error}"))?;
+            Ok(threads.flatten().filter_map(of_thread).sum::<Duration>())
+        };
+        (0..NODES).map(of_node).sum()
+    }
+
     /// The disk space that the data of the first node takes, in MB.
     pub fn disk_megabytes(&self) -> Result<u64, Why> {
         let folder = self.folder.join("nodes/0/data");

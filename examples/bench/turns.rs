@@ -1,13 +1,13 @@
-//! Measures three things in turn: schema changes, etcd writes and disk writes. Taking turns ensures
-//! that load from other programs affects all three alike.
+//! Measures in turn: schema changes, etcd writes, disk writes and bare replication. Taking turns
+//! ensures that load from other programs affects all of them alike.
 
 use crate::{
-    Why,
+    Why, bare,
     etcd::Putting,
     floor,
     load::{Load, Outcome},
     report::Beside,
-    schema::{Changing, alter},
+    schema::{Changing, Statement, alter},
 };
 use std::{
     net::{IpAddr, SocketAddr},
@@ -19,6 +19,12 @@ use std::{
 const TURNS: u32 = 4;
 /// The maximum number of changes of a client in one turn. It bounds the size of the logs.
 const CHANGES_MAX: usize = 20_000;
+
+/// The statement of the clients, and the maximum number of its runs by one client in one turn.
+pub type Changes = (Statement, usize);
+
+/// `ALTER TABLE`, which does not make the schema grow.
+pub const ALTER: Changes = (alter, CHANGES_MAX);
 
 /// The servers to which the clients connect. The clients of each system take its servers in turn.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -48,6 +54,8 @@ pub struct Turns {
     puts: Option<Outcome>,
     /// Writes to disk.
     pub writes: Vec<Duration>,
+    /// Writes with bare replication.
+    pub replicated: Vec<Duration>,
 }
 
 impl Turns {
@@ -62,18 +70,26 @@ impl Turns {
 pub async fn measure(
     targets: &Targets,
     clients: usize,
+    (statement, changes_max): Changes,
     time: Duration,
     folder: &Path,
 ) -> Result<Turns, Why> {
-    let mut changing = Load::new(Changing::clients(&targets.nodes, clients, alter).await?);
+    let mut changing = Load::new(Changing::clients(&targets.nodes, clients, statement).await?);
     let mut putting = Load::new(Putting::clients(&targets.members, clients).await?);
     let (has_etcd, mut writes) = (!targets.members.is_empty(), Vec::new());
+    let mut replicated = Vec::new();
     for _ in 0..TURNS {
+        replicated.extend(bare::writes(folder).await?);
         writes.extend(floor::writes(folder).await?);
-        changing.run(time / TURNS, CHANGES_MAX).await?;
+        changing.run(time / TURNS, changes_max).await?;
         if has_etcd {
             putting.run(time / TURNS, CHANGES_MAX).await?;
         }
     }
-    Ok(Turns { changes: changing.outcome, puts: has_etcd.then_some(putting.outcome), writes })
+    Ok(Turns {
+        changes: changing.outcome,
+        puts: has_etcd.then_some(putting.outcome),
+        writes,
+        replicated,
+    })
 }
