@@ -85,14 +85,32 @@ fn what_a_first_start_left_that_was_killed_is_in_nobodys_way() {
     }
 }
 
-/// A storage backend that counts syncs, and writes since the last sync.
+/// A file in memory that records all calls.
 #[derive(Debug, Default)]
-struct Counting {
+struct Recording {
     memory: InMemoryBackend,
-    counts: Arc<Mutex<(usize, usize)>>,
+    calls: Arc<Mutex<Vec<Call>>>,
 }
 
-impl StorageBackend for Counting {
+#[derive(Debug)]
+enum Call {
+    SetLen(u64),
+    Write(u64, Vec<u8>),
+    Sync,
+}
+
+/// The calls since the last time.
+fn take(calls: &Mutex<Vec<Call>>) -> Vec<Call> {
+    std::mem::take(&mut *calls.lock().expect("no panic"))
+}
+
+impl Recording {
+    fn record(&self, call: Call) {
+        self.calls.lock().expect("no panic").push(call);
+    }
+}
+
+impl StorageBackend for Recording {
     fn len(&self) -> io::Result<u64> {
         self.memory.len()
     }
@@ -102,31 +120,32 @@ impl StorageBackend for Counting {
     }
 
     fn set_len(&self, length: u64) -> io::Result<()> {
+        self.record(Call::SetLen(length));
         self.memory.set_len(length)
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        let mut counts = self.counts.lock().expect("no panic");
-        *counts = (0, counts.1 + 1);
+        self.record(Call::Sync);
         Ok(())
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-        self.counts.lock().expect("no panic").0 += 1;
+        self.record(Call::Write(offset, data.to_vec()));
         self.memory.write(offset, data)
     }
 }
 
 #[test]
 fn a_transaction_is_synced_before_it_counts_as_made() {
-    let storage = Counting::default();
-    let counts = Arc::clone(&storage.counts);
+    let storage = Recording::default();
+    let calls = Arc::clone(&storage.calls);
     let disk = Disk::on(storage, Path::new("memory")).expect("a new database");
     for number in 0..3 {
-        let before = counts.lock().expect("no panic").1;
+        take(&calls);
         commit(&disk, vec![put(Table::Local, b"last", &[number])]);
-        let (unsynced, syncs) = *counts.lock().expect("no panic");
-        assert!(unsynced == 0 && syncs > before, "{unsynced} writes are not synced");
+        let mut calls = take(&calls);
+        calls.retain(|call| !matches!(call, Call::SetLen(_)));
+        assert!(matches!(calls[..], [.., Call::Write(..), Call::Sync]), "a write is not synced");
     }
 }
 
@@ -185,14 +204,15 @@ fn a_truncated_or_foreign_file_is_corrupt() {
 
 #[test]
 fn a_deferred_transaction_is_synced_by_the_next_other_one() {
-    let wal = Counting::default();
-    let counts = Arc::clone(&wal.counts);
-    let disk = Disk::with_wal_on(Counting::default(), wal, Path::new("memory")).expect("a store");
+    let wal = Recording::default();
+    let calls = Arc::clone(&wal.calls);
+    let disk = Disk::with_wal_on(Recording::default(), wal, Path::new("memory")).expect("a store");
+    take(&calls);
     let writes = vec![put(Table::Schema, b"key", b"value")];
     disk.commit(&Persist { writes, is_deferred: true, ..Persist::default() }).expect("written");
-    assert_eq!(counts.lock().expect("no panic").0, 1, "one write that is not synced");
+    assert!(matches!(take(&calls)[..], [Call::Write(..)]), "one write that is not synced");
     commit(&disk, vec![]);
-    assert_eq!(counts.lock().expect("no panic").0, 0);
+    assert!(matches!(take(&calls).last(), Some(Call::Sync)));
 }
 
 #[test]
@@ -286,51 +306,6 @@ fn an_idle_store_shrinks_after_most_rows_are_deleted() {
     assert!(Disk::open(workdir.path()).and_then(|disk| disk.load()).expect("it opens") == expected);
 }
 
-/// A file in memory that records all calls.
-#[derive(Debug, Default)]
-struct Recording {
-    memory: InMemoryBackend,
-    calls: Arc<Mutex<Vec<Call>>>,
-}
-
-#[derive(Debug)]
-enum Call {
-    SetLen(u64),
-    Write(u64, Vec<u8>),
-    Sync,
-}
-
-impl Recording {
-    fn record(&self, call: Call) {
-        self.calls.lock().expect("no panic").push(call);
-    }
-}
-
-impl StorageBackend for Recording {
-    fn len(&self) -> io::Result<u64> {
-        self.memory.len()
-    }
-
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
-        self.memory.read(offset, out)
-    }
-
-    fn set_len(&self, length: u64) -> io::Result<()> {
-        self.record(Call::SetLen(length));
-        self.memory.set_len(length)
-    }
-
-    fn sync_data(&self) -> io::Result<()> {
-        self.record(Call::Sync);
-        Ok(())
-    }
-
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-        self.record(Call::Write(offset, data.to_vec()));
-        self.memory.write(offset, data)
-    }
-}
-
 /// The file after a crash that follows these calls. Of the calls after the last sync, only those
 /// whose index `survives` have reached the disk.
 fn after_crash(calls: &[Call], survives: fn(usize) -> bool) -> InMemoryBackend {
@@ -363,7 +338,7 @@ fn a_crash_during_a_compaction_loses_nothing() {
     commit(&disk, vec![Write::DeleteRange(Table::RaftLog, vec![], vec![u8::MAX])]);
     let begin = calls.lock().expect("no panic").len();
     disk.tidy().expect("a healthy disk");
-    let calls = std::mem::take(&mut *calls.lock().expect("no panic"));
+    let calls = take(&calls);
     let is_last_before_sync = |end: &usize| matches!(calls.get(*end), None | Some(Call::Sync));
     let ends: Vec<_> = (begin..=calls.len()).filter(is_last_before_sync).collect();
     assert!(ends.len() > 3, "the database was compacted");
