@@ -12,11 +12,11 @@ use std::time::Duration;
 const CLIENTS: usize = 50;
 /// The cycles of one round. They fill the history of group 0, which has 100,000 rows.
 const CYCLES: usize = 50_000;
-const ROUNDS: usize = 3;
+const ROUNDS: usize = 2;
 /// The time limit of a round.
 const ROUND_MAX: Duration = Duration::from_mins(5);
-/// The nodes purge the deletions of dropped tables within this time.
-const PURGE: Duration = Duration::from_secs(70);
+/// Within this time, the nodes purge the deletions of dropped tables and return the freed space.
+const PURGE: Duration = Duration::from_secs(130);
 
 /// Creates and drops tables, each with a new name. Beside each figure is that of the round before.
 pub async fn measure(setup: &mut Setup) -> Result<(), Why> {

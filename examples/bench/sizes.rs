@@ -7,7 +7,7 @@
 use crate::{
     Why,
     cql::Session,
-    load::{Load, Outcome},
+    load::{Load, Outcome, percentile},
     nodes::{Memory, Nodes},
     options::Options,
     python,
@@ -25,6 +25,8 @@ use tokio::time::Instant;
 const FILLING: usize = 32;
 /// The time limit for them.
 const FILLING_MAX: Duration = Duration::from_mins(10);
+/// How often each of them creates one more table at the same moment, once the schema has its size.
+const BURSTS: usize = 5;
 /// The number of tables that one client creates after the upgrade.
 const CREATED: usize = 50;
 /// The number of drivers that connect at the same time.
@@ -94,9 +96,14 @@ impl Size<'_> {
         schema::prepare(nodes, nodes.len() + left % FILLING).await?;
         let one = nodes.get(..1).unwrap_or_default();
         let mut filling = Load::new(Changing::clients(one, FILLING, create).await?);
-        filling.run(FILLING_MAX, left / FILLING).await?;
-        let rate = Figure::Rate(filling.outcome.rate());
-        self.figure("CREATE TABLE before the upgrade, 32 clients", rate)?;
+        filling.run(FILLING_MAX, (left / FILLING).saturating_sub(BURSTS)).await?;
+        let mut bursts = Vec::new();
+        for _ in 0..BURSTS.min(left / FILLING) {
+            let start = Instant::now();
+            filling.run(FILLING_MAX, 1).await?;
+            bursts.push(start.elapsed());
+        }
+        self.time("32 CREATE TABLE at once before the upgrade, p50", percentile(&bursts, 50))?;
         report::errors(&filling.outcome)
     }
 

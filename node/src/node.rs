@@ -29,7 +29,7 @@ use tokio::{
     runtime::Handle,
     sync::{mpsc, watch},
     task::JoinSet,
-    time::timeout,
+    time::{sleep, timeout},
 };
 use tokio_util::sync::CancellationToken;
 
@@ -37,6 +37,9 @@ use tokio_util::sync::CancellationToken;
 const DRAIN: Duration = Duration::from_secs(5);
 /// The time that connections get to close gracefully when the node stops.
 const FAREWELL: Duration = Duration::from_millis(100);
+/// The part of [`FAREWELL`] that passes even if the services have ended. Meanwhile the last messages
+/// to peers are sent, which nobody confirms.
+const FAREWELL_MIN: Duration = Duration::from_millis(20);
 
 /// Why a node does not start.
 #[derive(Debug, thiserror::Error)]
@@ -84,7 +87,10 @@ pub struct Running {
     pub sources: Sources,
     ended: watch::Receiver<Option<Ended>>,
     stop: CancellationToken,
+    /// The tasks that end by themselves once the driver loop has stopped.
     tasks: JoinSet<()>,
+    /// The tasks that run until they are aborted.
+    background: JoinSet<()>,
     driver: Option<thread::JoinHandle<()>>,
 }
 
@@ -96,11 +102,11 @@ pub async fn start<M: Machine>(
 ) -> Result<Running, StartError> {
     let Tls { peers, to_peers, admin, cql, identities } = Tls::read(&config)?;
     let injections = Injections::new(config.injections.clone(), config.enable_injections);
-    let (sources, mut tasks) =
-        (Sources { injections: injections.clone(), ..Sources::default() }, JoinSet::new());
+    let sources = Sources { injections: injections.clone(), ..Sources::default() };
+    let (mut tasks, mut background) = (JoinSet::new(), JoinSet::new());
     let front = Front::open(&config).await?;
     let shown = front.addresses()?;
-    serve_front(&mut tasks, front, &sources);
+    serve_front(&mut background, front, &sources);
     let (disk, image) = open_disk(&config).await?;
     settings::check_schema_commit_log(&config, &image)?;
     settings::check_protection(&config, &image)?;
@@ -142,13 +148,13 @@ pub async fn start<M: Machine>(
     spawn(&mut tasks, "Admin", admin::serve(back.admin, admin, port.clone(), workdir.clone()));
     tasks.spawn(follow(identities, port.clone()));
     let (end, ended) = watch::channel(None);
-    tasks.spawn(restart_after_full_disk(sources.health.clone(), workdir, end.clone()));
+    background.spawn(restart_after_full_disk(sources.health.clone(), workdir, end.clone()));
     let clients = Clients::new(listeners, port.clone(), sources.metrics.clone());
     tasks.spawn(attend(
         applied,
         Audience { clients, health: sources.health.clone(), injections, end },
     ));
-    Ok(Running { addresses, port, sources, ended, stop, tasks, driver: Some(driver) })
+    Ok(Running { addresses, port, sources, ended, stop, tasks, background, driver: Some(driver) })
 }
 
 async fn open_disk(config: &Config) -> Result<(Disk, Image), StartError> {
@@ -288,9 +294,13 @@ impl Running {
         self.stop.cancel();
         let driver = self.driver.take();
         let stopped = tokio::task::spawn_blocking(move || driver.map(thread::JoinHandle::join));
-        let farewell = async { while self.tasks.join_next().await.is_some() {} };
+        let farewell = async {
+            sleep(FAREWELL_MIN).await;
+            while self.tasks.join_next().await.is_some() {}
+        };
         drop(future::join(timeout(2 * DRAIN, stopped), timeout(FAREWELL, farewell)).await);
         self.tasks.shutdown().await;
+        self.background.shutdown().await;
     }
 }
 
