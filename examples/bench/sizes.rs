@@ -19,7 +19,7 @@ use crate::{
     turns,
 };
 use std::{collections::BTreeMap, net::SocketAddr, time::Duration};
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 
 /// The number of clients that create the tables before the upgrade.
 const FILLING: usize = 32;
@@ -27,6 +27,8 @@ const FILLING: usize = 32;
 const FILLING_MAX: Duration = Duration::from_mins(10);
 /// How often each of them creates one more table at the same moment, once the schema has its size.
 const BURSTS: usize = 5;
+/// The pause before the bursts. Meanwhile the nodes compare their schemas a last time.
+const SETTLING: Duration = Duration::from_secs(2);
 /// The number of tables that one client creates after the upgrade.
 const CREATED: usize = 50;
 /// The number of drivers that connect at the same time.
@@ -97,6 +99,7 @@ impl Size<'_> {
         let one = nodes.get(..1).unwrap_or_default();
         let mut filling = Load::new(Changing::clients(one, FILLING, create).await?);
         filling.run(FILLING_MAX, (left / FILLING).saturating_sub(BURSTS)).await?;
+        sleep(SETTLING).await;
         let mut bursts = Vec::new();
         for _ in 0..BURSTS.min(left / FILLING) {
             let start = Instant::now();

@@ -183,8 +183,7 @@ impl peer_server::Peer for Peer {
         request: Request<v1::DefinitionsUpdateRequest>,
     ) -> Result<Response<v1::DefinitionsUpdateResponse>, Status> {
         let request = request.into_inner();
-        let update =
-            PeerRequest::DefinitionsUpdate(wire::from_versioned(&request.versioned, "rows")?);
+        let update = PeerRequest::DefinitionsUpdate(wire::rows_from_versioned(&request.versioned)?);
         match self.ask(request.header, update).await? {
             (PeerReply::Merged { version }, path) => {
                 Ok(Response::new(wire::merged_to(version, path)))

@@ -77,7 +77,9 @@ impl Schema {
 
 /// The bucket of a row: from the FNV-1a hash of its keyspace and its table or type.
 fn bucket(key: &RowKey) -> u16 {
-    let name = key.part(0).bytes().chain([0]).chain(key.part(1).bytes());
+    let mut parts = key.parts.iter();
+    let (keyspace, name) = (parts.next().unwrap_or(""), parts.next().unwrap_or(""));
+    let name = keyspace.bytes().chain([0]).chain(name.bytes());
     let hash =
         name.fold(0x811c_9dc5_u32, |hash, byte| (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193));
     let [a, b, c, d] = hash.to_be_bytes();

@@ -91,6 +91,14 @@ fn versioned_schema(rows: &Rows, history: &[HistoryRow]) -> Bytes {
     bytes.into()
 }
 
+/// Like [`from_versioned`] for rows, but faster.
+pub fn rows_from_versioned(bytes: &[u8]) -> Result<Rows, WireError> {
+    match Rows::take(after_version(bytes, "rows")?) {
+        Some((rows, [])) => Ok(rows),
+        _ => Err(WireError::Bad("rows")),
+    }
+}
+
 /// The reverse of [`versioned_schema`].
 fn schema_from_versioned(bytes: &[u8]) -> Result<(Rows, Vec<HistoryRow>), WireError> {
     let what = "a schema";
