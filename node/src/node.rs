@@ -37,8 +37,8 @@ use tokio_util::sync::CancellationToken;
 const DRAIN: Duration = Duration::from_secs(5);
 /// The time that connections get to close gracefully when the node stops.
 const FAREWELL: Duration = Duration::from_millis(100);
-/// The part of [`FAREWELL`] that passes even if the services have ended. Meanwhile the last messages
-/// to peers are sent, which nobody confirms.
+/// The part of [`FAREWELL`] that passes even if the services have ended. The node sends its last
+/// messages to peers in this time, and the peers do not confirm them.
 const FAREWELL_MIN: Duration = Duration::from_millis(20);
 
 /// Why a node does not start.

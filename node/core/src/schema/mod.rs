@@ -3,9 +3,8 @@
 //! [`Rows`] holds the rows of a schema or of a change, and merges them. [`Cells`] is the content of
 //! a row. [`Schema`] is a whole schema with its digest and size. Cloning it is cheap. The module
 //! `store` encodes a schema for the disk, `encoding` encodes rows for the network and the log, and
-//! `lookup` reads a schema as tables and columns.
-//! `local_index` encodes the target of an index. `buckets` finds the rows in which two schemas
-//! differ.
+//! `lookup` reads a schema as tables and columns. `local_index` encodes the target of an index.
+//! `buckets` finds the rows in which two schemas differ.
 //!
 //! The module [`ddl`] turns schema statements into changes. The module `creation` does the
 //! opposite: it turns a schema into the statements that [`describe()`] returns.

@@ -114,6 +114,12 @@ impl<T: AsRef<[String]>> From<T> for Parts {
     }
 }
 
+impl FromIterator<String> for Parts {
+    fn from_iter<I: IntoIterator<Item = String>>(parts: I) -> Self {
+        Self::from(Vec::from_iter(parts))
+    }
+}
+
 impl fmt::Debug for Parts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_list().entries(self.iter()).finish()
@@ -150,7 +156,7 @@ mod tests {
 
         #[test]
         fn parts_behave_like_a_list(a in any_list(), b in any_list()) {
-            let (ours, theirs) = (Parts::from(&a), Parts::from(&b));
+            let (ours, theirs) = (Parts::from(&a), b.iter().cloned().collect::<Parts>());
             prop_assert_eq!((&ours.to_vec(), ours.len()), (&a, a.len()));
             prop_assert_eq!((ours.cmp(&theirs), ours == theirs), (a.cmp(&b), a == b));
             prop_assert_eq!(ours.starts_with(&theirs), a.starts_with(&b));

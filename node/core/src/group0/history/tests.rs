@@ -1,3 +1,5 @@
+//! Tests the history against a plain list of rows, and its limits.
+
 use super::*;
 use crate::{group0::PreviousState, ids::HostId, schema::Rows};
 use proptest::prelude::*;
