@@ -31,8 +31,9 @@ const WAIT_MAX: Duration = Duration::from_mins(1);
 /// A schema change that is not answered within this time is stuck: any working disk is faster.
 const ANSWER_MAX: Duration = Duration::from_secs(5);
 /// The maximum number of schema changes that a test sends while it waits for the disk to fail. The
-/// disk fills up, or the simulated failure begins, before this number is reached.
-const CHANGES_MAX: usize = 400;
+/// disk fills up, or the simulated failure begins, before this number is reached. A full disk still
+/// takes the changes that fit into the write-ahead log, whose space is allocated in advance.
+const CHANGES_MAX: usize = 1_600;
 const KEYSPACE: &str =
     "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}";
 
