@@ -38,15 +38,15 @@ const ROW_BYTES_MAX: usize = 1_100;
 /// The maximum size of the history in a snapshot, in bytes.
 pub const BYTES_MAX: usize = ROWS_MAX * ROW_BYTES_MAX;
 
-/// The history. Clones share all rows but the latest.
+/// The history. Each read takes a clone, so clones share the rows.
 #[derive(Clone, Debug, Default)]
 pub struct History {
     /// The older rows.
     blocks: VecDeque<Arc<Block>>,
     /// The number of removed rows at the beginning of the first block.
     skipped: usize,
-    /// The rows after the blocks.
-    latest: VecDeque<HistoryRow>,
+    /// The rows after the blocks. After a migration from an older format, these are all rows.
+    latest: imbl::Vector<HistoryRow>,
     /// The number of the oldest row.
     first: u64,
     len: usize,
@@ -240,14 +240,13 @@ impl History {
     /// Replaces the oldest rows that are in no block with a block.
     fn pack(&mut self, persist: &mut Persist) {
         let from = self.end() - self.latest.len() as u64;
-        let block = Block::pack(self.latest.drain(..block::ROWS));
+        let block = Block::pack(self.latest.slice(..block::ROWS).into_iter());
         let value = postcard::to_allocvec(&block).unwrap_or_default();
         persist.writes.extend([
             Write::DeleteRange(Table::History, row_key(from), row_key(from + block::ROWS as u64)),
             Write::Put(Table::History, block_key(from), value),
         ]);
         self.blocks.push_back(Arc::new(block));
-        self.latest.shrink_to(2 * self.latest.len().max(block::ROWS));
     }
 
     fn drop_oldest(&mut self, persist: &mut Persist) -> Option<TimeUuid> {

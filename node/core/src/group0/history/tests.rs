@@ -189,3 +189,12 @@ fn a_full_history_takes_less_than_30_bytes_a_row_and_survives_a_restart() {
     assert_eq!(history.unpack().next(), Some(described(1_000, 1_000)));
     assert!(store.load().unpack().eq(history.unpack()));
 }
+
+#[test]
+fn a_clone_of_a_migrated_history_copies_no_row() {
+    let rows: Vec<_> = (0..5_000).map(|number| described(9, number)).collect();
+    let history = Store::without_blocks(0, &rows).load();
+    let clone = history.clone();
+    assert!(clone.rows().eq(&rows));
+    assert!(history.rows().zip(clone.rows()).all(|(ours, theirs)| std::ptr::eq(ours, theirs)));
+}
