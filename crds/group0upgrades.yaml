@@ -118,7 +118,8 @@ spec:
                     description: |-
                       The container in which the node runs. For the upgrade, the operator sets two environment
                       variables in this container: GROUP0_CONSISTENT_CLUSTER_MANAGEMENT and
-                      GROUP0_CONSISTENT_CLUSTER_MANAGEMENT_HOLD.
+                      GROUP0_CONSISTENT_CLUSTER_MANAGEMENT_HOLD. In a ScyllaDB pod without this container, the
+                      container named scylla is used.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -142,6 +143,14 @@ spec:
                         maximum: 65535.0
                         minimum: 1.0
                         type: integer
+                      caConfigMapRef:
+                        description: |-
+                          A ConfigMap with the certificate authority of the nodes, in the key ca-bundle.crt or ca.crt.
+                          CQL then uses TLS, and the Secret in tlsSecretRef needs no ca.crt.
+                        maxLength: 253
+                        minLength: 1
+                        nullable: true
+                        type: string
                       cqlPort:
                         default: 9042
                         description: The port of CQL.
@@ -151,11 +160,15 @@ spec:
                       credentialsSecretRef:
                         description: |-
                           A Secret with the username and password of a CQL role that may read the `system` keyspace.
-                          Leave it out if the nodes need no login.
+                          A recovery needs a superuser. Leave it out if the nodes need no login.
                         maxLength: 253
                         minLength: 1
                         nullable: true
                         type: string
+                      skipNameCheck:
+                        description: Accept every certificate that the authority has issued, whatever name it has.
+                        nullable: true
+                        type: boolean
                     type: object
                   statefulSets:
                     description: |-

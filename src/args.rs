@@ -1,7 +1,7 @@
 //! The command line.
 
 use crate::{kubectl::args::Plugin, local::Subnet, manual};
-use clap::{ArgGroup, Args, Parser, Subcommand, ValueEnum};
+use clap::{ArgGroup, ArgMatches, Args, FromArgMatches, Parser, Subcommand, ValueEnum};
 use std::{
     collections::BTreeSet,
     net::{Ipv6Addr, SocketAddr},
@@ -10,6 +10,9 @@ use std::{
     time::Duration,
 };
 use uuid::Uuid;
+
+/// The port of CQL, unless a node is configured otherwise.
+pub(crate) const CQL_PORT: u16 = 9042;
 
 /// Moves the schema of a live cluster from gossip to Raft (group 0), without downtime.
 #[derive(Parser, Debug)]
@@ -156,20 +159,38 @@ fn setting(text: &str) -> Result<(String, String), String> {
 /// Arguments of `check`.
 #[derive(Args, Debug)]
 #[command(group = ArgGroup::new("cluster").required(true).args(["hosts", "namespace"]))]
+#[command(group = ArgGroup::new("trust").multiple(true).args(["ca", "cqlshrc"]))]
 #[command(
     after_help = "Exit code: 0 if nothing is left to do on the cluster's current ScyllaDB release, \
                   1 if work remains on that release, 2 if the check failed or readiness is \
                   unknown."
 )]
 pub struct CheckArguments {
-    /// The address of one node, through which the others are found. If you give several addresses,
-    /// separated by commas, the first one that answers is used.
-    #[arg(long, value_name = "ADDRESS[:PORT]", value_delimiter = ',')]
+    /// The address of one node, through which the others are found. Several addresses, separated by
+    /// commas, are all asked: give every node that is reached by another address or port than the
+    /// one that it announces.
+    #[arg(long, value_name = "ADDRESS[:PORT]", value_delimiter = ',', value_parser = listed_host)]
     pub hosts: Vec<Host>,
     /// Check the databases in the StatefulSets of this Kubernetes namespace instead, through
     /// port-forwards.
     #[arg(short, long, value_name = "NAME")]
     pub namespace: Option<String>,
+    /// The context of the kubeconfig, as for kubectl.
+    #[arg(long, value_name = "NAME", requires = "namespace")]
+    pub context: Option<String>,
+    /// The kubeconfig. The default is KUBECONFIG, or else ~/.kube/config.
+    #[arg(long, value_name = "FILE", requires = "namespace")]
+    pub kubeconfig: Option<PathBuf>,
+    /// The Kubernetes user to act as.
+    #[arg(long = "as", value_name = "USER", requires = "namespace")]
+    pub as_user: Option<String>,
+    /// A Kubernetes group to act as. Can be given several times.
+    #[arg(long = "as-group", value_name = "GROUP", requires = "as_user")]
+    pub as_groups: Vec<String>,
+    /// The settings of cqlsh, for the login, the certificates and the port. Other options win.
+    /// ~/.cassandra/cqlshrc is tried if no node can be read without it.
+    #[arg(long, value_name = "FILE")]
+    pub cqlshrc: Option<PathBuf>,
     /// The role to log in with. It needs SELECT on the keyspace system.
     #[arg(long, value_name = "ROLE", requires = "password_file")]
     pub user: Option<String>,
@@ -180,7 +201,8 @@ pub struct CheckArguments {
     /// --password-file.
     #[arg(long, value_name = "NAME", requires = "namespace", conflicts_with = "user")]
     pub credentials_secret: Option<String>,
-    /// The certificate authority of the nodes, as a PEM file. CQL then uses TLS.
+    /// The certificate authority of the nodes, or their self-signed certificates, as a PEM file. CQL
+    /// then uses TLS.
     #[arg(long, value_name = "FILE")]
     pub ca: Option<PathBuf>,
     /// The client certificate, as a PEM file, if the nodes ask for one.
@@ -189,18 +211,24 @@ pub struct CheckArguments {
     /// The key of the client certificate, as a PEM file.
     #[arg(long, value_name = "FILE", requires = "cert")]
     pub key: Option<PathBuf>,
+    /// A file with the passphrase of that key, if it is encrypted.
+    #[arg(long, value_name = "FILE", requires = "trust")]
+    pub key_password_file: Option<PathBuf>,
+    /// Accept every certificate that the authority has issued, whatever name it has.
+    #[arg(long, requires = "trust", conflicts_with = "server_name")]
+    pub skip_name_check: bool,
     /// The name in the certificates of the nodes, if these do not contain the addresses of the
     /// nodes.
-    #[arg(long, value_name = "NAME", requires = "ca")]
+    #[arg(long, value_name = "NAME", requires = "trust")]
     pub server_name: Option<String>,
     /// The CQL port of every node whose address has no port.
-    #[arg(long, value_name = "PORT", default_value_t = 9042)]
+    #[arg(long, value_name = "PORT", default_value_t = CQL_PORT)]
     pub cql_port: u16,
     /// The port of the REST API on every node. The API is used only where it answers.
     #[arg(long, value_name = "PORT", default_value_t = 10000)]
     pub api_port: u16,
-    /// How long one answer may take, in seconds.
-    #[arg(long, value_name = "SECONDS", default_value = "5", value_parser = seconds)]
+    /// How long one answer may take: seconds, or a duration such as 500ms, 30s or 1m.
+    #[arg(long, value_name = "DURATION", default_value = "5", value_parser = seconds)]
     pub timeout: Duration,
     /// The format of the output.
     #[arg(short, long, value_enum, default_value_t = Output::Text)]
@@ -208,21 +236,52 @@ pub struct CheckArguments {
 }
 
 /// Arguments of `recovery-plan`.
-#[derive(Args, Debug)]
+#[derive(Debug)]
+pub struct RecoveryPlanArguments {
+    /// How to reach the nodes.
+    pub cluster: CheckArguments,
+    /// The hosts of all options `--lost`.
+    pub lost: Option<Lost>,
+}
+
+/// The same as they are typed, where `--lost` may be repeated.
+#[derive(Args)]
 #[command(
+    about = None,
+    long_about = None,
     after_help = "Unless the printed plan says otherwise, run this command again after each step \
                   of the plan. The command marks the steps that are done.\n\nExit code: 0 if there \
                   is a plan, 1 if no recovery is needed, 2 if a safety check refuses the recovery."
 )]
-pub struct RecoveryPlanArguments {
-    /// How to reach the nodes.
+struct TypedRecoveryPlan {
     #[command(flatten)]
-    pub cluster: CheckArguments,
-    /// The host ids of the permanently lost nodes, separated by commas, or `none`. A node is
-    /// permanently lost if its disk or its machine is gone. Without this option, the command lists
-    /// the members that do not answer.
+    cluster: CheckArguments,
+    /// The host ids of the permanently lost nodes, separated by commas, or `none`. Can be given
+    /// several times. A node is permanently lost if its disk or its machine is gone. Without this
+    /// option, the command lists the members that do not answer.
     #[arg(long, value_name = "HOST_ID")]
-    pub lost: Option<Lost>,
+    lost: Vec<Lost>,
+}
+
+impl FromArgMatches for RecoveryPlanArguments {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let TypedRecoveryPlan { cluster, lost } = TypedRecoveryPlan::from_arg_matches(matches)?;
+        Ok(Self { cluster, lost: lost.into_iter().reduce(|all, more| Lost(&all.0 | &more.0)) })
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        Self::from_arg_matches(matches).map(|new| *self = new)
+    }
+}
+
+impl Args for RecoveryPlanArguments {
+    fn augment_args(command: clap::Command) -> clap::Command {
+        TypedRecoveryPlan::augment_args(command)
+    }
+
+    fn augment_args_for_update(command: clap::Command) -> clap::Command {
+        TypedRecoveryPlan::augment_args_for_update(command)
+    }
 }
 
 /// The nodes that a person has declared lost. Can be empty.
@@ -276,14 +335,40 @@ impl FromStr for Host {
     }
 }
 
+/// Reads one entry of a list of hosts. A blank entry, as after a comma at the end, gets an empty
+/// name, which stands for no host.
+fn listed_host(text: &str) -> Result<Host, String> {
+    match text.trim() {
+        "" => Ok(Host { name: String::new(), port: None }),
+        host => host.parse(),
+    }
+}
+
 fn seconds(text: &str) -> Result<Duration, String> {
-    let seconds = text.parse().ok().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
-    seconds.filter(|time| !time.is_zero()).ok_or_else(|| "give a number of seconds above 0".into())
+    let number = text.parse().ok().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
+    let with_unit = text.parse::<kube::core::Duration>().ok().filter(|it| !it.is_negative());
+    let time = number.or(with_unit.map(Duration::from)).filter(|time| !time.is_zero());
+    time.ok_or_else(|| "give a number of seconds above 0, or a duration such as 30s".into())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn lists_and_durations_are_read_as_people_type_them() {
+        let [first, second] = [1, 2].map(|host| Uuid::from_u128(host).to_string());
+        let words =
+            ["--hosts", "a, b:1,", "--timeout", "1m30s", "--lost", &first, "--lost", &second];
+        let parsed = Arguments::parse_from(["operator", "recovery-plan"].into_iter().chain(words));
+        let Command::RecoveryPlan(RecoveryPlanArguments { cluster, lost }) = parsed.command else {
+            panic!("another command")
+        };
+        assert_eq!(cluster.hosts[1], Host { name: "b".into(), port: Some(1) });
+        assert_eq!((cluster.timeout, lost.unwrap().0.len()), (Duration::from_secs(90), 2));
+        assert_eq!(seconds("0.5"), Ok(Duration::from_millis(500)));
+        assert!(["0", "0s", "-3s", "soon"].iter().all(|text| seconds(text).is_err()));
+    }
 
     #[test]
     fn host_addresses_are_parsed_with_and_without_ports() {

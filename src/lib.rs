@@ -30,5 +30,6 @@ pub mod reconcile;
 pub mod scylla;
 pub mod status;
 pub mod terminal;
+mod text;
 pub mod unique;
 pub mod validate;

@@ -9,7 +9,11 @@ use group0_operator::{
     kubectl::{self, CalledAs, args::Plugin, complete::VARIABLE},
     kubernetes, local, manual,
 };
-use std::{fs, io::Write as _, process::ExitCode};
+use std::{
+    fs,
+    io::{IsTerminal as _, Write as _},
+    process::ExitCode,
+};
 use tokio::runtime::Builder;
 use tracing_subscriber::{EnvFilter, filter::LevelFilter};
 
@@ -80,16 +84,22 @@ fn run_local(command: LocalCommand) -> Result<(), Error> {
     };
     let filter =
         EnvFilter::builder().with_default_directive(LevelFilter::WARN.into()).from_env_lossy();
-    tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr).init();
+    log_to_stderr(filter);
     block_on(local::run(&arguments))
 }
 
 fn run_in_kubernetes(arguments: &RunArguments) -> Result<(), Error> {
     let filter = EnvFilter::new(without_secrets(&std::env::var("RUST_LOG").unwrap_or_default()));
-    tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr).init();
+    log_to_stderr(filter);
     let runtime = Builder::new_multi_thread().worker_threads(2).enable_all().build();
     let runtime = runtime.map_err(|e| Error::failure(format!("the program cannot start: {e}")))?;
     runtime.block_on(kubernetes::run(arguments))
+}
+
+/// Writes the log to standard error, with colours only if that is a terminal.
+fn log_to_stderr(filter: EnvFilter) {
+    let log = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr);
+    if std::io::stderr().is_terminal() { log.init() } else { log.with_ansi(false).init() }
 }
 
 /// Returns the user's log filter, extended to keep Secrets out of the log. The extension limits the

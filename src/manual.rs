@@ -2,6 +2,11 @@
 
 use std::sync::OnceLock;
 
+/// The page with the findings of `check`.
+pub(crate) const SCYLLA_FINDINGS: &str = "troubleshooting/scylladb-findings";
+/// The page on a ScyllaDB cluster that has lost its majority.
+pub(crate) const SCYLLA_RECOVERY: &str = "troubleshooting/scylladb-quorum-lost";
+
 /// Stands for the path of a page in the URL.
 const PAGE: &str = "{page}";
 /// The maximum length of the URL. The length of a status message is limited, and its link counts.
@@ -24,6 +29,11 @@ pub fn link(page: &str) -> String {
 
 fn link_at(url: Option<&String>, page: &str) -> String {
     url.map_or_else(|| format!("{page} in the manual"), |url| url.replace(PAGE, page))
+}
+
+/// Whether this page is about ScyllaDB clusters.
+pub(crate) fn is_for_scylla(page: &str) -> bool {
+    page.contains("scylladb")
 }
 
 /// Checks the URL that a user gives.

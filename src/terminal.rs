@@ -1,5 +1,6 @@
 //! Text for terminals: lines of a limited width, colours, and a screen that is drawn again in place.
 
+use crate::text::printable;
 use rustix::termios::tcgetwinsize;
 use std::{
     env,
@@ -12,11 +13,12 @@ pub const WIDTH: usize = 96;
 const WIDTH_MIN: usize = 40;
 
 /// Breaks a text into lines of at most `width` columns, unless a word is longer. The first line
-/// gets the prefix `first`, and all other lines get the prefix `rest`.
+/// gets the prefix `first`, and all other lines get the prefix `rest`. Control codes in the text are
+/// shown as escapes, because it may come from a server or another user.
 pub fn wrapped(text: &str, first: &str, rest: &str, width: usize) -> String {
     let (mut lines, mut line) = (String::new(), first.to_owned());
     let mut is_empty = true;
-    for word in text.split(' ') {
+    for word in printable(text).split(' ') {
         if !is_empty && line.chars().count() + 1 + word.chars().count() > width {
             lines = lines + &line + "\n";
             rest.clone_into(&mut line);

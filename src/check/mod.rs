@@ -1,63 +1,90 @@
 //! `group0-operator check` reports whether a ScyllaDB cluster is ready for release 2026.2. Nodes of
 //! that release refuse to start unless all metadata is on Raft.
 //!
-//! The check finds the nodes from one address ([`find`]) or in a Kubernetes namespace ([`pods`]),
-//! and reads their system tables ([`crate::scylla::ask`]). [`crate::readiness`] judges the rows.
-//! The check changes nothing on the nodes.
+//! The check connects as its [`settings`] say. It finds the nodes from some addresses ([`find`]) or
+//! in a Kubernetes namespace ([`pods`]), and reads their system tables ([`crate::scylla::ask`]).
+//! [`crate::readiness`] judges the rows. The check changes nothing on the nodes. [`recovery`] finds
+//! the nodes in the same way, and prints a plan with its [`commands`].
 
+mod commands;
+mod cqlshrc;
 pub mod find;
 pub mod pods;
 pub mod recovery;
 pub mod report;
+pub(crate) mod search;
+mod settings;
 
 use crate::{
     args::{CheckArguments, Output},
     error::Error,
-    readiness::verdict::{Outcome, judge},
-    scylla::{
-        ask::Access,
-        cql::Login,
-        tls::{Pem, Tls},
-    },
+    kubernetes::kubeconfig::Choice,
+    readiness::verdict::{Outcome, Unanswered, judge},
+    scylla::ask::Access,
+    text::{printable, printable_json},
 };
-use group0_types::text::decode;
-use pods::Namespace;
-use report::{Report, Shell};
+use pods::{Found, Namespace};
+use report::Report;
 use serde::Serialize;
-use std::{
-    fs,
-    io::{self, Write as _},
-    path::Path,
-};
+use settings::Settings;
+use std::io::{self, Write as _};
 
 /// Runs the check and prints the report. Returns exit code 0 if nothing is left to do on the
 /// cluster, and 1 if work remains. Returns 2 if readiness cannot be determined.
 pub async fn run(arguments: &CheckArguments) -> Result<u8, Error> {
-    let mut access = access(arguments)?;
-    let reports = match &arguments.namespace {
-        None => {
-            let nodes = find::from_hosts(&mut access, &arguments.hosts).await;
-            vec![Report::new(&nodes, judge(&nodes), arguments.api_port, &Shell::Machine)]
-        }
-        Some(name) => {
-            let namespace = Namespace::connect(name).await?;
-            if let Some(secret) = &arguments.credentials_secret {
-                access.login = Some(namespace.login(secret).await?);
-            }
-            of_namespace(&namespace, &access).await?
-        }
-    };
+    let (settings, clusters) = discover(arguments).await?;
+    let reports: Vec<_> = clusters.iter().map(|it| report(it, &settings.access)).collect();
     print_all(&reports, arguments.output)
+}
+
+fn report(found: &Found, access: &Access) -> Report {
+    Report::new(&found.nodes, judge(&found.nodes), access.api_port, &found.shell)
+}
+
+/// Finds and queries the clusters that the options name. Also returns the settings that worked.
+async fn discover(arguments: &CheckArguments) -> Result<(Settings, Vec<Found>), Error> {
+    let mut settings = Settings::new(arguments, arguments.cqlshrc.as_deref())?;
+    let Some(name) = &arguments.namespace else { return at_hosts(arguments, settings).await };
+    let choice = Choice {
+        kubeconfig: arguments.kubeconfig.clone(),
+        context: arguments.context.clone(),
+        user: arguments.as_user.clone(),
+        groups: arguments.as_groups.clone(),
+    };
+    let namespace = Namespace::chosen(&choice, name).await?;
+    if let Some(secret) = &arguments.credentials_secret {
+        let login = namespace.login(secret).await?;
+        (settings.user, settings.access.login) = (Some(login.user.clone()), Some(login));
+    }
+    let clusters = namespace.clusters(&settings.access).await?;
+    Ok((settings, clusters))
+}
+
+/// Finds the cluster of `--hosts`. Tries the user's cqlshrc only if the nodes refuse a connection
+/// without any settings: the file may be meant for another cluster.
+async fn at_hosts(
+    arguments: &CheckArguments,
+    mut settings: Settings,
+) -> Result<(Settings, Vec<Found>), Error> {
+    let mut nodes = find::locate(&settings.access, &arguments.hosts).await;
+    let is_plain = settings.cqlshrc.is_none() && arguments.user.is_none() && arguments.ca.is_none();
+    let has_failed = nodes.iter().all(|(node, _)| node.answer.is_err());
+    if let Some(path) = cqlshrc::default_path().filter(|_| is_plain && has_failed) {
+        let other = Settings::new(arguments, Some(&path))?;
+        let is_refused =
+            nodes.iter().any(|(it, _)| !matches!(it.answer, Err(Unanswered::Other(_))));
+        if is_refused || other.access.cql_port != settings.access.cql_port {
+            let shown = printable(&path.to_string_lossy());
+            eprintln!("No node can be read without further settings, so {shown} is used.");
+            (nodes, settings) = (find::locate(&other.access, &arguments.hosts).await, other);
+        }
+    }
+    Ok((settings, vec![Found::of_machines(nodes)]))
 }
 
 /// Queries the clusters of a Kubernetes namespace, and returns a report on each.
 pub async fn of_namespace(namespace: &Namespace, access: &Access) -> Result<Vec<Report>, Error> {
-    let report = |found: pods::Found| {
-        let shell =
-            Shell::Pod { namespace: namespace.name().to_owned(), container: found.container };
-        Report::new(&found.nodes, judge(&found.nodes), access.api_port, &shell)
-    };
-    Ok(namespace.clusters(access).await?.into_iter().map(report).collect())
+    Ok(namespace.clusters(access).await?.iter().map(|found| report(found, access)).collect())
 }
 
 /// Prints the reports, and returns the exit code for the worst of them.
@@ -77,46 +104,11 @@ pub fn print_all(reports: &[Report], output: Output) -> Result<u8, Error> {
 /// Formats the reports on all clusters for programs.
 fn json(reports: &impl Serialize) -> serde_json::Result<String> {
     let text = serde_json::to_string_pretty(&serde_json::json!({ "clusters": reports }));
-    text.map(|text| text + "\n")
+    text.map(|text| printable_json(&text) + "\n")
 }
 
 fn print(text: serde_json::Result<String>) -> Result<(), Error> {
     text.map_err(io::Error::from)
         .and_then(|text| io::stdout().write_all(text.as_bytes()))
         .map_err(|error| Error::failure(format!("the report cannot be written: {error}")))
-}
-
-fn access(arguments: &CheckArguments) -> Result<Access, Error> {
-    let password = arguments.password_file.as_deref().map(read_line).transpose()?;
-    let login =
-        arguments.user.clone().zip(password).map(|(user, password)| Login { user, password });
-    let tls = arguments.ca.as_deref().map(|ca| {
-        let identity = arguments.cert.as_deref().zip(arguments.key.as_deref());
-        let identity = identity.map(|(cert, key)| Ok((read(cert)?, read(key)?))).transpose()?;
-        let ca = read(ca)?;
-        let pem = Pem {
-            ca: &ca,
-            identity: identity.as_ref().map(|(cert, key)| (cert.as_slice(), key.as_slice())),
-        };
-        Tls::new(&pem, arguments.server_name.as_deref()).map_err(Error::mistake)
-    });
-    Ok(Access {
-        login,
-        tls: tls.transpose()?,
-        cql_port: arguments.cql_port,
-        api_port: arguments.api_port,
-        limit: arguments.timeout,
-    })
-}
-
-fn read(path: &Path) -> Result<Vec<u8>, Error> {
-    fs::read(path)
-        .map_err(|error| Error::mistake(format!("{}: cannot be read: {error}", path.display())))
-}
-
-/// Reads a password from a file, without the line end that editors add.
-fn read_line(path: &Path) -> Result<String, Error> {
-    let (text, _) =
-        decode(&read(path)?).map_err(|why| Error::mistake(format!("{}: {why}", path.display())))?;
-    Ok(text.trim_end_matches(['\r', '\n']).to_owned())
 }

@@ -1,12 +1,23 @@
 //! Finds the ScyllaDB clusters in a Kubernetes namespace. Queries the pods of all StatefulSets in
-//! the namespace through port-forwards, and groups these pods into clusters.
+//! the namespace through port-forwards, and groups these pods into clusters. Members without a pod
+//! in the namespace are queried at their addresses.
 
-use super::find::AT_ONCE;
+use super::{
+    find::{self, AT_ONCE, Located},
+    report::Shell,
+};
 use crate::{
     error::Error,
-    kubernetes::{api_error_text, connect, credentials},
+    kubernetes::{
+        api_error_text, client_of, credentials,
+        kubeconfig::{self, Choice},
+        scylla_operator::{self, CLUSTER_LABEL, CONTAINER},
+    },
     quorum_loss::refusal::{self, Refusal},
-    readiness::verdict::{Api as RestApi, Node, Unanswered},
+    readiness::{
+        identity::{add_remote, keep_strangers_out},
+        verdict::{Node, Unanswered},
+    },
     scylla::{ask::Access, cql::Login, route::Route},
 };
 use futures::{StreamExt as _, stream};
@@ -15,13 +26,9 @@ use k8s_openapi::api::{
     core::v1::{Pod, Secret},
 };
 use kube::{Api, Client, ResourceExt as _, api::ListParams};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
-/// The container in which the database runs in pods of scylla-operator.
-const CONTAINER: &str = "scylla";
-/// The label with which scylla-operator marks the StatefulSets of one cluster.
-const CLUSTER_LABEL: &str = "scylla/cluster";
 /// The label with which Kubernetes marks the template revision of a pod.
 const REVISION_LABEL: &str = "controller-revision-hash";
 
@@ -31,6 +38,8 @@ pub struct Namespace {
     name: String,
     /// The StatefulSets to check, all of which run a database. `None` means those that seem to.
     sets: Option<Vec<String>>,
+    /// The options by which kubectl reaches the same API server.
+    options: String,
 }
 
 /// The nodes of one cluster, and the container in which commands are run.
@@ -41,6 +50,27 @@ pub struct Found {
     pub container: String,
     /// The reasons for which its pods must not be restarted in a recovery.
     pub obstacles: Vec<Refusal>,
+    /// The place where a user runs commands for its nodes.
+    pub(super) shell: Shell,
+    /// The way to each node, by its name.
+    pub(super) routes: BTreeMap<String, Route>,
+    /// For each pod that scylla-operator manages, the ConfigMap with its settings.
+    pub(super) config_maps: BTreeMap<String, String>,
+}
+
+impl Found {
+    /// Creates the cluster of these nodes, which run on machines.
+    pub(super) fn of_machines(nodes: Vec<Located>) -> Self {
+        let routes = nodes.iter().map(|(node, route)| (node.name.clone(), route.clone())).collect();
+        Self {
+            nodes: nodes.into_iter().map(|(node, _)| node).collect(),
+            container: String::new(),
+            obstacles: Vec::new(),
+            shell: Shell::Machine,
+            routes,
+            config_maps: BTreeMap::new(),
+        }
+    }
 }
 
 /// A pod that should run a database node. Pods with the same `cluster` belong together.
@@ -55,18 +85,31 @@ struct Candidate {
     revision: Option<String>,
     container: String,
     pod: String,
+    /// The ConfigMap with its settings, if scylla-operator manages it.
+    config_map: Option<String>,
 }
 
 impl Namespace {
     /// Connects with KUBECONFIG, or with the service account of the pod in which this process runs.
     pub async fn connect(name: &str) -> Result<Self, Error> {
-        Ok(Self::new(connect().await?, name, None))
+        Self::chosen(&Choice::default(), name).await
+    }
+
+    /// The same with the options of kubectl.
+    pub(super) async fn chosen(choice: &Choice, name: &str) -> Result<Self, Error> {
+        let client = choice.config().await.and_then(client_of);
+        Ok(Self::new(client.map_err(|why| kubeconfig::missing(&why))?, name, None).by(choice))
+    }
+
+    /// Makes printed commands repeat the options by which the client was chosen.
+    pub(crate) fn by(self, choice: &Choice) -> Self {
+        Self { options: choice.words(), ..self }
     }
 
     /// Creates a handle for the given namespace in the Kubernetes cluster that `client` connects
     /// to. If `sets` is given, only the StatefulSets with these names are checked.
     pub fn new(client: Client, name: &str, sets: Option<Vec<String>>) -> Self {
-        Self { client, name: name.to_owned(), sets }
+        Self { client, name: name.to_owned(), sets, options: String::new() }
     }
 
     /// Returns the login in a Secret with the keys `username` and `password`.
@@ -87,9 +130,9 @@ impl Namespace {
             self.sets.as_ref().is_none_or(|wanted| wanted.contains(&set.name_any()))
         };
         let is_known = self.sets.is_some();
-        let sets = sets.items.iter().filter(is_wanted);
+        let sets: Vec<_> = sets.items.iter().filter(is_wanted).collect();
         let candidates: Vec<_> =
-            sets.flat_map(|set| candidates(set, access.cql_port, is_known)).collect();
+            sets.iter().flat_map(|set| candidates(set, access.cql_port, is_known)).collect();
         if candidates.is_empty() {
             let port = access.cql_port;
             let message = format!(
@@ -100,16 +143,58 @@ impl Namespace {
             );
             return Err(Error::mistake(message));
         }
-        let pods = Api::<Pod>::namespaced(self.client.clone(), &self.name);
+        let bar = find::progress();
+        bar.set_length(candidates.len() as u64);
         let asked = candidates.into_iter().map(|candidate| async {
-            let node = access
-                .ask(&Route::Pod { pods: pods.clone(), name: candidate.pod.clone(), address: None })
-                .await;
+            let node = access.ask(&self.route(&candidate.pod)).await;
+            bar.inc(node.answer.is_ok().into());
             (candidate, node)
         });
         let asked = stream::iter(asked).buffered(AT_ONCE).collect().await;
+        drop(bar);
+        let pods = Api::<Pod>::namespaced(self.client.clone(), &self.name);
         let running = pods.list(&ListParams::default()).await.map_err(|error| failed(&error))?;
-        Ok(clusters(asked, &running.items))
+        let mut found = Vec::new();
+        for pods in clusters(asked) {
+            found.push(self.cluster(access, pods, &sets, &running.items).await);
+        }
+        Ok(found)
+    }
+
+    /// Completes the cluster of these pods with its members that have no pod here.
+    async fn cluster(
+        &self,
+        access: &Access,
+        pods: Vec<(Candidate, Node)>,
+        sets: &[&StatefulSet],
+        running: &[Pod],
+    ) -> Found {
+        let mut obstacles = obstacles(&pods, running);
+        let (pods, mut nodes): (Vec<_>, Vec<_>) = pods.into_iter().unzip();
+        for set in sets.iter().filter(|set| pods.iter().any(|pod| pod.set == set.name_any())) {
+            let remedy = scylla_operator::replacement(&self.client, &self.name, set).await;
+            obstacles.extend(remedy.map(|remedy| refusal::replaced(&set.name_any(), &remedy)));
+        }
+        keep_strangers_out(&mut nodes);
+        let Found { nodes: mut remote, mut routes, .. } =
+            Found::of_machines(find::others(access, &nodes).await);
+        for node in &mut remote {
+            if let Err(Unanswered::Other(why)) = &mut node.answer {
+                *why = format!("it has no pod in this namespace, and at its address: {why}");
+            }
+        }
+        add_remote(&mut nodes, remote);
+        routes.extend(pods.iter().map(|pod| (pod.pod.clone(), self.route(&pod.pod))));
+        let container = pods.first().map(|pod| pod.container.clone()).unwrap_or_default();
+        let (namespace, options) = (self.name.clone(), self.options.clone());
+        Found {
+            nodes,
+            shell: Shell::Pod { namespace, container: container.clone(), options },
+            container,
+            obstacles,
+            routes,
+            config_maps: pods.into_iter().filter_map(|it| Some((it.pod, it.config_map?))).collect(),
+        }
     }
 
     /// Returns its name.
@@ -126,9 +211,10 @@ impl Namespace {
 
 /// Returns the reasons why pods cannot be restarted safely. Considers only pods whose database node
 /// answers. One reason is that a restart would also apply a changed pod template. The other is that
-/// Kubernetes would not recreate the pod, because a pod with a lower ordinal is not ready.
+/// Kubernetes would not recreate the pod, because a pod with a lower ordinal is not ready. Neither
+/// holds under scylla-operator, where the plan restarts the container and keeps the pod.
 fn obstacles(asked: &[(Candidate, Node)], running: &[Pod]) -> Vec<Refusal> {
-    let is_up = |(_, node): &&(Candidate, Node)| node.answer.is_ok();
+    let is_up = |(pod, node): &&(Candidate, Node)| node.answer.is_ok() && pod.config_map.is_none();
     let is_outdated = |(pod, _): &&(Candidate, Node)| {
         let present = running.iter().find(|it| it.name_any() == pod.pod);
         let revision = present.and_then(|it| it.labels().get(REVISION_LABEL));
@@ -185,6 +271,7 @@ fn candidates(set: &StatefulSet, port: u16, is_known: bool) -> Vec<Candidate> {
         revision: revision.clone(),
         container: container.name.clone(),
         pod: format!("{name}-{index}"),
+        config_map: scylla_operator::config_map(set).filter(|_| scylla_operator::manages(set)),
     };
     replicas.map(candidate).collect()
 }
@@ -194,7 +281,7 @@ type Group = (BTreeSet<String>, BTreeSet<Uuid>, Vec<(Candidate, Node)>);
 
 /// Groups the queried nodes into clusters. Two nodes belong together if the labels of their
 /// StatefulSets name the same cluster. They also belong together if some host is known to both.
-fn clusters(asked: Vec<(Candidate, Node)>, running: &[Pod]) -> Vec<Found> {
+fn clusters(asked: Vec<(Candidate, Node)>) -> Vec<Vec<(Candidate, Node)>> {
     let mut clusters: Vec<Group> = Vec::new();
     for (candidate, node) in asked {
         let mut hosts = known(&node);
@@ -212,15 +299,7 @@ fn clusters(asked: Vec<(Candidate, Node)>, running: &[Pod]) -> Vec<Found> {
         joined.2.push((candidate, node));
         clusters.push(joined);
     }
-    let found = |(_, hosts, pods): (_, _, Vec<(Candidate, Node)>)| {
-        let found = Found {
-            obstacles: obstacles(&pods, running),
-            container: pods.first().map(|(pod, _)| pod.container.clone()).unwrap_or_default(),
-            nodes: pods.into_iter().map(|(_, node)| node).collect(),
-        };
-        with_strangers(hosts, found)
-    };
-    clusters.into_iter().map(found).collect()
+    clusters.into_iter().map(|(.., pods)| pods).collect()
 }
 
 fn known(node: &Node) -> BTreeSet<Uuid> {
@@ -230,27 +309,6 @@ fn known(node: &Node) -> BTreeSet<Uuid> {
             facts.members.iter().filter_map(|member| member.host_id).chain([facts.host_id])
         })
         .collect()
-}
-
-/// Adds to `found` the cluster members that have no pod in this namespace, and therefore cannot be
-/// queried. Such members exist if the cluster spans several Kubernetes clusters.
-///
-/// Skips one of these members for each pod that did not answer. The host id of such a pod is
-/// unknown, so the pod may be running one of them, and that member would be counted twice.
-fn with_strangers(hosts: BTreeSet<Uuid>, mut found: Found) -> Found {
-    let silent = found.nodes.iter().filter(|node| node.answer.is_err()).count();
-    let strangers: Vec<_> = hosts
-        .into_iter()
-        .filter(|host| found.nodes.iter().all(|node| node.host_id != Some(*host)))
-        .collect();
-    let why = "it has no pod in this namespace";
-    found.nodes.extend(strangers.into_iter().skip(silent).map(|host| Node {
-        name: host.to_string(),
-        host_id: Some(host),
-        answer: Err(Unanswered::Other(why.into())),
-        api: RestApi::default(),
-    }));
-    found
 }
 
 #[cfg(test)]

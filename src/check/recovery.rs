@@ -3,28 +3,36 @@
 //! nodes, and prints the plan as text with the commands that a person must run.
 
 use super::{
-    access, find, json,
-    pods::Namespace,
+    commands::Commands,
+    discover,
+    find::AT_ONCE,
+    json,
+    pods::Found,
     print,
-    report::{Shell, aligned},
+    report::{Shell, aligned, title},
 };
 use crate::{
-    args::{CheckArguments, Lost, Output, RecoveryPlanArguments},
+    args::{Lost, Output, RecoveryPlanArguments},
     error::Error,
     quorum_loss::{
         Plan, Procedure, Situation, is_over,
         losses::{Level, Loss},
-        plan, pods,
+        plan,
         refusal::{Code, Refusal},
-        remaining_work,
-        steps::{Order, Request, Step},
-        survivors::{Details, QUESTIONS},
+        rehearsal, remaining,
+        steps::Step,
+        survivors::{Details, questions},
     },
-    readiness::verdict::{Node, Unanswered},
-    scylla::{ask::Access, route::Route},
+    readiness::{
+        facts::Table,
+        verdict::{Node, Unanswered},
+    },
+    scylla::ask::Access,
     terminal::{WIDTH, wrapped},
+    text::{printable, shell_word},
 };
-use std::{fmt::Write as _, net::IpAddr};
+use futures::{StreamExt as _, stream};
+use std::fmt::Write as _;
 
 /// The number of keyspaces in one row of the table.
 const NAMED_MAX: usize = 3;
@@ -32,56 +40,30 @@ const NAMED_MAX: usize = 3;
 /// Prints the plan. Returns the exit code: 0 if there is a plan, 1 if no recovery is needed, 2 if a
 /// safety check refuses the recovery.
 pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
-    let cluster = &arguments.cluster;
-    let mut access = access(cluster)?;
-    let (situations, shells) = match &cluster.namespace {
-        None => {
-            let nodes = find::from_hosts(&mut access, &cluster.hosts).await;
-            let routes = nodes.iter().map(|node| Route::Direct(node.name.clone())).collect();
-            (vec![(nodes, routes, Vec::new())], vec![Shell::Machine])
-        }
-        Some(name) => {
-            let namespace = Namespace::connect(name).await?;
-            if let Some(secret) = &cluster.credentials_secret {
-                access.login = Some(namespace.login(secret).await?);
-            }
-            let found = namespace.clusters(&access).await?;
-            let shells = found
-                .iter()
-                .map(|found| Shell::Pod {
-                    namespace: name.clone(),
-                    container: found.container.clone(),
-                })
-                .collect();
-            let situations = found
-                .into_iter()
-                .map(|found| {
-                    let routes =
-                        found.nodes.iter().map(|node| namespace.route(&node.name)).collect();
-                    (found.nodes, routes, found.obstacles)
-                })
-                .collect();
-            (situations, shells)
-        }
-    };
+    let (settings, clusters) = discover(&arguments.cluster).await?;
     let mut code = 1;
     let (mut texts, mut reports) = (Vec::new(), Vec::new());
-    for ((nodes, routes, obstacles), shell) in situations.into_iter().zip(shells) {
-        let situation = situation(&access, nodes, routes, arguments.lost.as_ref(), obstacles).await;
+    for found in &clusters {
+        let situation = situation(&settings.access, found, arguments.lost.as_ref()).await;
         let outcome = plan(&situation);
         code = code_of(&outcome, code);
-        let title = situation
-            .nodes
-            .iter()
-            .find_map(|node| Some(node.answer.as_ref().ok()?.cluster.clone()));
-        let writer =
-            Writer { arguments: cluster, shell: &shell, nodes: &situation.nodes, access: &access };
+        let title =
+            found.nodes.iter().find_map(|it| Some(it.answer.as_ref().ok()?.cluster.clone()));
+        let writer = Writer(Commands { settings: &settings, found });
         let mut text = writer.text(title.as_deref(), &outcome);
         let mut left = Vec::new();
         if code_of(&outcome, 1) == 1 && !situation.lost.is_empty() && is_over(&situation) {
-            left = remaining_work(&situation, cluster.namespace.as_deref());
+            let place = match &found.shell {
+                Shell::Machine => None,
+                Shell::Pod { namespace, options, .. } => {
+                    Some((format!("kubectl{options}"), shell_word(namespace)))
+                }
+            };
+            let (tasks, commands) = remaining(&situation, place);
             text += "\nNo member of group 0 is lost. After a recovery, these tasks remain:\n";
-            text.extend(left.iter().map(|line| wrapped(line, "- ", "  ", WIDTH)));
+            text.extend(tasks.iter().map(|line| wrapped(line, "- ", "  ", WIDTH)));
+            text.extend(commands.iter().flat_map(|line| ["    ", line, "\n"]));
+            left = [tasks, commands].concat();
         }
         texts.push(text);
         reports.push(match outcome {
@@ -91,7 +73,7 @@ pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
             }
         });
     }
-    print(match cluster.output {
+    print(match arguments.cluster.output {
         Output::Text => Ok(texts.join("\n")),
         Output::Json => json(&reports),
     })?;
@@ -110,46 +92,58 @@ fn code_of(outcome: &Result<Plan, Vec<Refusal>>, before: u8) -> u8 {
     }
 }
 
-/// Reads the rest of the facts from the nodes that have answered.
-async fn situation(
-    access: &Access,
-    mut nodes: Vec<Node>,
-    routes: Vec<Route>,
-    lost: Option<&Lost>,
-    obstacles: Vec<Refusal>,
-) -> Situation {
+/// Reads the rest of the facts from the nodes that have answered. With a login, also tests whether
+/// the role could run the statements of a plan.
+async fn situation(access: &Access, found: &Found, lost: Option<&Lost>) -> Situation {
     let mut situation = Situation {
+        nodes: found.nodes.clone(),
         lost: lost.cloned().unwrap_or_default().0,
         none_lost: lost.is_some_and(|Lost(hosts)| hosts.is_empty()),
-        obstacles,
+        obstacles: found.obstacles.clone(),
         ..Situation::default()
     };
-    for (node, route) in nodes.iter_mut().zip(routes) {
-        let Ok(facts) = &node.answer else { continue };
+    let read = async |node: &Node| {
+        let route = found.routes.get(&node.name).filter(|_| node.answer.is_ok())?;
         let read = async {
-            let answers = access.open(&route).await?.answers(&QUESTIONS).await?;
-            Details::read(&answers).map_err(Unanswered::Other)
+            let mut session = access.open(route).await?;
+            let details = Details::read(&session.answers(&questions()).await?);
+            let mut denied = None;
+            if access.login.is_some() {
+                denied = session.answers(&[rehearsal::PERMISSION]).await.err();
+            }
+            let denied = denied.filter(|why| matches!(why, Unanswered::NoWriteRights { .. }));
+            Ok::<_, Unanswered>((details.map_err(Unanswered::Refused)?, denied))
         };
-        match read.await {
-            Ok(details) => drop(situation.details.insert(facts.host_id, details)),
-            Err(why) => node.answer = Err(why),
+        Some(read.await)
+    };
+    let answers: Vec<_> = stream::iter(&found.nodes).map(read).buffered(AT_ONCE).collect().await;
+    let mut denial = None;
+    for (node, answer) in situation.nodes.iter_mut().zip(answers) {
+        match (answer, &mut node.answer) {
+            (Some(Ok((details, denied))), Ok(facts)) => {
+                situation.details.insert(facts.host_id, details);
+                denial = denial.or(denied);
+            }
+            (Some(Err(why)), Ok(facts)) => {
+                drop(facts.unread.insert(Table::Keyspaces, why.to_string()))
+            }
+            _ => {}
         }
     }
-    situation.nodes = nodes;
+    situation.obstacles.extend(denial.map(|why| {
+        let message =
+            format!("The plan could not be carried out: {why}. Give such a role with --user.");
+        Refusal::new(Code::MissingRights, vec![], message)
+    }));
     situation
 }
 
 /// Writes a plan for people.
-struct Writer<'a> {
-    arguments: &'a CheckArguments,
-    shell: &'a Shell,
-    nodes: &'a [Node],
-    access: &'a Access,
-}
+struct Writer<'a>(Commands<'a>);
 
 impl Writer<'_> {
-    fn text(&self, title: Option<&str>, outcome: &Result<Plan, Vec<Refusal>>) -> String {
-        let mut text = title.map(|name| format!("cluster {name}\n\n")).unwrap_or_default();
+    fn text(&self, cluster: Option<&str>, outcome: &Result<Plan, Vec<Refusal>>) -> String {
+        let mut text = title(cluster);
         match outcome {
             Ok(plan) => self.plan(plan, &mut text),
             Err(refusals) => {
@@ -158,7 +152,7 @@ impl Writer<'_> {
                 for Refusal { nodes, message, .. } in refusals {
                     let about =
                         if nodes.is_empty() { "the cluster".into() } else { nodes.join(", ") };
-                    let _ = writeln!(text, "- {about}: {message}");
+                    text += &(printable(&format!("- {about}: {message}")) + "\n");
                 }
             }
         }
@@ -173,8 +167,7 @@ impl Writer<'_> {
             }
             Procedure::RecoveryLeader => {
                 "Group 0 has lost its majority. One survivor can create a new group, which the \
-                 others join.\nThis procedure follows ScyllaDB's manual. It was not tested with \
-                 this program.\n"
+                 others join.\n"
             }
             Procedure::LeaveRecovery => {
                 "Every member answers, but some are in recovery mode. The steps below return them \
@@ -195,7 +188,7 @@ impl Writer<'_> {
         }
         if let Some(group) = plan.group {
             let again = if plan.procedure == Procedure::RecoveryLeader {
-                "Save this output: from step 3 on, this command cannot print the plan again."
+                "Save this output: from step 4 on, this command cannot print the plan again."
             } else {
                 "Run recovery-plan again after each step. It marks the completed steps, and \
                  detects changes in the cluster."
@@ -232,68 +225,10 @@ impl Writer<'_> {
             let mark = if order.done { " (done)" } else { "" };
             let _ = writeln!(text, "\n   # {}{mark}", order.node);
             if !order.done {
-                for line in self.command(order).lines() {
-                    let _ = writeln!(text, "   {line}");
+                for line in self.0.of(order) {
+                    let _ = writeln!(text, "   {}", printable(&line));
                 }
             }
-        }
-    }
-
-    /// Returns a `cqlsh` command line with the same port, role and TLS settings that this program
-    /// used. `cqlsh` asks for the password.
-    fn cqlsh(&self, host: &str, statements: &[String]) -> String {
-        let Access { login, tls, cql_port, .. } = self.access;
-        let user = login.as_ref().map(|login| format!(" -u {}", login.user)).unwrap_or_default();
-        let tls = if tls.is_some() { " --ssl" } else { "" };
-        format!("cqlsh {host} {cql_port}{user}{tls} -e \"{};\"", statements.join("; "))
-    }
-
-    /// Returns the command that carries out a request.
-    fn command(&self, order: &Order) -> String {
-        let node = &order.node;
-        let inside = |command: &str| match self.shell {
-            Shell::Machine => command.to_owned(),
-            Shell::Pod { namespace, container } => {
-                let asks = self.access.login.is_some() && matches!(order.request, Request::Cql(_));
-                let terminal = if asks { " -it" } else { "" };
-                format!("kubectl exec{terminal} -n {namespace} {node} -c {container} -- {command}")
-            }
-        };
-        match (&order.request, self.shell) {
-            (Request::Cql(statements), Shell::Machine) => self.cqlsh(node, statements),
-            (Request::Cql(statements), Shell::Pod { .. }) => {
-                inside(&self.cqlsh("127.0.0.1", statements))
-            }
-            (Request::Post(path), shell) => {
-                let port = self.arguments.api_port;
-                // By default the REST API listens on 127.0.0.1 alone.
-                let answers =
-                    self.nodes.iter().any(|other| other.name == *node && other.api.mode.is_some());
-                let host = match (shell, node.parse()) {
-                    (Shell::Machine, Ok(IpAddr::V6(address))) if answers => format!("[{address}]"),
-                    (Shell::Machine, _) if answers => node.clone(),
-                    _ => "127.0.0.1".into(),
-                };
-                inside(&format!("curl -sS -X POST \"http://{host}:{port}{path}\""))
-            }
-            (Request::Restart, Shell::Machine) => {
-                "nodetool drain && sudo systemctl restart scylla-server".into()
-            }
-            (Request::Restart, Shell::Pod { namespace, .. }) => format!(
-                "kubectl delete pod -n {namespace} {node}\n\
-                 kubectl wait -n {namespace} --for=condition=Ready pod/{node} --timeout=24h"
-            ),
-            (Request::Isolate, Shell::Pod { namespace, .. }) if pods::is_pod(node) => {
-                pods::isolation(namespace, node)
-                    + "\n# then check that the policy is enforced, or that the pod's machine is off"
-            }
-            (Request::Isolate, _) => {
-                "make sure that this node's machine is off and stays off, or block the node in the \
-                 firewall of every survivor"
-                    .into()
-            }
-            (Request::AddSetting(line), _) => format!("add to scylla.yaml: {line}"),
-            (Request::RemoveSetting(key), _) => format!("remove from scylla.yaml: {key}"),
         }
     }
 }

@@ -1,12 +1,17 @@
 //! Formats the verdict as a table for people, and as JSON for programs.
 
-use crate::readiness::{
-    facts::{Facts, Progress},
-    release::{Release, Rule},
-    verdict::{Finding, Next, Node, Outcome, Quorum, Unanswered, Verdict, is_up},
+use super::commands::Target;
+use crate::{
+    readiness::{
+        facts::{Facts, Progress},
+        quorum::Gossip,
+        release::{Release, Rule},
+        verdict::{Finding, Next, Node, Outcome, Quorum, Unanswered, Verdict},
+    },
+    text::printable,
 };
 use serde::Serialize;
-use std::{fmt::Write as _, net::IpAddr};
+use std::fmt::Write as _;
 
 /// The place where the user runs the commands for a node.
 #[derive(Clone, Debug)]
@@ -19,6 +24,9 @@ pub enum Shell {
         namespace: String,
         /// The container of the server.
         container: String,
+        /// The options of kubectl that choose the API server and the user, as words of a shell
+        /// command with a blank before each.
+        options: String,
     },
 }
 
@@ -32,6 +40,7 @@ pub struct Report {
     quorum: Option<Quorum>,
     nodes: Vec<Line>,
     findings: Vec<Finding>,
+    notes: Vec<Finding>,
     /// The exact command to run next, if there is one.
     next: Option<String>,
 }
@@ -48,8 +57,9 @@ struct Line {
     topology: Option<String>,
     auth: Option<String>,
     views: Option<String>,
-    /// How many of the other nodes that answered see it as `NORMAL` and up.
+    /// How many other nodes see it as `NORMAL` and up.
     seen_up_by: Option<usize>,
+    /// How many other nodes have said which nodes they see.
     asked: usize,
     /// Why the node did not answer, or what is wrong with its REST API.
     remark: Option<String>,
@@ -60,31 +70,23 @@ const HEADINGS: [&str; 7] = ["NODE", "RELEASE", "SCHEMA", "TOPOLOGY", "AUTH", "V
 impl Report {
     /// Creates the report on these nodes.
     pub fn new(nodes: &[Node], verdict: Verdict, api_port: u16, shell: &Shell) -> Self {
-        let asked = nodes.iter().find(|node| node.api.complaint.is_none());
+        let nodes: Vec<_> =
+            nodes.iter().filter(|it| !matches!(it.answer, Err(Unanswered::NoMember(_)))).collect();
+        let usable = nodes.iter().filter(|node| node.api.complaint.is_none());
+        let asked = usable.min_by_key(|node| node.api.mode.is_none());
         let next = verdict.next.zip(asked).map(|(Next::UpgradeTopology, node)| {
-            // By default the REST API listens on 127.0.0.1 alone.
-            let address = match (shell, &node.api.mode, node.name.parse()) {
-                (Shell::Machine, Some(_), Ok(IpAddr::V6(address))) => format!("[{address}]"),
-                (Shell::Machine, Some(_), _) => node.name.clone(),
-                _ => "127.0.0.1".to_owned(),
-            };
-            let post = format!(
-                "curl -sS -X POST http://{address}:{api_port}/storage_service/raft_topology/upgrade"
-            );
-            match shell {
-                Shell::Machine => post,
-                Shell::Pod { namespace, container } => {
-                    format!("kubectl exec -n {namespace} {} -c {container} -- {post}", node.name)
-                }
-            }
+            Target::new(&node.name, Some(node), api_port, shell)
+                .post("/storage_service/raft_topology/upgrade")
         });
+        let gossip = Gossip::of(nodes.iter().filter_map(|node| node.answer.as_ref().ok()));
         Self {
             cluster: nodes.iter().find_map(|node| Some(node.answer.as_ref().ok()?.cluster.clone())),
             outcome: verdict.outcome,
             summary: verdict.summary,
             quorum: verdict.quorum,
-            nodes: nodes.iter().map(|node| Line::new(node, nodes)).collect(),
+            nodes: nodes.iter().map(|node| Line::new(node, &gossip)).collect(),
             findings: verdict.findings,
+            notes: verdict.notes,
             next,
         }
     }
@@ -96,8 +98,7 @@ impl Report {
 
     /// Returns the report as text for people.
     pub fn text(&self) -> String {
-        let mut text =
-            self.cluster.as_ref().map(|name| format!("cluster {name}\n\n")).unwrap_or_default();
+        let mut text = title(self.cluster.as_deref());
         let rows: Vec<_> = [HEADINGS.map(str::to_owned).to_vec()]
             .into_iter()
             .chain(self.nodes.iter().map(Line::cells))
@@ -109,13 +110,10 @@ impl Report {
             let _ = writeln!(text, "\nquorum: {up} of {voters} voters of group 0 are seen up");
         }
         let _ = writeln!(text, "\n{}", self.summary);
-        for Finding { nodes, message, .. } in &self.findings {
-            let about = if nodes.is_empty() || nodes.len() == self.nodes.len() {
-                "all nodes".to_owned()
-            } else {
-                nodes.join(", ")
-            };
-            let _ = writeln!(text, "- {about}: {message}");
+        text.extend(self.findings.iter().map(|finding| self.line(finding)));
+        if !self.notes.is_empty() {
+            text += "\nNotes:\n";
+            text.extend(self.notes.iter().map(|finding| self.line(finding)));
         }
         if let Some(command) = &self.next {
             let _ = writeln!(
@@ -133,6 +131,19 @@ impl Report {
         }
         text
     }
+
+    fn line(&self, Finding { nodes, message, .. }: &Finding) -> String {
+        let are_all = nodes.is_empty()
+            || (nodes.len() == self.nodes.len()
+                && self.nodes.iter().all(|it| nodes.contains(&it.node)));
+        let about = if are_all { "all nodes".to_owned() } else { nodes.join(", ") };
+        printable(&format!("- {about}: {message}")) + "\n"
+    }
+}
+
+/// Returns the first lines of a text about the cluster with this name.
+pub(super) fn title(cluster: Option<&str>) -> String {
+    cluster.map(|name| format!("cluster {}\n\n", printable(name))).unwrap_or_default()
 }
 
 /// Formats the rows of a table. The first row has the headings.
@@ -140,38 +151,31 @@ impl Report {
 /// If a node did not answer, its row has only two cells: the name of the node, and the reason. The
 /// reason may extend over all columns. So such a row affects the width of the first column only.
 pub fn aligned(rows: &[Vec<String>]) -> Vec<String> {
+    let rows: Vec<Vec<_>> =
+        rows.iter().map(|row| row.iter().map(|cell| printable(cell)).collect()).collect();
     let columns = rows.first().map_or(0, Vec::len);
-    let names = rows.iter().filter_map(|row| row.first()).map(String::len).max();
-    let width = |column| {
-        let whole = rows.iter().filter(|row| row.len() == columns);
-        whole.filter_map(|row| row.get(column)).map(String::len).max()
+    let width = |column: usize| {
+        let counted = rows.iter().filter(|row| column == 0 || row.len() == columns);
+        counted.filter_map(|row| row.get(column)).map(|cell| cell.chars().count()).max()
     };
-    let widths: Vec<_> = std::iter::once(names)
-        .chain((1..columns).map(width))
-        .map(Option::unwrap_or_default)
-        .collect();
+    let widths: Vec<_> = (0..columns).map(|column| width(column).unwrap_or_default()).collect();
     let line = |row: &Vec<String>| {
-        let cells = row.iter().zip(&widths).map(|(cell, &width)| format!("{cell:width$}"));
-        cells.collect::<Vec<_>>().join("  ").trim_end().to_owned()
+        let padded = |(cell, width): (&String, &usize)| {
+            cell.clone() + &" ".repeat(width.saturating_sub(cell.chars().count()))
+        };
+        row.iter().zip(&widths).map(padded).collect::<Vec<_>>().join("  ").trim_end().to_owned()
     };
     rows.iter().map(line).collect()
 }
 
 impl Line {
-    fn new(node: &Node, all: &[Node]) -> Self {
-        let others = || {
-            all.iter()
-                .filter(|other| other.name != node.name)
-                .filter_map(|other| other.answer.as_ref().ok())
-        };
-        let sees = |host| {
-            others().filter(|facts| facts.members.iter().any(|member| is_up(member, host))).count()
-        };
+    fn new(node: &Node, gossip: &Gossip) -> Self {
+        let (seen_up_by, asked) = gossip.others(node.host_id.unwrap_or_default());
         let facts = node.answer.as_ref().ok();
         let remark = match &node.answer {
             Ok(_) => node.api.complaint.clone(),
             Err(Unanswered::NoRights(_)) => Some("may not read the system keyspace".into()),
-            Err(Unanswered::Other(why)) => Some(why.clone()),
+            Err(why) => Some(why.to_string()),
         };
         let moves = facts.is_some_and(|facts| moves_topology(&facts.version));
         let word = |of: fn(&Facts) -> &Progress| facts.and_then(|facts| word(of(facts)));
@@ -188,8 +192,8 @@ impl Line {
             topology: word(|facts| &facts.topology).filter(|_| moves),
             auth: word(|facts| &facts.auth).filter(|_| moves),
             views: word(|facts| &facts.views).filter(|_| moves),
-            seen_up_by: node.host_id.map(sees),
-            asked: others().count(),
+            seen_up_by: node.host_id.map(|_| seen_up_by),
+            asked,
             remark,
         }
     }
@@ -206,6 +210,7 @@ impl Line {
         let or_dash = |cell: &Option<String>| cell.clone().unwrap_or_else(|| "-".into());
         let seen = self
             .seen_up_by
+            .filter(|_| self.asked > 0)
             .map_or_else(|| "-".into(), |count| format!("{count} of {}", self.asked));
         let up = self.remark.as_ref().map_or(seen.clone(), |remark| format!("{seen}  {remark}"));
         vec![
@@ -232,6 +237,7 @@ fn word(progress: &Progress) -> Option<String> {
         Progress::Moving(_) => Some("moving".into()),
         Progress::Raft => Some("Raft".into()),
         Progress::Recovery => Some("recovery".into()),
+        Progress::Unknown => Some("unknown".into()),
         Progress::Absent => None,
     }
 }

@@ -34,7 +34,8 @@ pub struct ClusterRef {
     pub scylla: Option<ScyllaAccess>,
     /// The container in which the node runs. For the upgrade, the operator sets two environment
     /// variables in this container: GROUP0_CONSISTENT_CLUSTER_MANAGEMENT and
-    /// GROUP0_CONSISTENT_CLUSTER_MANAGEMENT_HOLD.
+    /// GROUP0_CONSISTENT_CLUSTER_MANAGEMENT_HOLD. In a ScyllaDB pod without this container, the
+    /// container named scylla is used.
     #[serde(default = "container")]
     #[schemars(length(min = 1, max = 63))]
     pub container: String,
@@ -78,8 +79,7 @@ pub enum Dialect {
     /// with the setting consistent_cluster_management, and their schema moves to Raft.
     #[default]
     Group0,
-    /// ScyllaDB from 6.0 to 2026.1. The nodes keep running, and their topology moves to Raft on
-    /// request.
+    /// ScyllaDB from 6.0 on. The nodes keep running, and their topology moves to Raft on request.
     #[serde(rename = "ScyllaDB")]
     ScyllaDb,
 }
@@ -98,15 +98,29 @@ pub struct ScyllaAccess {
     #[schemars(range(min = 1, max = 65535))]
     pub api_port: u16,
     /// A Secret with the username and password of a CQL role that may read the `system` keyspace.
-    /// Leave it out if the nodes need no login.
+    /// A recovery needs a superuser. Leave it out if the nodes need no login.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub credentials_secret_ref: Option<String>,
+    /// A ConfigMap with the certificate authority of the nodes, in the key ca-bundle.crt or ca.crt.
+    /// CQL then uses TLS, and the Secret in tlsSecretRef needs no ca.crt.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 253))]
+    pub ca_config_map_ref: Option<String>,
+    /// Accept every certificate that the authority has issued, whatever name it has.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub skip_name_check: Option<bool>,
 }
 
 impl Default for ScyllaAccess {
     fn default() -> Self {
-        Self { cql_port: cql_port(), api_port: api_port(), credentials_secret_ref: None }
+        Self {
+            cql_port: cql_port(),
+            api_port: api_port(),
+            credentials_secret_ref: None,
+            ca_config_map_ref: None,
+            skip_name_check: None,
+        }
     }
 }
 

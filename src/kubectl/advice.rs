@@ -1,7 +1,10 @@
 //! Advises a person what to do about an upgrade. Suggests a command only if the plugin would accept
 //! it now. To find that out, it runs the command's own checks.
 
-use super::change::{self, Request, command, decide};
+use super::{
+    change::{self, Request, command, decide},
+    explain,
+};
 use crate::{
     crd::{Group0Upgrade, Group0UpgradeStatus, NodeStatus, UnresponsiveHostStatus},
     plan::{Blocker, Ends},
@@ -53,9 +56,12 @@ pub fn of(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
         });
     }
     advice.extend(mistaken_declarations(object, &status));
-    let topic = status.stall.as_ref().map_or(reason, |stall| &stall.class);
+    // A stall of a ScyllaDB cluster has no class of its own, so its reason says more.
+    let cluster = &object.spec.cluster_ref;
+    let stall = status.stall.as_ref().filter(|_| !cluster.moves_on_request());
+    let topic = stall.map_or(reason, |stall| &stall.class);
     if !topic.is_empty() {
-        advice.push(offer("see the manual", format!("kubectl group0 explain {topic}")));
+        advice.push(offer("see the manual", explain::command(topic, cluster.dialect)));
     }
     advice
 }

@@ -1,7 +1,11 @@
 //! The command line of the plugin.
 
 use super::complete;
-use clap::{Args, Parser, Subcommand, ValueEnum};
+use crate::crd::Dialect;
+use clap::{
+    Args, Parser, Subcommand, ValueEnum,
+    builder::{PossibleValuesParser, TypedValueParser as _},
+};
 use clap_complete::engine::ArgValueCandidates;
 use std::{path::PathBuf, time::Duration};
 
@@ -40,6 +44,12 @@ pub struct Place {
     /// The kubeconfig. The default is KUBECONFIG, or else ~/.kube/config.
     #[arg(long, global = true, value_name = "FILE")]
     pub kubeconfig: Option<PathBuf>,
+    /// The user to act as.
+    #[arg(long = "as", global = true, value_name = "USER")]
+    pub as_user: Option<String>,
+    /// A group to act as. Can be given several times.
+    #[arg(long = "as-group", global = true, value_name = "GROUP", requires = "as_user")]
+    pub as_groups: Vec<String>,
 }
 
 /// The commands of the plugin.
@@ -194,6 +204,10 @@ pub struct ExplainArguments {
     /// topics are listed.
     #[arg(add = ArgValueCandidates::new(complete::topics))]
     pub topic: Option<String>,
+    /// The software of the nodes, for a topic that means different things for each.
+    #[arg(long, value_name = "NAME", ignore_case = true,
+          value_parser = PossibleValuesParser::new(["scylladb", "group0"]).map(|it| dialect(&it)))]
+    pub dialect: Option<Dialect>,
 }
 
 /// Arguments of `report`.
@@ -239,6 +253,10 @@ fn reason(text: &str) -> Result<String, String> {
         return Ok(text.trim().to_owned());
     }
     Err(format!("give a reason of 1 to {MAX_REASON_CHARS} characters"))
+}
+
+fn dialect(name: &str) -> Dialect {
+    if name.eq_ignore_ascii_case("scylladb") { Dialect::ScyllaDb } else { Dialect::Group0 }
 }
 
 fn duration(text: &str) -> Result<Duration, String> {

@@ -11,14 +11,13 @@ use super::{
 use crate::{
     args::Output,
     check::{self, pods::Namespace},
-    crd::{Group0Upgrade, Phase, ScyllaAccess},
+    crd::{ClusterRef, Group0Upgrade, Phase},
     error::Error,
-    kubernetes::credentials,
-    scylla::ask::Access,
+    kubernetes::credentials::Stored,
     terminal::{self, text_width, wrapped},
 };
-use k8s_openapi::{api::core::v1::Secret, jiff::Timestamp};
-use kube::{Api, ResourceExt as _};
+use k8s_openapi::jiff::Timestamp;
+use kube::ResourceExt as _;
 use std::{fmt::Write as _, time::Duration};
 
 /// How long one answer of a node may take.
@@ -44,31 +43,13 @@ pub async fn run(cluster: &Cluster, target: &Target) -> Result<u8, Error> {
 /// the upgrade.
 async fn of_database(cluster: &Cluster, object: Option<&Group0Upgrade>) -> Result<u8, Error> {
     let reference = object.map(|object| &object.spec.cluster_ref);
-    let scylla: ScyllaAccess = reference.and_then(|it| it.scylla.clone()).unwrap_or_default();
-    let secrets = Api::<Secret>::namespaced(cluster.client.clone(), &cluster.namespace);
-    let login = match &scylla.credentials_secret_ref {
-        None => None,
-        Some(name) => {
-            let data = credentials::read(&secrets, name).await.map_err(Error::failure)?;
-            Some(credentials::login(&data).map_err(Error::failure)?)
-        }
-    };
-    let tls = match reference.and_then(|it| it.tls_secret_ref.as_ref()) {
-        None => None,
-        Some(name) => {
-            let data = credentials::read(&secrets, name).await.map_err(Error::failure)?;
-            Some(credentials::tls(&data).map_err(Error::failure)?)
-        }
-    };
-    let access = Access {
-        login,
-        tls,
-        cql_port: scylla.cql_port,
-        api_port: scylla.api_port,
-        limit: ANSWER_MAX,
-    };
+    let plain = ClusterRef::new(Vec::new());
+    let named = reference.unwrap_or(&plain);
+    let stored = Stored::read(&cluster.client, &cluster.namespace, named).await;
+    let access = stored.and_then(|it| it.access(named, ANSWER_MAX)).map_err(Error::failure)?;
     let sets = reference.map(|reference| reference.stateful_sets.clone());
-    let namespace = Namespace::new(cluster.client.clone(), &cluster.namespace, sets);
+    let namespace =
+        Namespace::new(cluster.client.clone(), &cluster.namespace, sets).by(&cluster.choice);
     let reports = check::of_namespace(&namespace, &access).await.map_err(|error| match object {
         Some(_) => error,
         None => Error::mistake(format!(

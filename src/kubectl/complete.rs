@@ -18,7 +18,7 @@ use clap_complete::{
     env::{Bash, EnvCompleter, Fish, Zsh},
 };
 use k8s_openapi::api::core::v1::Namespace;
-use kube::{Api, ResourceExt, api::ListParams, config::Kubeconfig};
+use kube::{Api, ResourceExt, api::ListParams};
 use std::{
     env,
     ffi::{OsStr, OsString},
@@ -76,10 +76,7 @@ pub fn script(shell: Shell) -> Result<(), Error> {
 
 /// The contexts of the kubeconfig.
 pub fn contexts() -> Vec<CompletionCandidate> {
-    let file = match typed().kubeconfig {
-        Some(path) => Kubeconfig::read_from(path),
-        None => Kubeconfig::read(),
-    };
+    let file = typed().choice().file().ok().flatten();
     let contexts = file.map(|file| file.contexts).unwrap_or_default();
     candidates(contexts.into_iter().map(|context| context.name))
 }
@@ -158,6 +155,8 @@ fn place_in(words: &[String]) -> Place {
         namespace: value(&["-n", "--namespace"]),
         context: value(&["--context"]),
         kubeconfig: value(&["--kubeconfig"]).map(Into::into),
+        as_user: value(&["--as"]),
+        as_groups: Vec::from_iter(value(&["--as-group"])),
     }
 }
 

@@ -20,7 +20,8 @@ pub mod write;
 
 use crate::{error::Error, manual, terminal};
 use args::{
-    ConfirmAliveArguments, ConfirmDeadArguments, OverrideArguments, Plugin, PluginCommand, Target,
+    ConfirmAliveArguments, ConfirmDeadArguments, ExplainArguments, OverrideArguments, Plugin,
+    PluginCommand, Target,
 };
 use change::Request;
 use clap::{CommandFactory as _, FromArgMatches as _};
@@ -71,7 +72,7 @@ pub fn parse() -> Plugin {
 /// Carries out a command. Returns the exit code.
 pub async fn run(plugin: &Plugin) -> Result<u8, Error> {
     match &plugin.command {
-        PluginCommand::Explain(arguments) => return explain(arguments.topic.as_deref()),
+        PluginCommand::Explain(arguments) => return explain(arguments),
         PluginCommand::Completion(arguments) => {
             return complete::script(arguments.shell).map(|()| 0);
         }
@@ -111,11 +112,11 @@ pub async fn run(plugin: &Plugin) -> Result<u8, Error> {
     write::run(cluster, change, &request, &consent).await
 }
 
-fn explain(topic: Option<&str>) -> Result<u8, Error> {
+fn explain(ExplainArguments { topic, dialect }: &ExplainArguments) -> Result<u8, Error> {
     let look = Look::of_stdout();
     let text = match topic {
         None => explain::list(look),
-        Some(topic) => explain::explain(topic, look).map_err(Error::mistake)?,
+        Some(topic) => explain::explain_for(topic, *dialect, look).map_err(Error::mistake)?,
     };
     terminal::write(&text);
     Ok(0)

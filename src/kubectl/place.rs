@@ -5,13 +5,12 @@ use super::args::{Place, Target};
 use crate::{
     crd::{Group0Upgrade, KIND},
     error::Error,
-    kubernetes,
+    kubernetes::{
+        self,
+        kubeconfig::{self, Choice},
+    },
 };
-use kube::{
-    Api, Client, Config, ResourceExt,
-    api::ListParams,
-    config::{KubeConfigOptions, Kubeconfig},
-};
+use kube::{Api, Client, ResourceExt, api::ListParams};
 use std::time::Duration;
 
 /// How long a connection to the API server may take.
@@ -23,6 +22,8 @@ pub struct Cluster {
     pub client: Client,
     /// The namespace.
     pub namespace: String,
+    /// The options that have chosen it, which printed commands repeat.
+    pub choice: Choice,
     /// The address of the API server, for messages.
     server: String,
 }
@@ -30,12 +31,13 @@ pub struct Cluster {
 impl Cluster {
     /// Connects with the chosen kubeconfig and context.
     pub async fn connect(place: &Place) -> Result<Self, Error> {
-        let mut config = configuration(place).await?;
+        let choice = place.choice();
+        let mut config = choice.config().await.map_err(|why| kubeconfig::missing(&why))?;
         let server = config.cluster_url.to_string();
         let namespace = place.namespace.clone().unwrap_or_else(|| config.default_namespace.clone());
         config.connect_timeout = Some(CONNECT_MAX);
         let client = kubernetes::client_of(config).map_err(|why| unreachable(&server, &why))?;
-        Ok(Self { client, namespace, server })
+        Ok(Self { client, namespace, choice, server })
     }
 
     /// The upgrades of the namespace.
@@ -130,26 +132,16 @@ impl Cluster {
     }
 }
 
-/// Reads the kubeconfig. Within a pod that has none, uses the service account of the pod.
-async fn configuration(place: &Place) -> Result<Config, Error> {
-    let failed = |why: String| {
-        Error::mistake(format!(
-            "no cluster is configured: {why}. Name a kubeconfig with --kubeconfig or KUBECONFIG. \
-             To choose one of its contexts, use --context"
-        ))
-    };
-    if place.kubeconfig.is_none() && place.context.is_none() {
-        return Config::infer().await.map_err(|error| failed(kubernetes::error_text(&error)));
+impl Place {
+    /// Returns the options that choose the API server and the user.
+    pub(super) fn choice(&self) -> Choice {
+        Choice {
+            kubeconfig: self.kubeconfig.clone(),
+            context: self.context.clone(),
+            user: self.as_user.clone(),
+            groups: self.as_groups.clone(),
+        }
     }
-    let file = match &place.kubeconfig {
-        Some(path) => Kubeconfig::read_from(path),
-        None => Kubeconfig::read(),
-    };
-    let file = file.map_err(|error| failed(kubernetes::error_text(&error)))?;
-    let options =
-        KubeConfigOptions { context: place.context.clone(), ..KubeConfigOptions::default() };
-    let config = Config::from_custom_kubeconfig(file, &options).await;
-    config.map_err(|error| failed(kubernetes::error_text(&error)))
 }
 
 fn unreachable(server: &str, why: &str) -> Error {

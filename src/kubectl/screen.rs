@@ -9,6 +9,7 @@ use crate::{
     check::report::aligned,
     crd::{Dialect, Group0Upgrade, Phase},
     terminal::{Colours, Style, text_width, wrapped},
+    text::printable,
 };
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
@@ -88,7 +89,7 @@ pub fn plan(object: &Group0Upgrade, now: Timestamp, look: Look) -> String {
     let items = |lines: &[String]| -> String {
         lines.iter().map(|line| wrapped(line, "- ", "  ", look.width)).collect()
     };
-    let title = |text: String| look.colours.paint(Style::Strong, &text) + "\n";
+    let title = |text: String| look.colours.paint(Style::Strong, &printable(&text)) + "\n";
     let place = format!("{}/{}", object.namespace().unwrap_or_default(), object.name_any());
     let mut text = title(format!("{place}, run {}", status.run_id));
     text += &if status.plan.is_empty() {
@@ -105,7 +106,7 @@ pub fn plan(object: &Group0Upgrade, now: Timestamp, look: Look) -> String {
         text += "\n";
         text += &title(format!("recovery, step {}", recovery.step));
         if !recovery.plan_hash.is_empty() {
-            let _ = writeln!(text, "hash {}", recovery.plan_hash);
+            let _ = writeln!(text, "hash {}", printable(&recovery.plan_hash));
         }
         text += &items(&declarations(object).collect::<Vec<_>>());
         text += &items(&recovery.plan);

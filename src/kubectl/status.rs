@@ -10,6 +10,7 @@ use crate::{
     crd::Group0Upgrade,
     error::Error,
     terminal::{self, Screen},
+    text::printable_json,
 };
 use k8s_openapi::jiff::Timestamp;
 use kube::{Api, ResourceExt as _, api::ListParams};
@@ -58,7 +59,7 @@ fn data(value: &impl Serialize, format: Format) -> Result<String, Error> {
     let text = match format {
         Format::Yaml => serde_saphyr::to_string(value).map_err(|error| error.to_string()),
         _ => serde_json::to_string_pretty(value)
-            .map(|text| text + "\n")
+            .map(|text| printable_json(&text) + "\n")
             .map_err(|error| error.to_string()),
     };
     text.map_err(|error| Error::failure(format!("the status cannot be written: {error}")))
@@ -79,7 +80,9 @@ async fn watch(cluster: &Cluster, mut object: Group0Upgrade, format: Format) -> 
         } else if shown.as_ref() != Some(&view) {
             terminal::write(&match format {
                 // One line a change, for programs that read lines.
-                Format::Json => serde_json::to_string(&view).unwrap_or_default() + "\n",
+                Format::Json => {
+                    printable_json(&serde_json::to_string(&view).unwrap_or_default()) + "\n"
+                }
                 Format::Yaml => data(&view, format)? + "---\n",
                 Format::Text => formatted(&view, now, format)? + "\n",
             });

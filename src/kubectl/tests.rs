@@ -73,7 +73,7 @@ fn a_wait_for_approval_shows_the_command() {
 
             waits for  AwaitingApproval: every node is ready to move the topology to Raft
             to do      read the plan, then approve it: kubectl group0 approve -n default demo
-                       see the manual: kubectl group0 explain AwaitingApproval
+                       see the manual: kubectl group0 explain AwaitingApproval --dialect scylladb
         "]],
     );
 }

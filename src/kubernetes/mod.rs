@@ -16,6 +16,7 @@ mod certificate;
 pub mod credentials;
 mod databases;
 mod event;
+pub(crate) mod kubeconfig;
 mod lead;
 mod lease;
 mod metrics;
@@ -23,8 +24,10 @@ mod nodes;
 mod observed;
 mod platform;
 mod pod;
-mod replacement;
+mod poll;
+
 pub mod requests;
+pub(crate) mod scylla_operator;
 mod serve;
 mod set;
 mod template;
@@ -131,7 +134,7 @@ async fn connect_with(answer_max: Option<Duration>) -> Result<Client, Error> {
             "the API server cannot be reached: {why}; run in a pod, or set KUBECONFIG"
         ))
     };
-    let config = Config::infer().await.map_err(|error| failed(error_text(&error)))?;
+    let config = kubeconfig::Choice::default().config().await.map_err(failed)?;
     client(config, answer_max).map_err(failed)
 }
 

@@ -4,10 +4,10 @@
 use super::{
     caches::{Caches, ClusterCaches},
     pod::{self, PodContext},
-    set, template, volume,
+    scylla_operator, set, template, volume,
 };
 use crate::{
-    crd::{Group0UpgradeSpec, Group0UpgradeStatus, MAX_NODES},
+    crd::{ClusterRef, Group0UpgradeSpec, Group0UpgradeStatus, MAX_NODES},
     observe::{KubernetesNode, Part, Pod, PodName, Set},
 };
 use k8s_openapi::{
@@ -42,6 +42,8 @@ pub struct Member {
     pub pod: Part<Pod>,
     /// Where its Admin service listens, once it has an address.
     pub admin: Option<SocketAddr>,
+    /// Whether the pod is known not to exist.
+    pub is_missing: bool,
 }
 
 /// Reads the caches for one cluster.
@@ -144,10 +146,12 @@ impl Reader {
     }
 
     fn member(&self, name: &PodName, spec: &Group0UpgradeSpec) -> Member {
-        let unknown = |why| Member { pod: Part::Unknown(why), admin: None };
+        let unknown = |why| Member { pod: Part::Unknown(why), admin: None, is_missing: false };
         let pod = match self.caches.pods.get(Some(&self.namespace), &name.name) {
             Ok(Some(pod)) => pod,
-            Ok(None) => return unknown("there is no such pod".into()),
+            Ok(None) => {
+                return Member { is_missing: true, ..unknown("there is no such pod".into()) };
+            }
             Err(why) => return unknown(why),
         };
         let template_hash = match self.template_of(&pod) {
@@ -158,12 +162,13 @@ impl Reader {
             template_hash,
             kubernetes_node: self.kubernetes_node_of(&pod),
             volume_gone: self.has_lost_its_volume(&pod),
-            container: spec.cluster_ref.container.clone(),
+            container: container_of(&pod, &spec.cluster_ref),
             now: Timestamp::now(),
         };
         Member {
             admin: address(&pod, spec.cluster_ref.admin_port),
             pod: known(pod::observed(&pod, context)),
+            is_missing: false,
         }
     }
 
@@ -231,6 +236,16 @@ impl Reader {
             Err(why) => Part::Unknown(why),
         }
     }
+}
+
+/// Returns the container in which the node runs. The default of spec is that of `group0-node`, so a
+/// ScyllaDB pod without it is taken to be named as by scylla-operator.
+fn container_of(pod: &ApiPod, cluster: &ClusterRef) -> String {
+    let mut containers = pod.spec.iter().flat_map(|spec| &spec.containers);
+    if cluster.moves_on_request() && !containers.any(|it| it.name == cluster.container) {
+        return scylla_operator::CONTAINER.into();
+    }
+    cluster.container.clone()
 }
 
 fn address(pod: &ApiPod, port: u16) -> Option<SocketAddr> {

@@ -13,7 +13,7 @@ use super::{
 use crate::{
     act::{Event, Failure, Order, Platform, Stored},
     crd::{Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
-    observe::{Object, Observation, Part, PodName},
+    observe::{DatabaseCluster, Object, Observation, Part, PodName},
     plan::{Action, DatabaseTask},
 };
 use k8s_openapi::{
@@ -279,7 +279,13 @@ impl Platform for KubernetesPlatform {
         let is_database = object.spec.cluster_ref.moves_on_request();
         if is_database {
             self.databases
-                .follow_all(&cached, &object.spec.cluster_ref, limit, &secrets, &self.pods())
+                .follow_all(
+                    &cached,
+                    &object.spec.cluster_ref,
+                    limit,
+                    &self.client,
+                    &self.reader.namespace,
+                )
                 .await;
             self.databases.add_replacement(&self.client, &self.reader, &mut cached.sets).await;
         } else {
@@ -302,6 +308,7 @@ impl Platform for KubernetesPlatform {
             },
             budgets: cached.budgets.clone(),
             nodes,
+            databases: self.databases.cluster(&cached),
             sets: cached.sets.clone(),
         };
         self.cached = Some(cached);
@@ -379,5 +386,6 @@ fn empty_observation() -> Observation {
         sets: Vec::new(),
         budgets: Part::Unknown(why()),
         nodes: BTreeMap::new(),
+        databases: DatabaseCluster::default(),
     }
 }

@@ -11,7 +11,7 @@ use crate::{
     admin::Admin,
     crd::Group0UpgradeStatus,
     error::Error,
-    observe::{Object, Observation, Part, PodName},
+    observe::{DatabaseCluster, Object, Observation, Part, PodName},
     plan::Action,
     status::journal,
 };
@@ -177,6 +177,7 @@ impl Platform for LocalPlatform {
         let set = self.set.observed(&self.set_name(), &self.program, &self.uid());
         let known = |value| Part::Known { value, age: SignedDuration::ZERO };
         Observation {
+            databases: DatabaseCluster::default(),
             object: Object {
                 uid: self.uid(),
                 namespace: String::new(),

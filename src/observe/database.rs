@@ -1,6 +1,8 @@
 //! The observed state of a ScyllaDB node: its own facts, and the heartbeats that it receives.
 
-use super::{Group, GroupId, HostId, ObservedNode, Peer, Procedure, UpgradeState};
+use super::{
+    Group, GroupId, HostId, Observation, ObservedNode, Part, Peer, PodName, Procedure, UpgradeState,
+};
 use crate::{
     quorum_loss::{rehearsal::Rehearsal, survivors::Details},
     readiness::{
@@ -10,7 +12,7 @@ use crate::{
 };
 use k8s_openapi::jiff::SignedDuration;
 use std::{
-    collections::{BTreeMap, VecDeque},
+    collections::{BTreeMap, BTreeSet, VecDeque},
     time::Duration,
 };
 
@@ -34,6 +36,35 @@ pub struct Database {
     pub rehearsal: Option<Rehearsal>,
     /// More facts, which only a recovery needs. `None` while nothing suggests a recovery.
     pub details: Option<Details>,
+}
+
+/// What is observed of a ScyllaDB cluster besides the answers of its pods.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct DatabaseCluster {
+    /// The pods that cannot be read for another reason than an outage, such as a refused login.
+    pub refusing: BTreeSet<PodName>,
+    /// The members that run in none of the pods, such as those of another Kubernetes cluster.
+    pub remote: BTreeMap<HostId, RemoteNode>,
+}
+
+/// A member that is read at the address that the other nodes report for it.
+#[derive(Clone, Debug, PartialEq)]
+pub struct RemoteNode {
+    /// That address.
+    pub address: String,
+    /// Its answer. It has no heartbeats, and its REST API is often out of reach.
+    pub node: Part<ObservedNode>,
+    /// Whether it cannot be read for another reason than an outage.
+    pub refuses: bool,
+}
+
+impl Observation {
+    /// Returns the last answer of each ScyllaDB node, in a pod or not.
+    pub(crate) fn all_databases(&self) -> impl Iterator<Item = &Database> {
+        let remote = self.databases.remote.values().map(|remote| &remote.node);
+        let all = self.nodes.values().map(|view| &view.node).chain(remote);
+        all.filter_map(|node| node.known()?.database.as_deref())
+    }
 }
 
 /// The last heartbeat that one node has received from each host.
@@ -123,14 +154,14 @@ impl Database {
             id: GroupId(id),
             leader: self.api.leader.filter(|leader| !leader.is_nil()).map(HostId),
             voters: voters.iter().copied().map(HostId).collect(),
-            learners: [].into(),
-            joint: false,
+            learners: self.facts.non_voters.iter().copied().map(HostId).collect(),
+            joint: self.facts.joint.is_some(),
             commit: 0,
             state_id: String::new(),
         });
         let state = match (&self.facts.schema, &self.facts.topology) {
             (Progress::Recovery, _) | (_, Progress::Recovery) => UpgradeState::Recovery,
-            (_, Progress::NotYet | Progress::Absent) => UpgradeState::PreRaft,
+            (_, Progress::NotYet | Progress::Absent | Progress::Unknown) => UpgradeState::PreRaft,
             (_, Progress::Moving(_)) => UpgradeState::Synchronize,
             (_, Progress::Raft) => UpgradeState::PostRaft,
         };

@@ -12,7 +12,8 @@ mod node;
 mod set;
 
 pub use database::{
-    Database, Heartbeat, HeartbeatLog, HeartbeatPair, Heartbeats, MIN_READING_DISTANCE,
+    Database, DatabaseCluster, Heartbeat, HeartbeatLog, HeartbeatPair, Heartbeats,
+    MIN_READING_DISTANCE, RemoteNode,
 };
 pub use group0_types::{
     Evidence, GroupId, HostId, Incarnation, Micros, PlanState, Position, Procedure, StoredPlan,
@@ -114,6 +115,8 @@ pub struct Observation {
     pub budgets: Part<Vec<String>>,
     /// Each member of the cluster.
     pub nodes: BTreeMap<PodName, NodeView>,
+    /// What only a ScyllaDB cluster has.
+    pub databases: DatabaseCluster,
 }
 
 /// The object that asks for the upgrade.

@@ -155,22 +155,22 @@ blockers! {
         finding.message.clone()
     } else {
         format!("{}: {}", finding.nodes.join(", "), finding.message)
-    }),
+    }).how_to("troubleshooting/scylladb-findings"),
     /// Some pods of a StatefulSet do not have its present pod template yet. Ends when the rolling
     /// restart that replaces them is finished.
     RollUnderWay { set: String }: ByItself => row(format!(
         "some pods of the StatefulSet {set} do not have its present pod template yet: wait until a \
          rolling restart has recreated them, or recreate them yourself"
-    )),
+    )).how_to("scylladb"),
     /// scylla-operator may replace a node by itself. If it did so during the upgrade, both the
     /// replacement and the upgrade would hang. Ends when automatic replacement is turned off.
     NodesReplaced { set: String, remedy: String }: ByRepair => row(format!(
         "scylla-operator may replace nodes of the StatefulSet {set} by itself: {remedy}"
-    )),
+    )).how_to("scylladb"),
     /// A repair or a topology change is under way on a node. Ends when it is finished.
     WorkUnderWay { node: PodName, what: String }: ByItself => row(format!(
         "{node} reports that {what}: wait until this is finished"
-    )).of(node),
+    )).of(node).how_to("scylladb"),
     /// Too few nodes have received recent heartbeats from the members listed in the message. Before
     /// the topology moves to Raft, heartbeats must prove that every member is alive. Ends by itself
     /// if the listed members are alive.
@@ -178,7 +178,7 @@ blockers! {
         "waiting for heartbeats to prove that these hosts are alive: {}. If one of them is down, \
          start it",
         hosts.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
-    )),
+    )).how_to("scylladb"),
     /// The operator has asked a node to move the topology to Raft, but no node reports the move
     /// yet. Ends by itself, when a node reports the move. If no node does so by the time in the
     /// message, the operator repeats the request.

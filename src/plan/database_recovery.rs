@@ -37,8 +37,10 @@ const REPEAT_REMOVAL_AFTER: SignedDuration = SignedDuration::from_mins(5);
 /// A survivor that has not started after this time is reported like any other node that does not
 /// answer.
 const START_MAX: SignedDuration = SignedDuration::from_hours(1);
-const DIFFERENT_PROCEDURE: &str = "the operator does not carry out this plan, because this \
-                                   recovery procedure has never been tested on a real cluster";
+const DIFFERENT_PROCEDURE: &str =
+    "the operator does not carry out the procedure with recovery_leader, which changes scylla.yaml";
+const REMOTE_SURVIVOR: &str =
+    "the operator cannot carry out this plan, because a survivor runs in none of its pods";
 const BEGUN_BY_HAND: &str = "the operator cannot carry out this plan, because the survivors have \
                              already deleted the id of the old group 0";
 const SCHEMA_MOVES: &str =
@@ -127,11 +129,11 @@ fn go_on(
 
 fn situation(input: &PlanInput<'_>, lost: BTreeSet<Uuid>) -> Situation {
     let nodes = input.observed.nodes.values();
-    let databases = nodes.filter_map(|view| {
-        let database = fresh(input.spec, &view.node).ok()?.database.as_ref()?;
-        // A node without details sees every member up, for example because it has recovered.
-        Some((database.facts.host_id, database.details.clone().unwrap_or_default()))
-    });
+    let of_pods = nodes.filter_map(|view| fresh(input.spec, &view.node).ok()?.database.as_deref());
+    let remote = input.observed.databases.remote.values();
+    let databases = of_pods.chain(remote.filter_map(|it| request::remote_answer(it).ok()));
+    // A node without details sees every member up, for example because it has recovered.
+    let databases = databases.map(|it| (it.facts.host_id, it.details.clone().unwrap_or_default()));
     Situation {
         nodes: request::nodes(input),
         details: databases.collect(),
@@ -171,11 +173,14 @@ fn obstacles(input: &PlanInput<'_>, lost: &BTreeSet<Uuid>) -> Vec<Refusal> {
                        that both exist.";
         found.push(Refusal::new(Code::TemplatePending, unknown, message));
     }
-    found.extend(input.observed.sets.iter().filter_map(Part::known).filter_map(|set| {
-        let remedy = set.replaces_nodes.as_ref()?;
-        let message = format!("scylla-operator may replace lost nodes by itself: {remedy}");
-        Some(Refusal::new(Code::NodesReplaced, vec![set.name.clone()], message))
-    }));
+    found.extend(
+        input
+            .observed
+            .sets
+            .iter()
+            .filter_map(Part::known)
+            .filter_map(|set| Some(refusal::replaced(&set.name, set.replaces_nodes.as_ref()?))),
+    );
     found
 }
 
@@ -244,6 +249,10 @@ fn follow(input: &PlanInput<'_>, situation: &Situation, plan: &quorum_loss::Plan
     let answers = situation.nodes.iter().filter_map(|node| node.answer.as_ref().ok());
     if answers.into_iter().any(|facts| matches!(facts.schema, Progress::Moving(_))) {
         return by_hand(SCHEMA_MOVES);
+    }
+    let has_pod = |name: &str| input.observed.nodes.keys().any(|pod| pod.name == name);
+    if quorum_loss::survivors::of(situation).iter().any(|node| !has_pod(node.name)) {
+        return by_hand(REMOTE_SURVIVOR);
     }
     let spec = &input.spec.recovery;
     let is_begun = active.is_some_and(|recovery| recovery.plan_hash == hash);

@@ -14,9 +14,13 @@ use super::{
 use crate::{
     crd::Phase,
     observe::{
-        Database, HostId, MIN_READING_DISTANCE, NodeView, ObservedNode, Part, PodName, UpgradeState,
+        Database, HostId, MIN_READING_DISTANCE, NodeView, ObservedNode, Part, PodName, RemoteNode,
+        UpgradeState,
     },
-    readiness::verdict::{Code, Finding, Node, Outcome, Unanswered, Verdict, judge},
+    readiness::{
+        identity::{add_remote, belongs, keep_strangers_out, main_cluster, unlisted},
+        verdict::{Api, Code, Finding, Node, Outcome, Unanswered, Verdict, judge},
+    },
 };
 use k8s_openapi::jiff::SignedDuration;
 use std::collections::BTreeSet;
@@ -28,6 +32,9 @@ use std::collections::BTreeSet;
 /// - Up to 3 s more pass until the operator begins the action ([`Action::begin_within`]).
 /// - Up to 2 s more pass during the action's final checks.
 const PROOF_MAX: SignedDuration = SignedDuration::from_secs(5);
+/// The maximum age of the answer of a member without a pod. Such members are polled less often,
+/// because their heartbeats, not their answers, prove them alive.
+const REMOTE_ANSWER_MAX: SignedDuration = SignedDuration::from_secs(30);
 /// The number of nodes that must have received recent heartbeats from each member. In a cluster
 /// with fewer nodes, all nodes must have received them.
 const WITNESSES: usize = 2;
@@ -89,19 +96,53 @@ pub(super) fn outlook(input: &PlanInput<'_>, plan: &Plan) -> Vec<String> {
     }
 }
 
-/// Converts the observed nodes into the input of [`judge`]. An outdated answer counts as none.
+/// Converts the observed nodes into the input of [`judge`]. An outdated answer counts as none. Every
+/// member is in the result, also one that has no pod and was not read.
 pub(super) fn nodes(input: &PlanInput<'_>) -> Vec<Node> {
-    let node = |(name, view): (&PodName, &NodeView)| {
-        let known = input.fresh(&view.node).and_then(|node| {
-            Ok((node.host, node.database.clone().ok_or("it is no ScyllaDB node")?))
-        });
-        let host =
-            known.as_ref().map_or_else(|_| input.journal.node(name).host, |(host, _)| Some(*host));
-        let api = known.as_ref().map(|(_, database)| database.api.clone()).unwrap_or_default();
-        let answer = known.map(|(_, database)| database.facts).map_err(Unanswered::Other);
-        Node { name: name.name.clone(), host_id: host.map(|host| host.0), answer, api }
+    let node = |name: String, host: Option<HostId>, answer: Result<&Database, String>, refuses| {
+        let why = |why| if refuses { Unanswered::Refused(why) } else { Unanswered::Other(why) };
+        Node {
+            name,
+            host_id: answer.as_ref().map_or(host.map(|it| it.0), |it| Some(it.facts.host_id)),
+            api: answer.as_ref().map_or_else(|_| Api::default(), |it| it.api.clone()),
+            answer: answer.map(|database| database.facts.clone()).map_err(why),
+        }
     };
-    input.observed.nodes.iter().map(node).collect()
+    let cluster = &input.observed.databases;
+    let of_pod = |(name, view): (&PodName, &NodeView)| {
+        let answer = input.fresh(&view.node).and_then(database);
+        node(
+            name.name.clone(),
+            input.journal.node(name).host,
+            answer,
+            cluster.refusing.contains(name),
+        )
+    };
+    let mut nodes: Vec<_> = input.observed.nodes.iter().map(of_pod).collect();
+    keep_strangers_out(&mut nodes);
+    let without_pod = |host: HostId| {
+        let remote = cluster.remote.get(&host);
+        let answer = remote.map_or(Err("it was not asked yet".into()), remote_answer);
+        let answer = answer.map_err(|why| format!("it runs in none of the pods, and {why}"));
+        let name = remote.map_or_else(|| host.to_string(), |remote| remote.address.clone());
+        node(name, Some(host), answer, remote.is_some_and(|remote| remote.refuses))
+    };
+    let remote = unlisted(&nodes).into_iter().map(HostId).map(without_pod).collect();
+    add_remote(&mut nodes, remote);
+    nodes
+}
+
+fn database(node: &ObservedNode) -> Result<&Database, String> {
+    node.database.as_deref().ok_or_else(|| "it is no ScyllaDB node".into())
+}
+
+/// Returns the answer of a member without a pod, unless it is outdated.
+pub(super) fn remote_answer(remote: &RemoteNode) -> Result<&Database, String> {
+    match &remote.node {
+        Part::Known { value, age } if *age <= REMOTE_ANSWER_MAX => database(value),
+        Part::Known { age, .. } => Err(format!("its last answer is too old ({} s)", age.as_secs())),
+        Part::Unknown(why) => Err(format!("at its address: {why}")),
+    }
 }
 
 fn databases<'a>(
@@ -120,7 +161,9 @@ fn has_begun(input: &PlanInput<'_>) -> bool {
     let is_on_its_way = |node: &ObservedNode| {
         matches!(node.state, Ok(UpgradeState::Synchronize | UpgradeState::PostRaft))
     };
-    databases(input).any(|(_, node, _)| is_on_its_way(node))
+    // A pod that came back with an empty disk may have founded a cluster of its own, on Raft.
+    let cluster = main_cluster(databases(input).map(|(_, _, database)| &database.facts));
+    databases(input).any(|(_, node, it)| is_on_its_way(node) && belongs(&it.facts, &cluster))
         || requested_until(input).is_some_and(|until| until > input.now)
 }
 
@@ -151,6 +194,16 @@ fn ask(input: &PlanInput<'_>, verdict: &Verdict) -> Plan {
     waiting.extend(
         busy.map(|(node, what)| Blocker::WorkUnderWay { node: node.clone(), what: what.clone() }),
     );
+    for remote in input.observed.databases.remote.values() {
+        let work = remote_answer(remote).into_iter().flat_map(|database| &database.under_way);
+        waiting.extend(work.map(|what| {
+            let (nodes, outcome) = (vec![remote.address.clone()], Outcome::Todo);
+            let message = format!("The node reports that {what}. Wait until this is finished.");
+            Blocker::ClusterNotReady {
+                finding: Finding { code: Code::NotNormal, outcome, nodes, message },
+            }
+        }));
+    }
     if waiting.is_empty() && verdict.next.is_none() {
         // On this release, the topology cannot move to Raft. The summary says what to do.
         let finding = Finding {

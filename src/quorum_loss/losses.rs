@@ -1,6 +1,7 @@
 //! Computes which replicas of the data are lost with the lost nodes.
 
-use super::survivors::Location;
+use super::survivors::{Details, Location};
+use crate::readiness::{facts::DATA_CENTERS_MAX, rows::kept};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
@@ -13,6 +14,8 @@ const WHOLE_CLUSTER: &str = "replication_factor";
 pub struct Replication(
     /// The number of replicas in each data centre. Empty if each node has its own data.
     BTreeMap<String, usize>,
+    /// The racks that have these replicas, for each data centre in which the keyspace names them.
+    BTreeMap<String, BTreeSet<String>>,
 );
 
 impl Replication {
@@ -27,12 +30,19 @@ impl Replication {
             None => text.trim().parse().unwrap_or_default(),
         };
         let places = column.iter().filter(|(key, _)| *key != "class");
-        Self(
-            places
-                .map(|(place, text)| (place.clone(), count(text)))
-                .filter(|(_, count)| *count > 0)
-                .collect(),
-        )
+        let counts = places.map(|(place, text)| (kept(place), count(text)));
+        let counts = counts.filter(|(_, count)| *count > 0).take(DATA_CENTERS_MAX);
+        Self(counts.collect(), BTreeMap::new())
+    }
+
+    /// Reads the column `replication_v2`, which has a key `DATA_CENTRE:N` for each named rack.
+    pub(super) fn add_racks(&mut self, column: &BTreeMap<String, String>) {
+        for (key, rack) in column.iter().take(DATA_CENTERS_MAX) {
+            let place = key.rsplit_once(':').map(|(place, _)| place);
+            if let Some(place) = place.filter(|place| self.0.contains_key(*place)) {
+                self.1.entry(place.to_owned()).or_default().insert(kept(rack));
+            }
+        }
     }
 }
 
@@ -88,17 +98,23 @@ pub fn of(
     members: &BTreeMap<Uuid, Location>,
     lost: &BTreeSet<Uuid>,
 ) -> Vec<Loss> {
-    let mut by_replication = BTreeMap::<(&str, usize), Vec<String>>::new();
-    for (keyspace, Replication(places)) in keyspaces {
+    let mut by_replication = BTreeMap::<_, Vec<String>>::new();
+    for (keyspace, Replication(places, racks)) in keyspaces {
         for (place, replicas) in places {
-            by_replication.entry((place, *replicas)).or_default().push(keyspace.clone());
+            let key = (place.as_str(), *replicas, racks.get(place));
+            by_replication.entry(key).or_default().push(keyspace.clone());
         }
     }
     let mut losses: Vec<_> = by_replication
         .into_iter()
-        .map(|((place, replicas), keyspaces)| {
+        .map(|((place, replicas, racks), keyspaces)| {
             let place = Some(place).filter(|place| *place != WHOLE_CLUSTER);
-            let (lost, left) = at_worst(members, lost, place, replicas);
+            let is_used = |at: &Location| {
+                racks.zip(at.rack.as_ref()).is_none_or(|(all, it)| all.contains(it))
+            };
+            let used = members.iter().filter(|(_, at)| is_used(at));
+            let used = used.map(|(host, at)| (*host, at.clone())).collect();
+            let (lost, left) = at_worst(&used, lost, place, replicas);
             Loss {
                 keyspaces,
                 data_center: place.map(str::to_owned),
@@ -111,6 +127,27 @@ pub fn of(
         .collect();
     losses.sort_by_key(|loss| (loss.now, loss.data_center.clone()));
     losses
+}
+
+/// Whether the cluster can do without this lost host. `members` are those that store data. Every
+/// keyspace must keep as many nodes as it has replicas there, and with tablets the host's rack must
+/// keep a node.
+pub(super) fn can_remove(
+    host: Uuid,
+    details: &Details,
+    members: &BTreeMap<Uuid, Location>,
+    lost: &BTreeSet<Uuid>,
+) -> bool {
+    let Some(own) = members.get(&host) else { return true };
+    let living = || members.iter().filter(|(host, _)| !lost.contains(host)).map(|(_, at)| at);
+    let nearby = || living().filter(|at| at.data_center == own.data_center);
+    let has_room = |(place, replicas): (&String, &usize)| match own.data_center.as_ref() {
+        _ if place == WHOLE_CLUSTER => living().count() >= *replicas,
+        Some(own) => own != place || nearby().count() >= *replicas,
+        None => false,
+    };
+    details.keyspaces.values().flat_map(|replication| &replication.0).all(has_room)
+        && (!details.has_tablets || nearby().any(|at| at.rack == own.rack))
 }
 
 /// Returns the worst case for a single row: how many replicas it has lost, and how many it has
@@ -197,6 +234,20 @@ mod tests {
         ] {
             assert_eq!(lost(racks, dead, place, replicas), expected, "{racks:?} {dead:?}");
         }
+    }
+
+    #[test]
+    fn only_the_named_racks_of_a_keyspace_count() {
+        let column = |pairs: &[(&str, &str)]| {
+            pairs.iter().map(|(a, b)| ((*a).into(), (*b).into())).collect()
+        };
+        let mut named = Replication::read(&column(&[("dc1", "2")]));
+        named.add_racks(&column(&[("class", "X"), ("dc1:0", "rack1"), ("dc1:1", "rack2")]));
+        let lost = |dead: &[u128]| {
+            let dead = dead.iter().copied().map(Uuid::from_u128).collect();
+            of(&[("app".into(), named.clone())].into(), &members(&[1, 2, 3, 4]), &dead)[0].lost
+        };
+        assert_eq!([lost(&[3, 4]), lost(&[1, 3]), lost(&[1, 2])], [0, 1, 2]);
     }
 
     #[test]

@@ -8,12 +8,15 @@
 //! deleting the group's id and data. Only then can the survivor join the new group 0.
 //!
 //! [`survivors`] reads the progress of each surviving node. [`refusal`] explains why no plan can be
-//! made. [`losses`] says which replicas are gone, and [`steps`] lists the commands. If the operator
+//! made. [`losses`] says which replicas are gone, and [`steps`] and [`leader`] list the commands.
+//! [`procedure`] chooses between these two. If the operator
 //! carries out the plan, [`mod@next`] chooses the operator's next task.
 
+mod leader;
 pub mod losses;
 pub mod next;
 pub mod pods;
+mod procedure;
 pub mod refusal;
 pub mod rehearsal;
 pub mod steps;
@@ -24,7 +27,13 @@ pub mod writes;
 #[cfg(test)]
 mod tests;
 
-use crate::readiness::{facts::Progress, verdict::Node};
+use crate::{
+    readiness::{
+        facts::Progress,
+        verdict::{Node, Unanswered},
+    },
+    text::shell_word,
+};
 use losses::Loss;
 use refusal::{Code, Refusal};
 use serde::Serialize;
@@ -102,16 +111,33 @@ pub fn plan(situation: &Situation) -> Result<Plan, Vec<Refusal>> {
     let lost_names = names_of_the_lost(situation, &lost);
     let former = survivors.iter().filter(|node| node.reached != Reached::Joined);
     let group = former.filter_map(|node| node.facts.group).min();
+    // A survivor that lags may lack keyspaces.
+    let newest = leader::choose(&survivors).unwrap_or(first);
+    let mut members = known;
+    members.retain(|host, _| !newest.details.without_tokens.contains(host));
+    let mut keyspaces = newest.details.keyspaces.clone();
+    if newest.facts.auth == Progress::Raft {
+        // Every node then has the roles, and this keyspace is not used.
+        keyspaces.remove("system_auth");
+    }
+    let mut afterwards = steps::afterwards(procedure, &survivors, lost.len());
     let steps = match procedure {
         Procedure::RecoveryState => steps::recovery_state(&survivors, &lost, &lost_names),
-        Procedure::RecoveryLeader => steps::recovery_leader(&survivors, &lost, &lost_names, group),
+        Procedure::RecoveryLeader => {
+            // The steps of this procedure include the new nodes and the repair.
+            afterwards.truncate(1);
+            afterwards.push("Restore from a backup the data whose replicas were all lost.".into());
+            let lost = lost.keys().copied().zip(lost_names).collect();
+            let hosts = leader::Hosts { survivors: &survivors, members: &members, lost };
+            group.map(|group| leader::steps(&hosts, group)).unwrap_or_default()
+        }
         Procedure::LeaveRecovery => steps::leave_recovery(&survivors),
     };
     Ok(Plan {
         procedure,
         group,
-        losses: losses::of(&first.details.keyspaces, &known, &situation.lost),
-        afterwards: steps::afterwards(procedure, &survivors, lost.len()),
+        losses: losses::of(&keyspaces, &members, &situation.lost),
+        afterwards,
         lost,
         steps,
     })
@@ -121,14 +147,20 @@ pub fn plan(situation: &Situation) -> Result<Plan, Vec<Refusal>> {
 /// down: after the loss of a majority, a login may fail even on a running node.
 fn reasons(situation: &Situation) -> String {
     let failed = situation.nodes.iter().filter_map(|node| node.answer.as_ref().err());
-    let reasons: BTreeSet<_> = failed.map(ToString::to_string).collect();
+    let answered = situation.nodes.iter().filter_map(|node| node.answer.as_ref().ok());
+    let unread = answered.filter_map(|facts| facts.unread.values().next().cloned());
+    let reasons: BTreeSet<_> = failed.map(ToString::to_string).chain(unread).collect();
     reasons.into_iter().collect::<Vec<_>>().join("; ")
 }
 
-/// Whether every survivor is in a group 0 without the lost hosts, so that the recovery is over.
+/// Whether every survivor is in a group 0 without the lost hosts, and has none of them in its
+/// topology, so that the recovery is over.
 pub fn is_over(situation: &Situation) -> bool {
     let survivors = survivors::of(situation);
-    !survivors.is_empty() && survivors.iter().all(|node| node.reached == Reached::Joined)
+    let is_done = |node: &Survivor<'_>| {
+        node.reached == Reached::Joined && node.facts.in_topology.is_disjoint(&situation.lost)
+    };
+    !survivors.is_empty() && survivors.iter().all(is_done)
 }
 
 /// Whether every voter answers and has its schema on Raft. ScyllaDB lists the voters of a new group 0
@@ -149,6 +181,16 @@ pub fn is_on_raft(situation: &Situation) -> bool {
 /// member answers. While a member does not answer, a pod that seems lost could belong to a survivor
 /// or a joining node, and the commands would delete its data.
 pub fn remaining_work(situation: &Situation, namespace: Option<&str>) -> Vec<String> {
+    let place = namespace.map(|namespace| ("kubectl".to_owned(), shell_word(namespace)));
+    let (tasks, commands) = remaining(situation, place);
+    [tasks, commands].concat()
+}
+
+/// The same, with the commands apart. `place` has `kubectl` with its options, and the namespace.
+pub(crate) fn remaining(
+    situation: &Situation,
+    place: Option<(String, String)>,
+) -> (Vec<String>, Vec<String>) {
     let survivors = survivors::of(situation);
     let is_on_raft = survivors.iter().all(|node| node.facts.stored_topology == Progress::Raft);
     let procedure = if is_on_raft { Procedure::RecoveryLeader } else { Procedure::RecoveryState };
@@ -160,16 +202,17 @@ pub fn remaining_work(situation: &Situation, namespace: Option<&str>) -> Vec<Str
         let is_lost = node.host_id.is_none_or(|host| situation.lost.contains(&host));
         is_lost && node.answer.is_err() && pods::is_pod(&node.name)
     });
-    if let (true, Some(namespace), Some(Node { name, .. })) = (is_complete, namespace, lost) {
-        lines.push(format!(
-            "The node in pod {name} is lost. Replace it next, unless a new node is already \
-             starting in that pod. If another operator owns the StatefulSet, follow that \
-             operator's procedure. Otherwise run the commands below, which delete the data of the \
-             lost node. They assume that the volume claim template is named 'data':"
-        ));
-        lines.extend(pods::replacement(namespace, name));
-    }
-    lines
+    let (true, Some((kubectl, namespace)), Some(Node { name, .. })) = (is_complete, place, lost)
+    else {
+        return (lines, Vec::new());
+    };
+    lines.push(format!(
+        "The node in pod {name} is lost. Unless a new node is already starting in that pod, run the \
+         commands below, which delete the data of the lost node. They assume that the volume claim \
+         template is named 'data'. Under scylla-operator, do not set the label scylla/replace: the \
+         host was removed, so a node that replaces it would not start."
+    ));
+    (lines, pods::replacement(&kubectl, &namespace, name))
 }
 
 /// Whether any survivor has forgotten its former group 0. Then the recovery must be finished.
@@ -181,7 +224,8 @@ pub fn is_irreversible(situation: &Situation) -> bool {
 /// is one. Otherwise assumes that the host ran on an unresponsive node whose host id is unknown,
 /// and uses that node's name. The last resort is the host's address.
 fn names_of_the_lost(situation: &Situation, lost: &BTreeMap<Uuid, String>) -> Vec<String> {
-    let silent = || situation.nodes.iter().filter(|node| node.answer.is_err());
+    let is_silent = |node: &&Node| !matches!(node.answer, Ok(_) | Err(Unanswered::NoMember(_)));
+    let silent = || situation.nodes.iter().filter(is_silent);
     let mut unnamed = silent().filter(|node| node.host_id.is_none()).map(|node| node.name.clone());
     let name = |(host, address): (&Uuid, &String)| {
         let known =

@@ -1,5 +1,5 @@
-//! Decides which recovery procedure fits the cluster, or why none does. A wrong procedure can
-//! destroy a working cluster, so this module refuses to choose one in case of doubt.
+//! Finds the reasons against a recovery. A wrong recovery can destroy a working cluster, so this
+//! module refuses in case of doubt.
 
 use super::{
     Procedure, Situation, names, reasons,
@@ -7,8 +7,9 @@ use super::{
 };
 use crate::readiness::{
     facts::{Member, Progress},
-    release::{Release, Rule},
-    verdict::{Node, Unanswered, is_up},
+    quorum::{self, Gossip, is_settled},
+    release::{Behavior, Release},
+    verdict::{Node, Quorum, Unanswered},
 };
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -36,6 +37,9 @@ pub enum Code {
     TemplatePending,
     OrderedPods,
     NodesReplaced,
+    SurvivorUnreadable,
+    NoLeader,
+    UnknownState,
 }
 
 /// One reason why there is no plan.
@@ -67,7 +71,9 @@ pub fn of_pods(outdated: Vec<String>, blocked: Vec<String>) -> Vec<Refusal> {
                            it. A pod with a lower ordinal is lost, and the StatefulSet has \
                            podManagementPolicy OrderedReady. Delete the StatefulSet but keep its \
                            pods: kubectl delete statefulset NAME --cascade=orphan. Then create it \
-                           again with podManagementPolicy Parallel.";
+                           again with podManagementPolicy Parallel. scylla-operator would undo that: \
+                           for its pods, follow `group0-operator recovery-plan --namespace`, which \
+                           restarts containers and keeps the pods.";
     [
         (Code::TemplatePending, outdated, outdated_message),
         (Code::OrderedPods, blocked, blocked_message),
@@ -76,6 +82,12 @@ pub fn of_pods(outdated: Vec<String>, blocked: Vec<String>) -> Vec<Refusal> {
     .filter(|(_, nodes, _)| !nodes.is_empty())
     .map(|(code, nodes, message)| Refusal::new(code, nodes, message))
     .collect()
+}
+
+/// Returns the refusal for a StatefulSet whose nodes scylla-operator may replace by itself.
+pub(crate) fn replaced(set: &str, remedy: &str) -> Refusal {
+    let message = format!("scylla-operator may replace lost nodes by itself: {remedy}");
+    Refusal::new(Code::NodesReplaced, vec![set.to_owned()], message)
 }
 
 /// How nodes return from recovery mode to their group 0.
@@ -87,7 +99,7 @@ const WAY_BACK: &str = "These nodes are in recovery mode, or will enter it at th
                         'recovery'; then restart them, one after the other.";
 
 /// The first release that recovers with the setting `recovery_leader`.
-pub const RECOVERY_LEADER_FROM: Release = Release::new(2025, 2, 0);
+pub const RECOVERY_LEADER_FROM: Release = Behavior::RecoveryLeader.since();
 
 /// Returns the procedure that fits, or all reasons against a recovery.
 pub(super) fn procedure(
@@ -95,7 +107,11 @@ pub(super) fn procedure(
     survivors: &[Survivor<'_>],
     members: &BTreeMap<Uuid, Location>,
 ) -> Result<Procedure, Vec<Refusal>> {
-    let judge = Judge { situation, survivors, members };
+    let gossip = Gossip::of(survivors.iter().map(|node| node.facts));
+    let judge = Judge { situation, survivors, members, gossip };
+    if let Some(begun) = judge.led_already() {
+        return Err(vec![begun]);
+    }
     let mut refusals = judge.silent();
     if let Some(needless) = judge.majority(refusals.is_empty()) {
         return Err(vec![needless]);
@@ -118,18 +134,19 @@ pub(super) fn procedure(
     }
 }
 
-struct Judge<'a> {
-    situation: &'a Situation,
-    survivors: &'a [Survivor<'a>],
-    members: &'a BTreeMap<Uuid, Location>,
+pub(super) struct Judge<'a> {
+    pub situation: &'a Situation,
+    pub survivors: &'a [Survivor<'a>],
+    pub members: &'a BTreeMap<Uuid, Location>,
+    gossip: Gossip,
 }
 
 impl Judge<'_> {
-    fn those(&self, holds: impl Fn(&Survivor<'_>) -> bool) -> Vec<String> {
+    pub fn those(&self, holds: impl Fn(&Survivor<'_>) -> bool) -> Vec<String> {
         names(self.survivors.iter().filter(|node| holds(node)))
     }
 
-    fn if_any(
+    pub fn if_any(
         &self,
         code: Code,
         holds: impl Fn(&Survivor<'_>) -> bool,
@@ -144,15 +161,16 @@ impl Judge<'_> {
     }
 
     /// Refuses a recovery if some members did not answer and nobody has declared them lost. Such a
-    /// member may be alive behind a broken network. If the CQL role lacks the permission to read a
-    /// node, reports the missing permission instead.
+    /// member may be alive behind a broken network. A member that shows a sign of life is never
+    /// offered as lost.
     fn silent(&self) -> Vec<Refusal> {
         let answered: BTreeSet<_> = self.survivors.iter().map(|node| node.facts.host_id).collect();
         let voters = self.survivors.iter().flat_map(|node| &node.facts.voters);
         let known: BTreeSet<_> = self.members.keys().chain(voters).copied().collect();
         let is_silent =
             |host: &&Uuid| !answered.contains(*host) && !self.situation.lost.contains(*host);
-        let silent: Vec<_> = known.iter().filter(is_silent).collect();
+        let (living, silent): (Vec<_>, Vec<_>) =
+            known.iter().filter(is_silent).partition(|host| self.is_unreadable(**host));
         let without_rights: Vec<_> = self
             .situation
             .nodes
@@ -164,14 +182,25 @@ impl Judge<'_> {
             let nodes = without_rights.iter().map(|node| node.name.clone()).collect();
             let message = format!("The node cannot be read: {why}");
             refusals.push(Refusal::new(Code::MissingRights, nodes, message));
-        } else if !silent.is_empty() {
-            let name = |host: &&Uuid| {
-                let at = self.members.get(*host).map(|member| format!(" ({})", member.address));
-                format!("{host}{}", at.unwrap_or_default())
-            };
+            return refusals;
+        }
+        let name = |host: &&Uuid| {
+            let at = self.members.get(*host).map(|member| format!(" ({})", member.address));
+            format!("{host}{}", at.unwrap_or_default())
+        };
+        let why = reasons(self.situation);
+        let why = if why.is_empty() { why } else { format!(" ({why})") };
+        if !living.is_empty() {
+            let message = format!(
+                "These members cannot be read{why}, but they answer, or the survivors see them up. \
+                 Do not declare them lost. If they have just stopped, try again in half a minute. \
+                 Otherwise fix the error, or give an address at which they answer."
+            );
+            let nodes = living.iter().map(name).collect();
+            refusals.push(Refusal::new(Code::SurvivorUnreadable, nodes, message));
+        }
+        if !silent.is_empty() {
             let ids: Vec<_> = silent.iter().map(ToString::to_string).collect();
-            let why = reasons(self.situation);
-            let why = if why.is_empty() { why } else { format!(" ({why})") };
             let message = format!(
                 "These members do not answer{why}, but they may be alive or able to restart. Try \
                  to bring them back: group 0 works again as soon as a majority of its voters is \
@@ -186,6 +215,37 @@ impl Judge<'_> {
         refusals
     }
 
+    /// Whether a host that is no readable survivor shows a sign of life.
+    fn is_unreadable(&self, host: Uuid) -> bool {
+        let answers = |node: &Node| {
+            node.host_id == Some(host) && matches!(node.answer, Ok(_) | Err(Unanswered::Refused(_)))
+        };
+        self.gossip.all_see(host) || self.situation.nodes.iter().any(answers)
+    }
+
+    /// Returns the declared hosts that answer, or that a survivor sees up. A host that is cut off
+    /// from the survivors may still answer this program. Such a host does no harm once the survivors
+    /// have forgotten the former group 0.
+    fn living(&self) -> Vec<String> {
+        let answers = |host: &Uuid| {
+            let mut nodes = self.situation.nodes.iter();
+            nodes.any(|node| node.host_id == Some(*host) && node.answer.is_ok())
+        };
+        let is_seen = |host: &Uuid| self.gossip.others(*host).0 > 0;
+        let is_alive = |host: &&Uuid| is_seen(host) || (!self.has_forgotten() && answers(host));
+        self.situation.lost.iter().filter(is_alive).map(ToString::to_string).collect()
+    }
+
+    /// Refuses to call a recovery unnecessary while group 0 visibly does not work.
+    fn leaderless(&self) -> Option<Refusal> {
+        let mut told = self.situation.nodes.iter().filter_map(|node| node.api.leader).peekable();
+        let message = "Enough voters are left for a majority, but no node knows a leader of group \
+                       0. Start the voters that are down, and try again in a minute. If nothing has \
+                       changed by then, check the network between the voters, and their logs.";
+        let is_leaderless = told.peek().is_some() && told.all(|leader| leader.is_nil());
+        is_leaderless.then(|| Refusal::new(Code::NoLeader, vec![], message))
+    }
+
     /// Decides for a cluster in which every member answers.
     fn without_loss(&self) -> Result<Procedure, Vec<Refusal>> {
         let refuse = |code, nodes, message: &str| Err(vec![Refusal::new(code, nodes, message)]);
@@ -193,7 +253,11 @@ impl Judge<'_> {
         if begun.is_empty() {
             let message = "Every member answers, so there is nothing to recover. If schema changes \
                            fail, run `group0-operator check`.";
-            return refuse(Code::NotNeeded, vec![], message);
+            return Err(vec![self.leaderless().unwrap_or(Refusal::new(
+                Code::NotNeeded,
+                vec![],
+                message,
+            ))]);
         }
         let groups: BTreeSet<_> = self.survivors.iter().map(|node| node.facts.group).collect();
         let has_one_group = groups.len() == 1 && !groups.contains(&None) && !self.has_forgotten();
@@ -212,7 +276,7 @@ impl Judge<'_> {
         let removed: BTreeSet<_> =
             self.survivors.iter().flat_map(|node| &node.facts.removed).collect();
         let voters: BTreeSet<_> =
-            self.survivors.iter().flat_map(|node| &node.facts.voters).collect();
+            self.survivors.iter().flat_map(|node| node.facts.in_group()).collect();
         let is_unknown = |host: &&Uuid| {
             !self.members.contains_key(host) && !removed.contains(host) && !voters.contains(host)
         };
@@ -243,19 +307,7 @@ impl Judge<'_> {
         // Before the recovery begins, a declared host that is no member is only a mistake.
         let has_begun = self.survivors.iter().any(|node| node.reached >= Reached::InRecovery);
         let is_final = self.has_forgotten() || (has_begun && lost.iter().any(is_removed));
-        let answers = |host: &Uuid| {
-            let mut nodes = self.situation.nodes.iter();
-            nodes.any(|node| node.host_id == Some(*host) && node.answer.is_ok())
-        };
-        let seen = |host: &Uuid| {
-            self.survivors
-                .iter()
-                .any(|node| node.facts.members.iter().any(|member| is_up(member, *host)))
-        };
-        // A host that is cut off from the survivors may still answer this program. Such a host does
-        // no harm once the survivors have forgotten the former group 0.
-        let is_alive = |host: &&Uuid| seen(host) || (!self.has_forgotten() && answers(host));
-        let alive: Vec<_> = lost.iter().filter(is_alive).map(ToString::to_string).collect();
+        let alive = self.living();
         let message = if is_final {
             "The host is declared lost, but it answers, or a survivor sees it up. The recovery can \
              no longer be undone: switch this host off, and keep it off."
@@ -289,29 +341,33 @@ impl Judge<'_> {
         }
         let have_joined = self.survivors.iter().all(|node| node.reached == Reached::Joined);
         let reports = |node: &&Survivor<'_>| have_joined || node.reached <= Reached::Ordered;
-        let voters = self.survivors.iter().filter(reports).map(|node| &node.facts.voters);
-        let Some(voters) = voters.max_by_key(|voters| voters.len()) else {
+        let reporting = self.survivors.iter().filter(reports).map(|node| node.facts);
+        let Some(furthest) = quorum::furthest(reporting) else {
             return self.entered_with_majority();
         };
         let answered: BTreeSet<_> = self.survivors.iter().map(|node| node.facts.host_id).collect();
-        let left = if is_known {
-            voters.difference(lost).count()
-        } else {
-            voters.intersection(&answered).count()
-        };
-        if left * 2 > voters.len() && !entered.is_empty() {
+        let counts = |host| if is_known { !lost.contains(&host) } else { answered.contains(&host) };
+        let left = Some(quorum::count(furthest, counts)).filter(|left| left.is_majority())?;
+        if !entered.is_empty() {
             let message =
                 format!("A majority of the voters is left, so no recovery is needed. {WAY_BACK}");
             return Some(Refusal::new(Code::AlreadyBegun, entered, message));
         }
-        (left * 2 > voters.len()).then(|| {
-            let message = format!(
-                "{left} of {} voters of group 0 are left, which is a majority: group 0 works \
-                 whenever these voters are up. Replace or remove the lost nodes in the usual way.",
-                voters.len()
-            );
-            Refusal::new(Code::NotNeeded, vec![], message)
-        })
+        let advice = match self.living().as_slice() {
+            [] if have_joined => String::new(),
+            [] => " Start the nodes that are down. Replace or remove lost nodes in the usual way."
+                .into(),
+            living => format!(
+                " These hosts are declared lost, but answer or are seen up. Do not replace them: {}",
+                living.join(", ")
+            ),
+        };
+        let Quorum { up, voters } = left;
+        let message = format!(
+            "{up} of {voters} voters of group 0 are left, which is a majority: group 0 works \
+             whenever these voters are up.{advice}"
+        );
+        self.leaderless().or(Some(Refusal::new(Code::NotNeeded, vec![], message)))
     }
 
     /// Refuses to continue if all survivors are in recovery mode although only a minority is lost.
@@ -352,23 +408,18 @@ impl Judge<'_> {
                         spec.recovery.confirmDead in the Group0Upgrade.";
         let apart = "At least one survivor does not see this node up. Try again in half a minute. \
                      If nothing has changed by then, repair the network between the survivors.";
-        let own = |node: &Survivor<'_>| {
-            node.facts
-                .members
-                .iter()
-                .find(|member| member.host_id == Some(node.facts.host_id))
-                .map_or("NORMAL", |member| &member.status)
-                .to_owned()
+        let is_changing = |node: &Survivor<'_>| {
+            let mut members = node.facts.members.iter();
+            let own = members.find(|member| member.host_id == Some(node.facts.host_id));
+            own.is_some_and(|own| !is_settled(&own.status))
         };
         let is_apart = |node: &Survivor<'_>| {
-            self.survivors.iter().any(|other| {
-                !other.facts.members.iter().any(|member| is_up(member, node.facts.host_id))
-            })
+            self.gossip.is_known() && !self.gossip.all_see(node.facts.host_id)
         };
         let is_starting = |node: &Survivor<'_>| node.mode.is_some_and(|mode| mode != "NORMAL");
         let mut found: Vec<_> = [
             self.if_any(Code::SurvivorStarting, is_starting, starting),
-            self.if_any(Code::SurvivorUnstable, |node| own(node) != "NORMAL", unstable),
+            self.if_any(Code::SurvivorUnstable, is_changing, unstable),
         ]
         .into_iter()
         .flatten()
@@ -385,89 +436,5 @@ impl Judge<'_> {
             found.push(Refusal::new(Code::GroupsDiffer, vec![], message));
         }
         found
-    }
-
-    /// Chooses the procedure according to whether the topology is on Raft or on gossip. Ignores
-    /// survivors in recovery mode, because they may already have emptied `system.topology`, even if
-    /// they still store the id of their former group 0.
-    fn by_topology(&self) -> Result<Procedure, Refusal> {
-        let release = self.release()?;
-        let remembers = |node: &&Survivor<'_>| node.reached < Reached::InRecovery;
-        let (on_raft, not): (Vec<_>, Vec<_>) = self
-            .survivors
-            .iter()
-            .filter(remembers)
-            .partition(|node| node.facts.stored_topology == Progress::Raft);
-        if !on_raft.is_empty() && !not.is_empty() {
-            let message = "These survivors have their topology on Raft, and the others do not. No \
-                           known recovery procedure covers this case. Ask ScyllaDB's support.";
-            return Err(Refusal::new(Code::TopologyDiffers, names(on_raft), message));
-        }
-        let has_begun = self.survivors.iter().any(|node| node.reached != Reached::Nothing);
-        if !on_raft.is_empty() && release >= RECOVERY_LEADER_FROM && !has_begun {
-            return self.leader_can_be_chosen().map_or(Ok(Procedure::RecoveryLeader), Err);
-        }
-        // The state `recovery` clears this table on every survivor. The other procedure does not.
-        let led = self.those(|node| {
-            node.reached == Reached::Joined && node.facts.stored_topology == Progress::Raft
-        });
-        if release >= RECOVERY_LEADER_FROM && !led.is_empty() {
-            let message = "The node is already in a new group 0. Continue with the recovery plan \
-                           that was printed earlier.";
-            return Err(Refusal::new(Code::AlreadyBegun, led, message));
-        }
-        let tablets = self.those(|node| node.details.has_tablets);
-        if !tablets.is_empty() {
-            let message = "Some tables use tablets. After a recovery through the state `recovery`, \
-                           the cluster would look healthy but crash at the next CREATE TABLE. \
-                           The other procedure needs release 2025.2, and survivors that have not \
-                           begun this one. Copy the data out while it can be read, and ask \
-                           ScyllaDB's support.";
-            return Err(Refusal::new(Code::Tablets, tablets, message));
-        }
-        Ok(Procedure::RecoveryState)
-    }
-
-    /// Refuses to choose a recovery leader unless every survivor reports its commit index. A
-    /// missing index may mean that a recovery is already under way and has deleted that survivor's
-    /// group 0 data. The leader of that recovery must not change.
-    fn leader_can_be_chosen(&self) -> Option<Refusal> {
-        let is_unknown = |node: &Survivor<'_>| {
-            node.facts.group.is_none_or(|group| !node.details.committed.contains_key(&group))
-        };
-        let message = "The node does not report its group 0 commit index, so no recovery leader \
-                       can be chosen. If a recovery is under way, continue with the plan that was \
-                       printed earlier, because the recovery leader must not change.";
-        self.if_any(Code::AlreadyBegun, is_unknown, message)
-    }
-
-    fn release(&self) -> Result<Release, Refusal> {
-        let versions: BTreeSet<_> =
-            self.survivors.iter().map(|node| node.facts.version.as_str()).collect();
-        let releases: BTreeSet<_> = versions.iter().map(|text| text.parse::<Release>()).collect();
-        match releases.into_iter().collect::<Vec<_>>().as_slice() {
-            [Ok(release)]
-                if !matches!(release.rule(), None | Some(Rule::Move { topology: false, .. })) =>
-            {
-                Ok(*release)
-            }
-            [_] => {
-                let message = format!(
-                    "This program has no recovery procedure for release {}. It supports 6.0 to \
-                     6.2, and 2024.2 and later. Follow ScyllaDB's manual for your release.",
-                    versions.into_iter().collect::<Vec<_>>().join(", ")
-                );
-                Err(Refusal::new(Code::UnknownRelease, vec![], message))
-            }
-            _ => {
-                let message = format!(
-                    "The survivors run different releases: {}. Install the same release on all of \
-                     them first, because a restart during the recovery must not change a node's \
-                     release.",
-                    versions.into_iter().collect::<Vec<_>>().join(", ")
-                );
-                Err(Refusal::new(Code::MixedReleases, vec![], message))
-            }
-        }
     }
 }

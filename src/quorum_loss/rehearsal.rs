@@ -1,27 +1,26 @@
 //! Checks, while the cluster is healthy, that a later recovery would be possible. After the loss of
 //! a majority it is too late to grant a permission, and some logins no longer work.
 
-use super::{refusal::RECOVERY_LEADER_FROM, survivors::tablets};
+use super::survivors::tablets;
 use crate::readiness::{
     facts::{Answers, Facts, Progress, Question, Table, question},
-    release::Release,
+    release::{Behavior, Release, Rule},
 };
 
 /// The role whose password ScyllaDB reads with consistency level QUORUM.
 const DEFAULT_SUPERUSER: &str = "cassandra";
 
-/// The statements that check whether a later recovery would be possible. The first statement is a
-/// write to the keyspace `system`, which the node refuses if the CQL role lacks the permission.
+/// A write to the keyspace `system`, which the node refuses if the CQL role lacks the permission.
 /// This write never changes anything, because its key exists on no node.
-pub const QUESTIONS: [Question; 2] = [
-    question(
-        Table::Permission,
-        "DELETE value FROM system.scylla_local WHERE key = 'group0_operator_rehearsal' IF value = \
-         'never'",
-        false,
-    ),
-    tablets(),
-];
+pub(crate) const PERMISSION: Question = question(
+    Table::Permission,
+    "DELETE value FROM system.scylla_local WHERE key = 'group0_operator_rehearsal' IF value = \
+     'never'",
+    false,
+);
+
+/// The statements that check whether a later recovery would be possible.
+pub const QUESTIONS: [Question; 2] = [PERMISSION, tablets()];
 
 /// The result of a new login to one node, and of the statements there.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,8 +45,12 @@ impl Rehearsal {
             Ok(has_tablets) => *has_tablets,
             Err(why) => return Some(why.clone()),
         };
-        let release = facts.version.parse::<Release>();
-        if has_tablets && release.is_ok_and(|release| release < RECOVERY_LEADER_FROM) {
+        let rule = facts.version.parse::<Release>().ok().and_then(Release::rule);
+        if matches!(rule, None | Some(Rule::Move { topology: false, .. })) {
+            let release = &facts.version;
+            return Some(format!("this program has no recovery procedure for release {release}"));
+        }
+        if has_tablets && !facts.has(Behavior::RecoveryLeader) {
             return Some(
                 "some tables use tablets, and releases before 2025.2 cannot recover a cluster with \
                  tablets: keep a backup"
@@ -58,8 +61,7 @@ impl Rehearsal {
         match &self.role {
             Some(role) if !is_local && role == DEFAULT_SUPERUSER => Some(format!(
                 "the role {role} would be unable to log in after a quorum loss, because its login \
-                 needs a majority of the nodes. Instead, use another role that has SELECT and \
-                 MODIFY on the keyspace system"
+                 needs a majority of the nodes. Instead, use another role that is a superuser"
             )),
             Some(_) if !is_local => copies(facts),
             _ => None,

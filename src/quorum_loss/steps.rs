@@ -11,9 +11,9 @@
 use super::{
     Procedure,
     survivors::{Reached, Survivor},
-    writes::{Write, forget_membership, removal_path},
+    writes::{Write, removal_path},
 };
-use crate::readiness::facts::Progress;
+use crate::readiness::{RESET_STATE, facts::Progress, release::Behavior};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
@@ -34,6 +34,15 @@ pub enum Request {
     AddSetting(String),
     /// Removes this key from `scylla.yaml`.
     RemoveSetting(String),
+    /// Runs `nodetool` with these arguments.
+    Nodetool(String),
+    /// Starts a node with an empty disk in the place of a lost host.
+    Replace {
+        /// The lost host.
+        host: Uuid,
+        /// The other lost hosts that the new node must be told to ignore.
+        ignore: Vec<Uuid>,
+    },
 }
 
 /// The task by which the operator carries out a request. Not every request has one.
@@ -70,7 +79,7 @@ pub struct Order {
 }
 
 impl Order {
-    fn new(node: &str, request: Request) -> Self {
+    pub(super) fn new(node: &str, request: Request) -> Self {
         Self { node: node.to_owned(), request, done: false, task: None }
     }
 }
@@ -91,11 +100,11 @@ pub struct Step {
 }
 
 impl Step {
-    fn new(title: &str, note: &str, orders: Vec<Order>) -> Self {
+    pub(super) fn new(title: &str, note: &str, orders: Vec<Order>) -> Self {
         Self { title: title.into(), note: note.into(), reversible: true, orders }
     }
 
-    fn irreversible(self) -> Self {
+    pub(super) fn irreversible(self) -> Self {
         Self { reversible: false, ..self }
     }
 
@@ -132,17 +141,25 @@ fn restart(survivors: &[Survivor<'_>], after: Reached, task: &Task) -> Vec<Order
     each(survivors, after, Some(task), |_| Request::Restart)
 }
 
-fn isolate(lost: &[String], has_begun: bool) -> Step {
+pub(super) fn isolate(lost: &[String], has_begun: bool, survivors: &[Survivor<'_>]) -> Step {
     let order = |name: &String| Order { done: has_begun, ..Order::new(name, Request::Isolate) };
-    Step::new(
-        "Keep the lost nodes out",
-        "If a lost node came back, clients could read and write its old data, so isolate each lost \
-         node. Leave its disk or PersistentVolumeClaim as it is, so that no new node starts in its \
-         place yet. If you isolate a pod with a NetworkPolicy, check that no other policy allows \
-         traffic to or from that pod. A NetworkPolicy cannot block traffic that another policy \
-         allows.",
-        lost.iter().map(order).collect(),
-    )
+    let mut note = "If a lost node came back, clients could read and write its old data, so isolate \
+                    each lost node. Leave its disk or PersistentVolumeClaim as it is, so that no new \
+                    node starts in its place yet. If you isolate a pod with a NetworkPolicy, check \
+                    that no other policy allows traffic to or from that pod. A NetworkPolicy cannot \
+                    block traffic that another policy allows."
+        .to_owned();
+    let joiners = survivors.iter().flat_map(|node| &node.facts.joiners).filter(|it| it.up);
+    let joiners: BTreeSet<_> = joiners.map(|joiner| joiner.peer.to_string()).collect();
+    if !joiners.is_empty() {
+        note += " Stop the nodes that try to join: ";
+        note += &(Vec::from_iter(joiners).join(", ") + ".");
+    }
+    if survivors.iter().all(|node| node.facts.lacks_gossip) {
+        note += " No REST API answers, so check with `nodetool status` on a survivor that each lost \
+                 node is down.";
+    }
+    Step::new("Keep the lost nodes out", &note, lost.iter().map(order).collect())
 }
 
 /// Returns one removal request for each lost host that a survivor still lists. Each request tells
@@ -191,7 +208,7 @@ pub(super) fn recovery_state(
         order.done = has_left || (has_cleared && versions.len() == 1);
     }
     vec![
-        isolate(names, survivors.iter().any(|node| node.reached != Reached::Nothing)),
+        isolate(names, survivors.iter().any(|node| node.reached != Reached::Nothing), survivors),
         Step::new(
             "Order recovery on every survivor",
             "Do this on all survivors before you restart any of them. Do not change the schema \
@@ -239,77 +256,11 @@ pub(super) fn recovery_state(
     ]
 }
 
-/// The procedure with the setting `recovery_leader`. `names` has the names of the lost nodes.
-pub(super) fn recovery_leader(
-    survivors: &[Survivor<'_>],
-    lost: &BTreeMap<Uuid, String>,
-    names: &[String],
-    group: Option<Uuid>,
-) -> Vec<Step> {
-    let committed =
-        |node: &&Survivor<'_>| group.and_then(|group| node.details.committed.get(&group)).copied();
-    let Some(leader) = survivors.iter().max_by_key(committed) else { return Vec::new() };
-    let leader_first =
-        || std::iter::once(leader).chain(survivors.iter().filter(|node| node.name != leader.name));
-    let order = |node: &Survivor<'_>, request| Order::new(node.name, request);
-    let setting = format!("recovery_leader: {}", leader.facts.host_id);
-    let chosen = format!(
-        "The recovery leader is {}, which currently has the highest group 0 commit index. Print \
-         this plan again after the restarts of step 2, because the choice of leader may change.",
-        leader.name
-    );
-    let removal = format!(
-        "{REMOVAL} With tablets, ScyllaDB refuses a removal that leaves fewer nodes than replicas. \
-         In that case, replace the node instead (replace_node_first_boot, \
-         ignore_dead_nodes_for_replace)."
-    );
-    vec![
-        isolate(names, false),
-        Step::new(
-            "Restart the survivors, one after the other",
-            "A node reports its exact group 0 commit index only after a restart. The survivor with \
-             the highest index will lead the recovery.",
-            survivors.iter().map(|node| order(node, Request::Restart)).collect(),
-        ),
-        Step::new(
-            "Name the leader in scylla.yaml on every survivor",
-            &chosen,
-            leader_first().map(|node| order(node, Request::AddSetting(setting.clone()))).collect(),
-        ),
-        Step::new(
-            "Forget the former group 0 on every survivor",
-            "",
-            leader_first()
-                .map(|node| order(node, Request::Cql(forget_membership(group))))
-                .collect(),
-        )
-        .irreversible(),
-        Step::new(
-            "Restart the survivors, the leader first",
-            "The recovery leader creates the new group 0 from its own schema and topology. The other \
-             survivors join that group.",
-            leader_first().map(|node| order(node, Request::Restart)).collect(),
-        )
-        .irreversible(),
-        Step::new("Remove the lost nodes from the cluster", &removal, remove(survivors, lost))
-            .irreversible(),
-        Step::new(
-            "Remove recovery_leader from scylla.yaml on every survivor",
-            "The change takes effect at the next start of each node.",
-            survivors
-                .iter()
-                .map(|node| order(node, Request::RemoveSetting("recovery_leader".into())))
-                .collect(),
-        ),
-    ]
-}
-
 /// The way back for nodes that are in recovery mode although no node is lost.
 pub(super) fn leave_recovery(survivors: &[Survivor<'_>]) -> Vec<Step> {
     let there = |node: &&Survivor<'_>| node.reached != Reached::Nothing;
     let order = |node: &Survivor<'_>, request| Order::new(node.name, request);
-    let back = "UPDATE system.scylla_local SET value = 'use_post_raft_procedures' WHERE key = \
-                'group0_upgrade_state' IF value = 'recovery'";
+    let runs_in_mode = |node: &&Survivor<'_>| node.reached > Reached::Ordered;
     vec![
         Step::new(
             "Withdraw the request to enter recovery mode",
@@ -318,13 +269,13 @@ pub(super) fn leave_recovery(survivors: &[Survivor<'_>]) -> Vec<Step> {
             survivors
                 .iter()
                 .filter(there)
-                .map(|node| order(node, Request::Cql(vec![back.into()])))
+                .map(|node| order(node, Request::Cql(vec![RESET_STATE.into()])))
                 .collect(),
         ),
         Step::new(
             "Restart these nodes, one after the other",
             "",
-            survivors.iter().filter(there).map(|node| order(node, Request::Restart)).collect(),
+            survivors.iter().filter(runs_in_mode).map(|it| order(it, Request::Restart)).collect(),
         ),
     ]
 }
@@ -338,15 +289,23 @@ pub(super) fn afterwards(
     if procedure == Procedure::LeaveRecovery {
         return vec!["Run `group0-operator check`.".into()];
     }
+    let has_tablets =
+        |node: &Survivor<'_>| node.details.has_tablets && node.facts.has(Behavior::ClusterRepair);
+    let tablets = if survivors.iter().any(has_tablets) {
+        ", and once the tables with tablets (`nodetool cluster repair`)"
+    } else {
+        ""
+    };
     let mut left = vec![
         "Run `group0-operator check`. It must find a quorum among the survivors.".to_owned(),
         format!(
-            "Replace each lost node ({lost} in total) with a new node on an empty disk, one at a \
-             time. Do not start a lost node with its old disk."
+            "Add a new node with an empty disk for each lost node that was removed ({lost} at \
+             most), one at a time. Do not start a lost node with its old disk."
         ),
-        "Repair every keyspace on every node (`nodetool repair -pr`). If all replicas of some data \
-         were lost, restore that data from a backup."
-            .to_owned(),
+        format!(
+            "Repair every keyspace on every node (`nodetool repair -pr`){tablets}. If all replicas \
+             of some data were lost, restore that data from a backup."
+        ),
     ];
     if procedure == Procedure::RecoveryState {
         left.insert(

@@ -76,6 +76,12 @@ fn request(order: &Order) -> String {
         Request::Restart => "restart".into(),
         Request::AddSetting(line) => format!("add to scylla.yaml: {line}"),
         Request::RemoveSetting(key) => format!("remove from scylla.yaml: {key}"),
+        Request::Nodetool(arguments) => format!("nodetool {arguments}"),
+        Request::Replace { host, ignore } => {
+            let ignore = pods::ignore_setting(ignore).map(|line| format!(", and {line}"));
+            let ignore = ignore.unwrap_or_default();
+            format!("start a node with an empty disk, replace_node_first_boot: {host}{ignore}")
+        }
     };
     format!("  {}: {what}", order.node)
 }

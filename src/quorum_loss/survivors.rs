@@ -1,7 +1,11 @@
 //! Reads from the answer of each surviving node how far its recovery is.
 
 use super::{Situation, losses::Replication};
-use crate::readiness::facts::{Answers, Facts, Progress, Question, Table, all, question};
+use crate::readiness::{
+    facts::{Answers, Facts, Progress, Question, Table, all, question},
+    questions::RAFT_LOG,
+    rows::{HOSTS_MAX, Log, at_most, kept},
+};
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
@@ -14,8 +18,21 @@ pub const QUESTIONS: [Question; 3] = [
         false,
     ),
     tablets(),
-    question(Table::RaftLog, "SELECT DISTINCT group_id, commit_idx FROM system.raft", true),
+    RAFT_LOG,
 ];
+
+/// The most keyspaces of a cluster.
+const KEYSPACES_MAX: usize = 5_000;
+
+/// Returns [`QUESTIONS`], and the statements that make the choice of the leader and the loss exact.
+pub(crate) fn questions() -> Vec<Question> {
+    let further = [
+        (Table::History, "SELECT state_id FROM system.group0_history LIMIT 1"),
+        (Table::RackLists, "SELECT keyspace_name, replication_v2 FROM system_schema.keyspaces"),
+        (Table::TopologyTokens, "SELECT host_id, num_tokens FROM system.topology"),
+    ];
+    QUESTIONS.into_iter().chain(further.map(|(table, text)| question(table, text, true))).collect()
+}
 
 /// Whether the answer of this node suggests that a recovery is necessary or in progress.
 pub fn suggest_recovery(facts: &Facts) -> bool {
@@ -37,9 +54,12 @@ pub struct Details {
     pub keyspaces: BTreeMap<String, Replication>,
     /// Whether any table uses tablets.
     pub has_tablets: bool,
-    /// The node's commit index for each Raft group. The index is exact only right after the node
-    /// has started.
+    /// The node's commit index for each Raft group. The node stores it before it applies the entries.
     pub committed: BTreeMap<Uuid, i64>,
+    /// The id of the newest change that the node has applied. It contains the time of the change.
+    pub history: Option<Uuid>,
+    /// The members of the topology on Raft that store no data, such as arbiters.
+    pub without_tokens: BTreeSet<Uuid>,
 }
 
 #[derive(Deserialize)]
@@ -49,22 +69,44 @@ struct Keyspace {
 }
 
 #[derive(Deserialize)]
-struct Log {
-    group_id: Uuid,
-    commit_idx: Option<i64>,
+struct RackList {
+    keyspace_name: String,
+    replication_v2: Option<BTreeMap<String, String>>,
+}
+
+#[derive(Deserialize)]
+struct Change {
+    state_id: Option<Uuid>,
+}
+
+#[derive(Deserialize)]
+struct Tokens {
+    host_id: Option<Uuid>,
+    num_tokens: Option<i64>,
 }
 
 impl Details {
     /// Reads the answers to [`QUESTIONS`].
     pub fn read(answers: &Answers) -> Result<Self, String> {
-        let keyspaces = all::<Keyspace>(answers, Table::Keyspaces)?.into_iter();
-        let logs = all::<Log>(answers, Table::RaftLog)?.into_iter();
+        let keyspaces = at_most::<Keyspace>(KEYSPACES_MAX, answers, Table::Keyspaces)?.into_iter();
+        let mut keyspaces: BTreeMap<_, _> = keyspaces
+            .map(|it| (kept(&it.keyspace_name), Replication::read(&it.replication)))
+            .collect();
+        for RackList { keyspace_name, replication_v2 } in all(answers, Table::RackLists)? {
+            if let Some((known, racks)) = keyspaces.get_mut(&keyspace_name).zip(replication_v2) {
+                known.add_racks(&racks);
+            }
+        }
+        let logs = at_most::<Log>(HOSTS_MAX, answers, Table::RaftLog)?.into_iter();
+        let tokens = all::<Tokens>(answers, Table::TopologyTokens)?.into_iter();
         Ok(Self {
-            keyspaces: keyspaces
-                .map(|row| (row.keyspace_name, Replication::read(&row.replication)))
-                .collect(),
+            keyspaces,
             has_tablets: answers.get(&Table::Tablets).is_some_and(|rows| !rows.is_empty()),
             committed: logs.filter_map(|log| Some((log.group_id, log.commit_idx?))).collect(),
+            history: all::<Change>(answers, Table::History)?.first().and_then(|it| it.state_id),
+            without_tokens: tokens
+                .filter_map(|it| it.host_id.filter(|_| it.num_tokens == Some(0)))
+                .collect(),
         })
     }
 }
@@ -112,11 +154,12 @@ pub struct Location {
     pub rack: Option<String>,
 }
 
-/// Returns the survivors, in the order of their names.
+/// Returns the survivors that have returned all their tables, in the order of their names.
 pub fn of(situation: &Situation) -> Vec<Survivor<'_>> {
     let survivor = |node: &'_ crate::readiness::verdict::Node| -> Option<Uuid> {
         let facts = node.answer.as_ref().ok()?;
-        (!situation.lost.contains(&facts.host_id)).then_some(facts.host_id)
+        (facts.unread.is_empty() && !situation.lost.contains(&facts.host_id))
+            .then_some(facts.host_id)
     };
     let mut survivors: Vec<_> = situation
         .nodes
@@ -137,11 +180,13 @@ pub fn of(situation: &Situation) -> Vec<Survivor<'_>> {
     survivors
 }
 
-/// Returns how far this node has come in the recovery. If the node lists a lost host as a voter,
-/// the node is still in the former group 0. If it lists only other voters, it is in the new group
-/// 0. A node in recovery mode reports no voters, because it does not start group 0.
+/// Returns how far this node has come in the recovery. If its group 0 has a lost host, voter or not,
+/// the node is still in the former group. Otherwise it is in the new one. A node in recovery mode
+/// reports no voters, because it does not start group 0.
 fn reached(facts: &Facts, lost: &BTreeSet<Uuid>) -> Reached {
-    let is_new = !facts.voters.is_empty() && !lost.is_empty() && facts.voters.is_disjoint(lost);
+    let is_new = !facts.voters.is_empty()
+        && !lost.is_empty()
+        && facts.in_group().all(|it| !lost.contains(it));
     match (&facts.schema, facts.group) {
         (Progress::Recovery, None) => Reached::Forgot,
         (Progress::Recovery, _) if facts.voters.is_empty() => Reached::InRecovery,

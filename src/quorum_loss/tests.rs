@@ -147,8 +147,8 @@ fn the_state_of_the_topology_chooses_the_procedure() {
     assert_eq!(on("s0-raft-majority-lost", "2025.2.0"), Ok(Procedure::RecoveryLeader));
     assert_eq!(
         on("s1-recovery-mode", "2025.2.0"),
-        Ok(Procedure::RecoveryState),
-        "it has begun already"
+        Err(vec![Code::AlreadyBegun]),
+        "the wrong procedure has begun, and can still be undone"
     );
     let mut differs = self::situation("five-1-majority-lost");
     differs.nodes[0].answer.as_mut().unwrap().stored_topology = Progress::NotYet;

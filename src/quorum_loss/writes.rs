@@ -1,7 +1,13 @@
 //! The CQL writes that take a survivor into recovery mode and out of it. People run them from a
 //! printed plan, and the operator can run them too.
 
-use crate::readiness::facts::{Facts, Progress};
+use crate::{
+    readiness::{
+        facts::{Facts, Progress},
+        release::Behavior,
+    },
+    text::cql_string,
+};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
@@ -31,7 +37,7 @@ impl Write {
         match self {
             Self::OrderRecovery => {
                 let seen = match &facts.schema {
-                    Progress::Moving(state) => format!(" IF value = '{state}'"),
+                    Progress::Moving(state) => format!(" IF value = {}", cql_string(state)),
                     Progress::NotYet => String::new(),
                     _ => " IF value = 'use_post_raft_procedures'".to_owned(),
                 };
@@ -57,6 +63,9 @@ impl Write {
         let is_in_recovery_mode = is_in_recovery_mode(facts);
         let objection = match self {
             Self::OrderRecovery if facts.group.is_none() => "the node has no group 0",
+            Self::OrderRecovery if facts.has(Behavior::StartConditions) => {
+                "a node of this release would never start again"
+            }
             Self::ForgetGroup | Self::LeaveRecovery if !is_in_recovery_mode => {
                 "the node does not run in recovery mode"
             }
@@ -84,8 +93,8 @@ pub fn removal_path(host: &Uuid, ignore: &[Uuid]) -> String {
 
 /// Returns the statements that delete the membership in this group 0, for the procedure with
 /// `recovery_leader`.
-pub(super) fn forget_membership(group: Option<Uuid>) -> Vec<String> {
-    std::iter::once("TRUNCATE system.discovery".to_owned()).chain(group.map(forget_id)).collect()
+pub(super) fn forget_membership(group: Uuid) -> Vec<String> {
+    vec!["TRUNCATE system.discovery".to_owned(), forget_id(group)]
 }
 
 fn forget_id(group: Uuid) -> String {

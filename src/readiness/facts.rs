@@ -1,103 +1,33 @@
 //! Reads the rows of a node's tables into [`Facts`] about the node and its cluster.
 
-use serde::{Deserialize, Deserializer, de::DeserializeOwned};
-use serde_json::{Map, Value};
+pub use super::{
+    questions::{Answers, QUESTIONS, Question, Row, Table, Unread, all, question},
+    rows::{Member, Peer},
+};
+
+use super::{
+    members::{self, Hosts},
+    release::Behavior,
+    rows::{self, HOSTS_MAX, Local, Server, Setting, TopologyNode, at_most, kept, one},
+};
+use serde::de::DeserializeOwned;
 use std::{
     collections::{BTreeMap, BTreeSet},
-    net::IpAddr,
+    net::Ipv4Addr,
 };
 use uuid::Uuid;
 
 /// The cluster feature without which a node refuses to move the topology to Raft.
 const TOPOLOGY_FEATURE: &str = "SUPPORTS_CONSISTENT_TOPOLOGY_CHANGES";
-/// The states that `system.cluster_status` shows for nodes that have left the cluster. The table
-/// keeps the rows of such nodes.
-const GONE: [&str; 2] = ["left", "removed"];
-
-/// One row of a table, with the value of each column as JSON. UUIDs and IP addresses are text. The
-/// value is null if this client cannot decode the column's type, such as `blob`.
-pub type Row = Map<String, Value>;
-
-/// A statement that is sent to each node.
-#[derive(Clone, Copy, Debug)]
-pub struct Question {
-    /// The table that it reads.
-    pub table: Table,
-    /// The CQL text.
-    pub statement: &'static str,
-    /// Whether some releases lack the table or one of its columns. Their error is ignored.
-    pub optional: bool,
-}
-
-/// The tables that the statements read. Two variants stand for `system.topology`, because separate
-/// statements read its static columns and its rows. `Permission` is not a table: it stands for the
-/// statement that tests whether the CQL role may write.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[allow(missing_docs, reason = "the variants are named after the tables")]
-pub enum Table {
-    Versions,
-    Local,
-    Peers,
-    ScyllaLocal,
-    TopologyState,
-    TopologyNodes,
-    RaftState,
-    ClusterStatus,
-    AuthKeyspace,
-    Config,
-    Keyspaces,
-    Tablets,
-    Discovery,
-    History,
-    RaftLog,
-    Permission,
-}
-
-/// Creates a statement.
-pub const fn question(table: Table, statement: &'static str, optional: bool) -> Question {
-    Question { table, statement, optional }
-}
-
-/// The statements that are sent to each node, in this order. The first statement also shows whether
-/// the server is ScyllaDB, because other databases lack `system.versions`.
-pub const QUESTIONS: [Question; 10] = [
-    question(Table::Versions, "SELECT version FROM system.versions", false),
-    question(
-        Table::Local,
-        "SELECT cluster_name, host_id, data_center, rack, schema_version FROM system.local",
-        false,
-    ),
-    question(
-        Table::Peers,
-        "SELECT peer, rpc_address, host_id, data_center, rack FROM system.peers",
-        false,
-    ),
-    question(Table::ScyllaLocal, "SELECT key, value FROM system.scylla_local", false),
-    question(Table::TopologyState, "SELECT DISTINCT key, upgrade_state FROM system.topology", true),
-    question(Table::TopologyNodes, "SELECT host_id, node_state FROM system.topology", true),
-    question(Table::RaftState, "SELECT group_id, server_id, can_vote FROM system.raft_state", true),
-    question(
-        Table::ClusterStatus,
-        "SELECT peer, host_id, status, up FROM system.cluster_status",
-        false,
-    ),
-    question(
-        Table::AuthKeyspace,
-        "SELECT replication FROM system_schema.keyspaces WHERE keyspace_name = 'system_auth'",
-        true,
-    ),
-    question(
-        Table::Config,
-        "SELECT name, value FROM system.config WHERE name = 'force_gossip_topology_changes'",
-        true,
-    ),
-];
-
-/// The rows that one node returned. A table that its release lacks is missing here.
-pub type Answers = BTreeMap<Table, Vec<Row>>;
+/// The key in `system.scylla_local` that says how far the schema has moved.
+const UPGRADE_STATE: &str = "group0_upgrade_state";
+/// The most rows of `system.topology`. The table keeps a row of each node that has ever left.
+const TOPOLOGY_ROWS_MAX: usize = 5 * HOSTS_MAX;
+/// The most data centres that are kept of the replication of a keyspace.
+pub(crate) const DATA_CENTERS_MAX: usize = 64;
 
 /// How far a part of the metadata has moved to Raft.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Progress {
     /// The move has not begun.
     NotYet,
@@ -109,40 +39,13 @@ pub enum Progress {
     Recovery,
     /// This release does not have this part of the metadata.
     Absent,
-}
-
-/// Another node, as `system.peers` describes it.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-pub struct Peer {
-    /// Its address for other nodes.
-    pub peer: IpAddr,
-    /// Its address for clients. If that is unspecified (0.0.0.0), clients use `peer`.
-    pub rpc_address: Option<IpAddr>,
-    /// Its host id.
-    pub host_id: Option<Uuid>,
-    /// Its data centre.
-    pub data_center: Option<String>,
-    /// Its rack.
-    #[serde(default)]
-    pub rack: Option<String>,
-}
-
-/// A member of the cluster, as the queried node sees it.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-pub struct Member {
-    /// Its address.
-    pub peer: IpAddr,
-    /// Its host id, if the queried node knows it.
-    pub host_id: Option<Uuid>,
-    /// Its state in the ring. `NORMAL` once it has joined, empty if the queried node knows none.
-    #[serde(deserialize_with = "text_or_nothing")]
-    pub status: String,
-    /// Whether the queried node considers it up.
-    pub up: bool,
+    /// The node did not return the table that says it.
+    #[default]
+    Unknown,
 }
 
 /// The facts that one node reports.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Facts {
     /// The name of the cluster.
     pub cluster: String,
@@ -168,12 +71,22 @@ pub struct Facts {
     pub auth: Progress,
     /// How far the state of view building has moved.
     pub views: Progress,
+    /// How far the service levels have moved.
+    pub service_levels: Progress,
+    /// Whether group 0 has given the schema a version: the key `group0_schema_version`.
+    pub group0_versioning: Progress,
     /// Whether the cluster has enabled the feature that the move of the topology needs.
     pub can_upgrade_topology: bool,
     /// The id of group 0, if the node belongs to one.
     pub group: Option<Uuid>,
-    /// The host ids of the voters in that group.
+    /// The host ids of the voters in that group. In a joint configuration, those of both sets.
     pub voters: BTreeSet<Uuid>,
+    /// The new and the former set of voters, while the voters change. Each needs a majority.
+    pub joint: Option<[BTreeSet<Uuid>; 2]>,
+    /// The members of that group that do not vote.
+    pub non_voters: BTreeSet<Uuid>,
+    /// The commit index that the node has stored for that group.
+    pub commit_index: Option<i64>,
     /// The host ids in `system.topology`, without nodes that have left. Empty before the topology
     /// moves to Raft.
     pub in_topology: BTreeSet<Uuid>,
@@ -181,162 +94,241 @@ pub struct Facts {
     pub peers: Vec<Peer>,
     /// All members of the cluster as this node sees them, itself included.
     pub members: Vec<Member>,
+    /// Whether the node has not said which members it sees up. `up` of `members` is then false.
+    pub lacks_gossip: bool,
+    /// The hosts that gossip with this node, but are not in its topology on Raft.
+    pub joiners: Vec<Member>,
     /// The hosts that have left the cluster, as far as the node still lists them.
     pub removed: BTreeSet<Uuid>,
+    /// The members that are marked as permanently down, and can never start again.
+    pub excluded: BTreeSet<Uuid>,
     /// Whether `force_gossip_topology_changes` is set. With this setting, a node refuses to start
     /// if the topology of its cluster is on Raft.
     pub forces_gossip: bool,
+    /// The host in the setting `recovery_leader`.
+    pub recovery_leader: Option<Uuid>,
     /// The replication factor of the keyspace `system_auth` in each data centre. This keyspace
     /// stores roles and permissions. A cluster-wide factor is stored under the key
     /// `replication_factor`.
     pub auth_copies: BTreeMap<String, usize>,
+    /// The same for `system_distributed`, which stores service levels and the state of views.
+    pub distributed_copies: BTreeMap<String, usize>,
+    /// The tables that the node did not return. The fields that come from them are empty.
+    pub unread: Unread,
 }
 
-#[derive(Deserialize)]
-struct Version {
-    version: String,
+/// Reads tables, and notes those whose rows are not as expected.
+struct Reader<'a> {
+    answers: &'a Answers,
+    unread: Unread,
 }
-#[derive(Deserialize)]
-struct Local {
-    cluster_name: String,
-    host_id: Uuid,
-    data_center: String,
-    #[serde(default)]
-    rack: Option<String>,
-    schema_version: Option<Uuid>,
-}
-#[derive(Deserialize)]
-struct Pair {
-    key: String,
-    value: Option<String>,
-}
-#[derive(Deserialize)]
-struct Setting {
-    value: Option<String>,
-}
-#[derive(Deserialize)]
-struct TopologyState {
-    upgrade_state: Option<String>,
-}
-#[derive(Deserialize)]
-struct TopologyNode {
-    host_id: Option<Uuid>,
-    node_state: Option<String>,
-}
-#[derive(Deserialize)]
-struct Voter {
-    group_id: Uuid,
-    server_id: Uuid,
-    can_vote: bool,
-}
-#[derive(Deserialize)]
-struct Replication {
-    replication: BTreeMap<String, String>,
+
+impl Reader<'_> {
+    fn rows<T: DeserializeOwned>(&mut self, table: Table, most: usize) -> Vec<T> {
+        at_most(most, self.answers, table).unwrap_or_else(|why| {
+            self.unread.insert(table, why);
+            Vec::new()
+        })
+    }
+
+    /// Reads a table of hosts, if the node has returned it.
+    fn hosts(&mut self, table: Table) -> Option<Vec<Member>> {
+        let rows = self.rows(table, HOSTS_MAX);
+        (self.answers.contains_key(&table) && !self.unread.contains_key(&table)).then_some(rows)
+    }
+
+    fn unless_unread(&self, table: Table, progress: Progress) -> Progress {
+        if self.unread.contains_key(&table) { Progress::Unknown } else { progress }
+    }
 }
 
 impl Facts {
     /// Reads the rows of one node. An error names the table whose rows are not as expected.
     pub fn read(answers: &Answers) -> Result<Self, String> {
-        let version = one::<Version>(answers, Table::Versions)?.version;
+        let facts = Self::read_partly(answers, Unread::new())?;
+        facts.unread.values().next().cloned().map_or(Ok(facts), Err)
+    }
+
+    /// Reads the rows of a node that did not return the tables in `unread`. Fails only without the
+    /// version or the identity of the node.
+    pub fn read_partly(answers: &Answers, unread: Unread) -> Result<Self, String> {
+        let version = one::<rows::Version>(answers, Table::Versions)?.version;
         let local: Local = one(answers, Table::Local)?;
-        let pairs = all::<Pair>(answers, Table::ScyllaLocal)?.into_iter();
-        let own: BTreeMap<String, String> =
-            pairs.filter_map(|pair| Some((pair.key, pair.value?))).collect();
-        let schema = schema(own.get("group0_upgrade_state").map(String::as_str));
-        let group = own.get("raft_group0_id").and_then(|id| id.parse().ok());
-        // The table also has the voters of former groups.
-        let voters = all::<Voter>(answers, Table::RaftState)?
-            .into_iter()
-            .filter(|voter| Some(voter.group_id) == group);
-        let nodes = all::<TopologyNode>(answers, Table::TopologyNodes)?.into_iter();
-        let copies = all::<Replication>(answers, Table::AuthKeyspace)?
-            .into_iter()
-            .flat_map(|row| row.replication);
-        let is_gone = |member: &Member| GONE.contains(&member.status.to_lowercase().as_str());
-        let (removed, members) =
-            all(answers, Table::ClusterStatus)?.into_iter().partition::<Vec<_>, _>(is_gone);
-        let config = all::<Setting>(answers, Table::Config)?;
-        let stored_topology = topology(answers)?;
-        Ok(Self {
+        let mut reader = Reader { answers, unread };
+        let mut facts = Self {
             cluster: local.cluster_name,
             host_id: local.host_id,
             data_center: local.data_center,
             rack: local.rack,
             version,
             schema_version: local.schema_version,
-            // A node in recovery mode ignores `system.topology`.
-            topology: match schema {
-                Progress::Recovery if stored_topology != Progress::Absent => Progress::Recovery,
-                _ => stored_topology.clone(),
-            },
-            stored_topology,
-            auth: reached(own.get("auth_version"), 2).unwrap_or(Progress::NotYet),
-            views: reached(own.get("view_builder_version"), 20).unwrap_or(Progress::Absent),
-            can_upgrade_topology: own
-                .get("enabled_features")
-                .is_some_and(|all| all.split(',').any(|one| one == TOPOLOGY_FEATURE)),
-            schema,
-            group,
-            voters: voters.filter(|voter| voter.can_vote).map(|voter| voter.server_id).collect(),
-            in_topology: nodes
-                .filter(|node| node.node_state.as_deref() != Some("left"))
-                .filter_map(|node| node.host_id)
-                .collect(),
-            peers: all(answers, Table::Peers)?,
-            members,
-            removed: removed.into_iter().filter_map(|member| member.host_id).collect(),
-            forces_gossip: config.iter().any(|setting| setting.value.as_deref() == Some("true")),
-            auth_copies: copies
-                .filter_map(|(place, count)| Some((place, count.parse().ok()?)))
-                .collect(),
-        })
+            peers: reader.rows(Table::Peers, HOSTS_MAX),
+            ..Self::default()
+        };
+        facts.read_markers(&mut reader);
+        facts.read_group(&mut reader);
+        facts.read_settings(&mut reader);
+        let own = Member {
+            peer: local.broadcast_address.unwrap_or(Ipv4Addr::UNSPECIFIED.into()),
+            host_id: Some(local.host_id),
+            status: "NORMAL".into(),
+            up: true,
+        };
+        facts.read_members(&mut reader, own);
+        Ok(Self { unread: reader.unread, ..facts })
+    }
+
+    /// Reads how far each part of the metadata has moved.
+    fn read_markers(&mut self, reader: &mut Reader<'_>) {
+        let pairs = reader.rows::<rows::Pair>(Table::ScyllaLocal, usize::MAX).into_iter();
+        let own: BTreeMap<_, _> = pairs.filter_map(|pair| Some((pair.key, pair.value?))).collect();
+        let topology = stored_topology(reader.answers).unwrap_or_else(|why| {
+            reader.unread.insert(Table::TopologyState, why);
+            Progress::Unknown
+        });
+        // A later release cannot run without Raft, and may have dropped the markers.
+        let is_later = Behavior::Untested.of(&self.version) == Some(true);
+        let marker = |key: &str, read: fn(&str) -> Progress, missing: Progress| {
+            let missing = if is_later { Progress::Raft } else { missing };
+            reader.unless_unread(Table::ScyllaLocal, own.get(key).map_or(missing, |it| read(it)))
+        };
+        self.schema = marker(UPGRADE_STATE, schema, Progress::NotYet);
+        self.auth = marker("auth_version", reached::<2>, Progress::NotYet);
+        self.service_levels = marker("service_level_version", reached::<2>, Progress::NotYet);
+        self.views = marker("view_builder_version", reached::<20>, Progress::Absent);
+        self.group0_versioning =
+            marker("group0_schema_version", |_| Progress::Raft, Progress::NotYet);
+        let topology = if is_later { Progress::Raft } else { topology };
+        self.stored_topology = reader.unless_unread(Table::TopologyState, topology);
+        // A node in recovery mode ignores `system.topology`.
+        self.topology = match self.schema {
+            Progress::Recovery if self.stored_topology != Progress::Absent => Progress::Recovery,
+            _ => self.stored_topology.clone(),
+        };
+        let features = own.get("enabled_features").map(String::as_str).unwrap_or_default();
+        self.can_upgrade_topology = features.split(',').any(|one| one == TOPOLOGY_FEATURE);
+        self.group = own.get("raft_group0_id").and_then(|id| id.parse().ok());
+    }
+
+    /// Reads the configuration of the node's group 0. The tables also have other Raft groups.
+    fn read_group(&mut self, reader: &mut Reader<'_>) {
+        let mut servers: Vec<Server> = reader.rows(Table::RaftState, 2 * HOSTS_MAX);
+        servers.retain(|server| Some(server.group_id) == self.group);
+        let is_former = |server: &Server| server.disposition.as_deref() == Some("PREVIOUS");
+        let voters = |former: bool| -> BTreeSet<Uuid> {
+            let set = servers.iter().filter(|it| it.can_vote && is_former(it) == former);
+            set.map(|server| server.server_id).collect()
+        };
+        let (new, former) = (voters(false), voters(true));
+        self.voters = &new | &former;
+        self.joint = (!former.is_empty()).then_some([new, former]);
+        let all = servers.iter().map(|server| server.server_id);
+        self.non_voters = all.filter(|host| !self.voters.contains(host)).collect();
+        let mut logs = reader.rows::<rows::Log>(Table::RaftLog, usize::MAX).into_iter();
+        self.commit_index =
+            logs.find(|log| Some(log.group_id) == self.group).and_then(|log| log.commit_idx);
+    }
+
+    fn read_settings(&mut self, reader: &mut Reader<'_>) {
+        for Setting { name, value } in reader.rows(Table::Config, usize::MAX) {
+            let value = value.as_deref().unwrap_or_default().trim_matches('"');
+            match name.as_deref() {
+                Some("recovery_leader") => {
+                    self.recovery_leader = value.parse().ok().filter(|host: &Uuid| !host.is_nil());
+                }
+                Some("force_gossip_topology_changes") | None => {
+                    self.forces_gossip |= value == "true";
+                }
+                Some(_) => {}
+            }
+        }
+        for row in reader.rows::<rows::Replication>(Table::AuthKeyspace, usize::MAX) {
+            let places = row.replication.iter();
+            let copies =
+                places.filter_map(|(place, count)| Some((kept(place), count.parse().ok()?)));
+            let copies = copies.take(DATA_CENTERS_MAX).collect();
+            match row.keyspace_name.as_deref() {
+                Some("system_distributed") => self.distributed_copies = copies,
+                Some("system_auth") | None => self.auth_copies = copies,
+                Some(_) => {}
+            }
+        }
+    }
+
+    fn read_members(&mut self, reader: &mut Reader<'_>, own: Member) {
+        let mut topology: Vec<TopologyNode> = reader.rows(Table::TopologyNodes, TOPOLOGY_ROWS_MAX);
+        let present = topology.iter().filter(|node| !members::is_gone(&node.node_state));
+        if present.clone().count() > HOSTS_MAX {
+            let why = format!("system.topology has more than {HOSTS_MAX} members");
+            reader.unread.insert(Table::TopologyNodes, why);
+            topology.clear();
+        } else {
+            self.in_topology = present.filter_map(|node| node.host_id).collect();
+        }
+        let excluded = reader.rows::<rows::Excluded>(Table::TopologyExcluded, usize::MAX);
+        let excluded = excluded.into_iter().filter_map(|row| row.ignore_nodes).flatten();
+        self.excluded = excluded.filter(|host| self.in_topology.contains(host)).collect();
+        let (status, gossip) = (reader.hosts(Table::ClusterStatus), reader.hosts(Table::Gossip));
+        self.lacks_gossip = status.is_none() && gossip.is_none();
+        let is_in_recovery_mode = self.schema == Progress::Recovery && self.voters.is_empty();
+        let is_on_raft = !self.in_topology.is_empty() && !is_in_recovery_mode;
+        let Hosts { members, joiners, removed } = match (status, gossip) {
+            (None, gossip) if is_on_raft => {
+                members::of_topology(&topology, gossip.unwrap_or_default(), own, &self.peers)
+            }
+            (Some(rows), _) | (_, Some(rows)) => members::of_gossip(rows),
+            (None, None) => members::of_peers(own, &self.peers),
+        };
+        (self.members, self.joiners, self.removed) = (members, joiners, removed);
+    }
+
+    /// Whether the node's release has this behavior. A version that is no release has none.
+    pub(crate) fn has(&self, behavior: Behavior) -> bool {
+        behavior.of(&self.version) == Some(true)
+    }
+
+    /// Returns the members of the node's group 0, whether they vote or not.
+    pub(crate) fn in_group(&self) -> impl Iterator<Item = &Uuid> {
+        self.voters.iter().chain(&self.non_voters)
+    }
+
+    /// Returns the host ids of the members.
+    pub(crate) fn member_ids(&self) -> impl Iterator<Item = Uuid> {
+        self.members.iter().filter_map(|member| member.host_id)
     }
 }
 
-fn text_or_nothing<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
-    Ok(Option::deserialize(deserializer)?.unwrap_or_default())
-}
-
-fn schema(state: Option<&str>) -> Progress {
+fn schema(state: &str) -> Progress {
     match state {
-        None | Some("use_pre_raft_procedures") => Progress::NotYet,
-        Some("use_post_raft_procedures") => Progress::Raft,
-        Some("recovery") => Progress::Recovery,
-        Some(other) => Progress::Moving(other.to_owned()),
+        "use_pre_raft_procedures" => Progress::NotYet,
+        "use_post_raft_procedures" => Progress::Raft,
+        "recovery" => Progress::Recovery,
+        other => Progress::Moving(kept(other)),
     }
+}
+
+/// Whether the node has stored the state `recovery`.
+pub(super) fn is_recovery_state(answers: &Answers) -> bool {
+    let pairs = all::<rows::Pair>(answers, Table::ScyllaLocal).unwrap_or_default();
+    pairs.iter().any(|pair| pair.key == UPGRADE_STATE && pair.value.as_deref() == Some("recovery"))
 }
 
 /// Returns how far the topology has moved to Raft, according to `system.topology`. This table is
 /// empty before the move.
-fn topology(answers: &Answers) -> Result<Progress, String> {
+pub(super) fn stored_topology(answers: &Answers) -> Result<Progress, String> {
     if !answers.contains_key(&Table::TopologyState) {
         return Ok(Progress::Absent);
     }
-    let state = all::<TopologyState>(answers, Table::TopologyState)?
-        .into_iter()
-        .find_map(|row| row.upgrade_state);
-    Ok(match state.as_deref() {
+    let rows = all::<rows::TopologyState>(answers, Table::TopologyState)?;
+    Ok(match rows.into_iter().find_map(|row| row.upgrade_state).as_deref() {
         None | Some("not_upgraded") => Progress::NotYet,
         Some("done") => Progress::Raft,
         Some(other) => Progress::Moving(other.to_owned()),
     })
 }
 
-/// Whether `marker` has reached `version`. `None` if the marker is missing.
-fn reached(marker: Option<&String>, version: u32) -> Option<Progress> {
-    let is_there = marker?.parse::<u32>().is_ok_and(|value| value >= version);
-    Some(if is_there { Progress::Raft } else { Progress::NotYet })
-}
-
-/// Reads all rows of a table. A table that the release lacks has no rows.
-pub fn all<T: DeserializeOwned>(answers: &Answers, table: Table) -> Result<Vec<T>, String> {
-    let rows = answers.get(&table).into_iter().flatten();
-    let read = |row: &Row| serde_json::from_value(Value::Object(row.clone()));
-    rows.map(read)
-        .collect::<Result<_, _>>()
-        .map_err(|error| format!("{table:?} has unexpected rows: {error}"))
-}
-
-fn one<T: DeserializeOwned>(answers: &Answers, table: Table) -> Result<T, String> {
-    all(answers, table)?.into_iter().next().ok_or_else(|| format!("{table:?} is empty"))
+/// Reads a marker that says Raft from the number `VERSION` on.
+fn reached<const VERSION: u32>(marker: &str) -> Progress {
+    let is_there = marker.parse::<u32>().is_ok_and(|value| value >= VERSION);
+    if is_there { Progress::Raft } else { Progress::NotYet }
 }

@@ -1,13 +1,25 @@
 //! Determines whether a ScyllaDB cluster has moved its metadata to Raft, which steps are left, and
 //! what blocks those steps. The result depends only on the answers of the nodes.
 //!
-//! The command `check` prints the [`verdict`]. The planner asks ScyllaDB to move the topology to
-//! Raft only if the verdict names this move as the next step. [`facts`] reads the rows of a node's
-//! tables, and [`release`] has the requirements of each ScyllaDB release.
+//! [`questions`] has the statements, and [`facts`] reads their [`rows`] and finds the [`members`].
+//! [`release`] has the differences between releases. [`identity`] keeps nodes of other clusters out,
+//! and [`quorum`] counts the voters. The [`verdict`] collects the findings of all [`rules`].
+//!
+//! The command `check` prints the verdict. The planner asks ScyllaDB to move the topology to Raft
+//! only if the verdict names this move as the next step.
 
 pub mod facts;
+pub(crate) mod identity;
+mod members;
+pub(crate) mod questions;
+pub(crate) mod quorum;
 pub mod release;
+pub(crate) mod rows;
+mod rules;
 pub mod verdict;
+
+pub use questions::may_read_cluster_status;
+pub(crate) use rules::RESET_STATE;
 
 #[cfg(test)]
 pub mod recorded;

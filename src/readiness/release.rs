@@ -2,7 +2,8 @@
 //! certain parts of its metadata must have moved to Raft.
 //!
 //! Nodes of release 2026.2 and later refuse to start in a cluster that has not finished this move.
-//! 2026.1 is the last release that can finish it.
+//! 2026.1 is the last release that can finish it. [`Behavior`] is the table of all other differences
+//! between releases.
 
 use std::{fmt, str::FromStr};
 
@@ -29,6 +30,55 @@ pub enum Rule {
     },
     /// Nodes of this release start only in a cluster that has finished the move.
     Finished,
+}
+
+/// Something that only some releases do. Each comment names its evidence in ScyllaDB's source. The
+/// releases 2024.x have no public source, and get the more careful answer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Behavior {
+    /// With the topology on Raft, reading `system.cluster_status` is an internal error while gossip
+    /// knows a host that the topology does not (`db/virtual_tables.cc`, `get_node_state`).
+    ClusterStatusCanAbort,
+    /// Only a superuser may write to the keyspace `system` (`service/client_state.cc`).
+    SuperuserWrites,
+    /// `nodetool repair` skips tablets, and `nodetool cluster repair` exists for them
+    /// (`tools/scylla-nodetool.cc`).
+    ClusterRepair,
+    /// The setting `recovery_leader` recovers a cluster whose topology is on Raft (`db/config.cc`).
+    RecoveryLeader,
+    /// That setting has the type UUID, so the nil UUID clears it, not an empty text (`db/config.hh`).
+    RecoveryLeaderIsUuid,
+    /// `POST /storage_service/exclude_node` exists (`api/storage_service.cc`).
+    ExcludeNode,
+    /// A start stores `group0_schema_version` if it is missing (`service/migration_manager.cc`).
+    StoresSchemaVersion,
+    /// A node starts only if everything is on Raft, and never with the state `recovery` (`main.cc`,
+    /// and `get_group0_schema_version` in `db/schema_tables.cc`).
+    StartConditions,
+    /// The release is newer than every release whose source was read.
+    Untested,
+}
+
+impl Behavior {
+    /// The first release with this behavior. All later ones have it.
+    pub(crate) const fn since(self) -> Release {
+        match self {
+            Self::ClusterStatusCanAbort => Release::new(2024, 2, 0),
+            Self::SuperuserWrites => Release::new(2025, 1, 1),
+            Self::ClusterRepair => Release::new(2025, 1, 2),
+            Self::RecoveryLeader => Release::new(2025, 2, 0),
+            Self::RecoveryLeaderIsUuid => Release::new(2025, 2, 2),
+            Self::ExcludeNode => Release::new(2026, 1, 0),
+            Self::StoresSchemaVersion => Release::new(2026, 1, 4),
+            Self::StartConditions => Release::new(2026, 2, 0),
+            Self::Untested => Release::new(2026, 3, 0),
+        }
+    }
+
+    /// Whether the server with this version has the behavior. `None` if the version is no release.
+    pub(crate) fn of(self, version: &str) -> Option<bool> {
+        version.parse::<Release>().ok().map(|release| release >= self.since())
+    }
 }
 
 impl Release {

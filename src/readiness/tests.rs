@@ -120,8 +120,8 @@ fn each_release_has_its_own_demands() {
     assert_eq!(on("5.4.9", legacy).outcome, Outcome::Ready, "there is no topology on Raft yet");
     assert_eq!(on("2025.1.0", legacy).outcome, Outcome::Todo);
     assert_eq!(on("2025.1.0", "e-done").outcome, Outcome::Ready);
-    assert_eq!(codes(&on("2026.1.0", "e-done")), [Code::ViewsNotOnRaft]);
-    assert_eq!(on("2026.2.0", "e-done").outcome, Outcome::Ready);
+    assert_eq!(codes(&on("2026.1.0", "e-done")), [Code::ViewsNotOnRaft, Code::NoSchemaVersion]);
+    assert_eq!(codes(&on("2026.2.0", "e-done")), [Code::MarkerMissing, Code::NoSchemaVersion]);
     assert_eq!(codes(&on("5.2.0", "e-done")), [Code::UnknownRelease]);
     assert_eq!(on("0.1.0", "e-done").outcome, Outcome::Unknown);
 }

@@ -2,19 +2,30 @@
 //! reachable. Changes nothing on the node.
 
 use super::{
-    cql::{Connection, Failure, Login},
+    cql::{Connection, Failure, Login, Results},
+    gossip::Endpoint,
     rest,
     route::Route,
     tls::Tls,
 };
-use crate::readiness::{
-    facts::{Answers, Facts, Progress, QUESTIONS, Question, Table},
-    verdict::{Api, Node, Unanswered, quoted},
+use crate::{
+    readiness::{
+        facts::{Answers, Facts, Progress, Question, Table, Unread},
+        may_read_cluster_status,
+        questions::{CLUSTER_STATUS, harmless, version},
+        release::Behavior,
+        rows::kept,
+        verdict::{Api, Node, Unanswered},
+    },
+    text::shortened,
 };
 use cassandra_protocol::frame::message_error::ErrorType;
 use serde_json::Value;
 use std::time::Duration;
 use uuid::Uuid;
+
+/// The rows of each table that are enough to decide what else to read.
+const FIRST_ROWS: usize = 64;
 
 /// The settings for connections to the nodes of a cluster.
 pub struct Access {
@@ -35,7 +46,11 @@ pub struct Session {
     pub(super) cql: Connection,
     /// The connection to the REST API, or the reason why there is none. Many nodes offer this API
     /// only on their loopback address.
-    pub(super) rest: Result<rest::Connection, String>,
+    rest: Result<rest::Connection, String>,
+    /// Whether that connection goes to 127.0.0.1 instead of the node's address.
+    is_rest_local: bool,
+    /// Whether the REST API is known to be that of the node behind `cql`.
+    is_rest_matched: bool,
     user: String,
 }
 
@@ -44,7 +59,7 @@ impl Access {
     pub async fn ask(&self, route: &Route) -> Node {
         let asked = async {
             let mut session = self.open(route).await?;
-            let facts = session.facts().await?;
+            let facts = session.partial_facts().await?;
             let api = session.api(&facts).await;
             Ok((facts, api))
         };
@@ -62,88 +77,181 @@ impl Access {
 
     /// Connects and logs in.
     pub async fn open(&self, route: &Route) -> Result<Session, Unanswered> {
-        let mut stream =
-            route.connect(self.cql_port, self.limit).await.map_err(Unanswered::Other)?;
-        if let Some(tls) = &self.tls {
-            stream = tls
-                .encrypt(stream, &route.names(self.limit).await, self.limit)
-                .await
-                .map_err(Unanswered::Other)?;
-        }
-        let cql = Connection::open(stream, self.login.as_ref(), self.limit).await;
-        let cql = cql.map_err(|failure| Unanswered::Other(failure.to_string()))?;
-        let rest = match route.connect(self.api_port, self.limit).await {
-            Ok(stream) => rest::Connection::open(stream, self.limit).await,
-            Err(why) => Err(why),
+        let (cql, (rest, is_rest_local)) =
+            tokio::try_join!(self.open_cql(route), async { Ok(self.open_rest(route).await) })?;
+        let user = self.login.as_ref().map_or("anonymous", |login| &login.user).to_owned();
+        Ok(Session { cql, rest, is_rest_local, is_rest_matched: false, user })
+    }
+
+    async fn open_cql(&self, route: &Route) -> Result<Connection, Unanswered> {
+        let port = route.cql_port().unwrap_or(self.cql_port);
+        let mut stream = route.connect(port, self.limit).await.map_err(Unanswered::Other)?;
+        let opened = async {
+            if let Some(tls) = &self.tls {
+                stream = tls.handshake(stream, &route.names(self.limit).await, self.limit).await?;
+            }
+            Connection::open(stream, self.login.as_ref(), self.limit).await
         };
-        Ok(Session {
-            cql,
-            rest,
-            user: self.login.as_ref().map_or("anonymous", |login| &login.user).to_owned(),
+        opened.await.map_err(|failure| {
+            let Failure::Broken(why) = failure else { return unanswered(failure) };
+            let cause = Tls::cause_of_close(self.tls.as_ref());
+            match route {
+                // A port-forward accepts a connection even if nothing listens in the pod.
+                Route::Pod { .. } => Unanswered::Other(format!("port {port}: {why} ({cause})")),
+                _ => Unanswered::Refused(format!("port {port} is open, but {why}; {cause}")),
+            }
         })
+    }
+
+    /// Connects to the REST API. Also returns whether it was found at 127.0.0.1, where a node on
+    /// this machine offers it by default.
+    async fn open_rest(&self, route: &Route) -> (Result<rest::Connection, String>, bool) {
+        let open = async |route: &Route| {
+            let stream = route.connect(self.api_port, self.limit).await?;
+            rest::Connection::open(stream, self.limit).await
+        };
+        let rest = open(route).await;
+        if rest.is_err()
+            && route.is_this_machine().await
+            && let Ok(local) = open(&Route::Direct("127.0.0.1".into())).await
+        {
+            return (Ok(local), true);
+        }
+        (rest, false)
+    }
+}
+
+/// Tells a node that does not answer from one that answers with a refusal.
+fn unanswered(failure: Failure) -> Unanswered {
+    match failure {
+        Failure::Unreachable(_) | Failure::Broken(_) => Unanswered::Other(failure.to_string()),
+        other => Unanswered::Refused(other.to_string()),
     }
 }
 
 impl Session {
-    /// Reads the system tables of the node.
+    /// Reads the system tables of the node. Fails unless the node returns all of them.
     pub async fn facts(&mut self) -> Result<Facts, Unanswered> {
-        Facts::read(&self.answers(&QUESTIONS).await?).map_err(Unanswered::Other)
+        let facts = self.partial_facts().await?;
+        facts.unread.values().next().cloned().map(Unanswered::Refused).map_or(Ok(facts), Err)
+    }
+
+    /// Reads the system tables of the node, as far as it returns them.
+    pub(crate) async fn partial_facts(&mut self) -> Result<Facts, Unanswered> {
+        let mut questions = harmless();
+        let mut results = self.send(&questions).await;
+        let (mut first, unread) = self.sort(&questions, &results, FIRST_ROWS)?;
+        let own = first.get(&Table::Local).and_then(|rows| rows.first()?.get("host_id")?.as_str());
+        self.match_rest(own.and_then(|id| id.parse().ok())).await;
+        let avoids_table = version(&first).and_then(|it| Behavior::ClusterStatusCanAbort.of(it));
+        let gossip = if avoids_table == Some(false) { None } else { self.endpoints().await.ok() };
+        first.extend(gossip.is_some().then(|| (Table::Gossip, Vec::new())));
+        if may_read_cluster_status(&first, &unread) {
+            results.extend(self.send(&[CLUSTER_STATUS]).await);
+            questions.push(CLUSTER_STATUS);
+        }
+        let (mut answers, unread) = self.sort(&questions, &results, usize::MAX)?;
+        answers.extend(gossip.map(|all| (Table::Gossip, all.iter().map(Endpoint::row).collect())));
+        Facts::read_partly(&answers, unread).map_err(Unanswered::Refused)
     }
 
     /// Runs these statements and returns their rows by table. If an optional statement reads a
     /// table that the node's release does not have, the result omits that table.
     pub async fn answers(&mut self, questions: &[Question]) -> Result<Answers, Unanswered> {
-        let mut answers = Answers::new();
-        for question in questions {
-            match self.cql.select(question.statement).await {
-                Ok(rows) => drop(answers.insert(question.table, rows)),
-                Err(Failure::Refused { code: ErrorType::Invalid, .. }) if question.optional => {}
-                Err(failure) => return Err(self.unanswered(question.table, &failure)),
-            }
-        }
-        Ok(answers)
+        let results = self.send(questions).await;
+        let (answers, unread) = self.sort(questions, &results, usize::MAX)?;
+        unread.into_values().next().map(Unanswered::Refused).map_or(Ok(answers), Err)
     }
 
-    fn unanswered(&self, table: Table, failure: &Failure) -> Unanswered {
-        match failure {
-            Failure::Refused { code: ErrorType::Unauthorized, .. }
-                if table == Table::Permission =>
-            {
-                Unanswered::Other(format!(
-                    "the role {user} may not write to the keyspace system; a superuser can permit \
-                     it in cqlsh: GRANT MODIFY ON KEYSPACE system TO {role};",
-                    user = self.user,
-                    role = quoted(&self.user)
-                ))
+    async fn send(&mut self, questions: &[Question]) -> Results {
+        let statements: Vec<_> = questions.iter().map(|question| question.statement).collect();
+        self.cql.select_all(&statements).await
+    }
+
+    /// Decodes at most `most` rows of each table, and tells the tables that were returned from those
+    /// that were not. Fails if the node cannot be identified, or if the role lacks a permission.
+    fn sort(
+        &self,
+        questions: &[Question],
+        results: &Results,
+        most: usize,
+    ) -> Result<(Answers, Unread), Unanswered> {
+        // Of these tables, which can be large, only the first row matters.
+        let is_sample = |table| matches!(table, Table::Tablets | Table::History);
+        let rows = results.rows(|number| if is_sample(questions[number].table) { 1 } else { most });
+        let (mut answers, mut unread) = (Answers::new(), Unread::new());
+        for (&Question { table, optional, .. }, rows) in questions.iter().zip(rows) {
+            let failure = match rows {
+                Ok(rows) => {
+                    answers.insert(table, rows);
+                    continue;
+                }
+                Err(failure) => failure,
+            };
+            match (table, failure) {
+                (_, Failure::Refused { code: ErrorType::Invalid, .. }) if optional => {}
+                (
+                    Table::Permission,
+                    Failure::Refused { code: ErrorType::Unauthorized, message },
+                ) => {
+                    return Err(Unanswered::NoWriteRights { user: self.user.clone(), message });
+                }
+                (_, Failure::Refused { code: ErrorType::Unauthorized, .. }) => {
+                    return Err(Unanswered::NoRights(self.user.clone()));
+                }
+                (Table::Versions, Failure::Refused { code: ErrorType::Invalid, message }) => {
+                    let why = format!("it speaks CQL but is no ScyllaDB ({message})");
+                    return Err(Unanswered::Refused(why));
+                }
+                (Table::Versions | Table::Local, failure) => return Err(unanswered(failure)),
+                (_, failure) => {
+                    unread.insert(table, format!("{table} cannot be read: {failure}"));
+                }
             }
-            Failure::Refused { code: ErrorType::Unauthorized, .. } => {
-                Unanswered::NoRights(self.user.clone())
-            }
-            Failure::Refused { code: ErrorType::Invalid, message } if table == Table::Versions => {
-                Unanswered::Other(format!("it speaks CQL but is no ScyllaDB ({message})"))
-            }
-            other => Unanswered::Other(format!("{table:?}: {other}")),
         }
+        Ok((answers, unread))
+    }
+
+    /// Stops using the REST API if it is another node's. That happens if several nodes share an
+    /// address, each with a CQL port of its own.
+    async fn match_rest(&mut self, own: Option<Uuid>) {
+        let Some(rest) = self.rest.as_mut().ok().filter(|_| !self.is_rest_matched) else { return };
+        let answer = rest.get("/storage_service/hostid/local").await;
+        self.is_rest_matched = true;
+        let other = answer.ok().and_then(|id| id.as_str()?.parse::<Uuid>().ok());
+        if other != own && (other.is_some() || self.is_rest_local) {
+            self.rest = Err("another server answers at that port".into());
+        }
+    }
+
+    pub(super) fn rest(&mut self) -> Result<&mut rest::Connection, String> {
+        self.rest.as_mut().map_err(|why| format!("its REST API cannot be reached: {why}"))
+    }
+
+    /// Whether the CQL connection can carry further statements.
+    pub(crate) const fn is_usable(&self) -> bool {
+        self.cql.is_usable()
     }
 
     /// Reads facts from the REST API of the node. Asks for the leader of group 0 only if the node
-    /// has started and is not in recovery mode. Otherwise, this request would make the node log an
-    /// error.
+    /// has started and runs group 0. Otherwise, this request would raise an internal error.
     pub async fn api(&mut self, facts: &Facts) -> Api {
         let Ok(rest) = &mut self.rest else { return Api::default() };
         let mode = match rest.get("/storage_service/operation_mode").await {
-            Ok(Value::String(mode)) => mode,
+            Ok(Value::String(mode)) => kept(&mode),
             Ok(other) => return odd(&format!("operation_mode is {other}")),
             Err(why) => return odd(&why),
         };
         let is_up = mode == "NORMAL" && facts.schema != Progress::Recovery;
-        let leader = if is_up { rest.get("/raft/leader_host").await.ok() } else { None };
+        let runs_group = is_up && !facts.voters.is_empty();
+        let leader = if runs_group { rest.get("/raft/leader_host").await.ok() } else { None };
         let leader =
             leader.and_then(|leader| leader.as_str().and_then(|id| id.parse::<Uuid>().ok()));
-        Api { mode: Some(mode), leader, complaint: None }
+        Api { mode: Some(mode), leader, complaint: None, is_local: self.is_rest_local }
     }
 }
 
 fn odd(why: &str) -> Api {
-    Api { complaint: Some(format!("its REST API gives no usable answer: {why}")), ..Api::default() }
+    let complaint = format!("its REST API gives no usable answer: {}", shortened(why, 200));
+    Api { complaint: Some(complaint), ..Api::default() }
 }

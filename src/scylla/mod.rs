@@ -6,6 +6,8 @@
 
 pub mod ask;
 pub mod cql;
+mod gossip;
+mod json;
 pub mod recovery;
 pub mod rest;
 pub mod route;

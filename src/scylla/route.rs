@@ -6,7 +6,7 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::{Api, ResourceExt as _, api::ListParams};
 use std::{
     fmt, io,
-    net::{IpAddr, SocketAddr},
+    net::{IpAddr, SocketAddr, UdpSocket},
     time::Duration,
 };
 use tokio::{
@@ -27,6 +27,13 @@ pub type Stream = Box<dyn Duplex>;
 pub enum Route {
     /// Directly, to this IP address or host name.
     Direct(String),
+    /// Directly, to a node whose CQL port differs from that of others.
+    Port {
+        /// The IP address or host name.
+        host: String,
+        /// The CQL port.
+        cql_port: u16,
+    },
     /// Through `pods/portforward`. This also reaches a port that listens only on the pod's loopback
     /// address.
     Pod {
@@ -45,7 +52,9 @@ impl Route {
     pub async fn connect(&self, port: u16, limit: Duration) -> Result<Stream, String> {
         let connected = async {
             match self {
-                Self::Direct(host) => direct(host, port).await.map_err(|error| describe(&error)),
+                Self::Direct(host) | Self::Port { host, .. } => {
+                    direct(host, port).await.map_err(|error| describe(&error))
+                }
                 Self::Pod { pods, name, address: None } => forwarded(pods, name, port).await,
                 Self::Pod { pods, name, address: Some(address) } => {
                     // Give the direct connection only a quarter of the time limit. If a network
@@ -80,6 +89,20 @@ impl Route {
         }
     }
 
+    /// Returns the CQL port of the node, if it is not the usual one of its cluster.
+    pub(crate) const fn cql_port(&self) -> Option<u16> {
+        if let Self::Port { cql_port, .. } = self { Some(*cql_port) } else { None }
+    }
+
+    /// Whether the route leads to a network address of this machine, other than a loopback address.
+    pub(super) async fn is_this_machine(&self) -> bool {
+        let (Self::Direct(host) | Self::Port { host, .. }) = self else { return false };
+        let addresses = tokio::net::lookup_host((host.as_str(), 0)).await;
+        // Only an address of this machine can be bound.
+        let is_own = |it: SocketAddr| !it.ip().is_loopback() && UdpSocket::bind(it).is_ok();
+        addresses.is_ok_and(|mut addresses| addresses.any(is_own))
+    }
+
     /// Whether this is the route to a pod that is known to have this address.
     pub(crate) fn leads_to(&self, wanted: IpAddr) -> bool {
         matches!(self, Self::Pod { address: Some(address), .. } if *address == wanted)
@@ -92,7 +115,7 @@ impl Route {
             Self::Pod { pods, name, .. } => {
                 Self::Pod { pods: pods.clone(), name: name.clone(), address: None }
             }
-            Self::Direct(_) => self.clone(),
+            Self::Direct(_) | Self::Port { .. } => self.clone(),
         }
     }
 }
@@ -100,7 +123,7 @@ impl Route {
 impl fmt::Display for Route {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Direct(host) => f.write_str(host),
+            Self::Direct(host) | Self::Port { host, .. } => f.write_str(host),
             Self::Pod { name, .. } => f.write_str(name),
         }
     }

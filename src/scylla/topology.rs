@@ -1,5 +1,5 @@
 //! Asks a ScyllaDB node, through its REST API, to move the topology to Raft. Also reads which
-//! heartbeats the node receives and which topology changes are in progress.
+//! topology changes are in progress.
 
 use super::{
     ask::{Access, Session},
@@ -8,15 +8,15 @@ use super::{
 };
 use crate::{
     act::Failure,
-    observe::{Heartbeat, Heartbeats},
+    readiness::{
+        facts::{Facts, Progress},
+        quorum::is_settled,
+    },
 };
-use serde::Deserialize;
-use serde_json::Value;
+use serde::de::IgnoredAny;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// The number of `HOST_ID` among the application states that nodes spread by gossip.
-const HOST_ID: u8 = 12;
 /// The time limit for the final checks before a node is asked to move the topology to Raft. The
 /// operator has just verified that all members are alive. The limit is short because that result
 /// quickly becomes outdated.
@@ -24,41 +24,37 @@ const CHECK_MAX: Duration = Duration::from_secs(2);
 const UPGRADE: &str = "/storage_service/raft_topology/upgrade";
 /// The lists that must be empty before the move. Each has a text for people that describes its
 /// entries.
-const CHANGES: [(&str, &str); 4] = [
+const CHANGES: [(&str, &str); 3] = [
     ("/storage_service/nodes/joining", "a node joins the cluster"),
     ("/storage_service/nodes/leaving", "a node leaves the cluster"),
     ("/storage_service/nodes/moving", "a node moves its tokens"),
-    ("/storage_service/active_repair/", "a repair runs"),
 ];
-
-#[derive(Deserialize)]
-struct Endpoint {
-    generation: u64,
-    version: u64,
-    application_state: Vec<State>,
-}
-
-#[derive(Deserialize)]
-struct State {
-    application_state: u8,
-    value: String,
-}
+const REPAIRS: (&str, &str) = ("/storage_service/active_repair/", "a repair runs");
 
 impl Session {
-    fn rest(&mut self) -> Result<&mut rest::Connection, String> {
-        self.rest.as_mut().map_err(|why| format!("its REST API cannot be reached: {why}"))
-    }
-
-    /// Returns the last heartbeat that this node has received from each host.
-    pub async fn heartbeats(&mut self) -> Result<Heartbeats, String> {
-        heartbeats(self.rest()?.get("/failure_detector/endpoints/").await?)
-    }
-
     /// Returns descriptions of the topology changes and repairs that are in progress.
     pub async fn under_way(&mut self) -> Result<Vec<String>, String> {
+        let facts = self.facts().await.map_err(|why| why.to_string())?;
+        self.work(&facts).await
+    }
+
+    /// The same for a node with these facts.
+    ///
+    /// With the topology on Raft, a node may know a joining host before its address. The lists of
+    /// the REST API then raise an internal error. So they are read only while gossip decides.
+    pub(crate) async fn work(&mut self, facts: &Facts) -> Result<Vec<String>, String> {
+        let is_on_gossip = match facts.topology {
+            Progress::NotYet | Progress::Absent => facts.in_topology.is_empty(),
+            Progress::Recovery => facts.voters.is_empty(),
+            _ => false,
+        };
+        let changes = |status: &str| !is_settled(status) && !matches!(status, "" | "shutdown");
         let mut found = Vec::new();
-        for (path, words) in CHANGES {
-            if self.rest()?.get(path).await?.as_array().is_none_or(|hosts| !hosts.is_empty()) {
+        if !is_on_gossip && facts.members.iter().any(|member| changes(&member.status)) {
+            found.push("a node joins or leaves the cluster".to_owned());
+        }
+        for (path, words) in CHANGES.into_iter().filter(|_| is_on_gossip).chain([REPAIRS]) {
+            if !self.rest()?.list(path, |_: IgnoredAny| ()).await?.is_empty() {
                 found.push(words.to_owned());
             }
         }
@@ -107,40 +103,5 @@ impl Access {
             ));
         }
         Ok(rest)
-    }
-}
-
-fn heartbeats(answer: Value) -> Result<Heartbeats, String> {
-    let endpoints: Vec<Endpoint> = serde_json::from_value(answer).map_err(|error| {
-        format!("/failure_detector/endpoints/ gives an unexpected answer: {error}")
-    })?;
-    let heard = endpoints.iter().filter_map(|endpoint| {
-        let host =
-            endpoint.application_state.iter().find(|state| state.application_state == HOST_ID)?;
-        Some((
-            host.value.parse().ok()?,
-            Heartbeat { generation: endpoint.generation, version: endpoint.version },
-        ))
-    });
-    Ok(heard.collect())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use serde_json::json;
-
-    #[test]
-    fn heartbeats_are_read_as_the_server_writes_them() {
-        let host = "c2c2396e-ff9f-43e2-ab47-a7070fbe7b9e";
-        let states = json!([{"application_state": 0, "value": "NORMAL,-1", "version": 3}, {"application_state": 12, "value": host, "version": 2}]);
-        let endpoint = json!({"addrs": "127.0.77.3", "generation": 1_797_634_166, "version": 63, "update_time": 1_797_634_181_611_391_531_u64,
-            "is_alive": true, "application_state": states});
-        let heard = heartbeats(json!([endpoint])).unwrap();
-        assert_eq!(
-            heard[&host.parse().unwrap()],
-            Heartbeat { generation: 1_797_634_166, version: 63 }
-        );
-        assert!(heartbeats(json!("starting")).is_err());
     }
 }

@@ -10,6 +10,10 @@ use crate::{
         Approval, Blocker, Plan,
         cluster::{self, Quorum},
     },
+    readiness::{
+        identity::{belongs, main_cluster},
+        quorum::among,
+    },
 };
 use k8s_openapi::{
     apimachinery::pkg::apis::meta::v1::{Condition, Time},
@@ -213,12 +217,24 @@ fn every(observed: &Observation, holds: impl Fn(&ObservedNode) -> bool) -> Condi
 /// Whether a majority of the voters answers and is not in recovery mode. Unknown while no node
 /// reports a group.
 fn quorum(observed: &Observation) -> ConditionStatus {
+    if observed.all_databases().next().is_some() {
+        return database_quorum(observed);
+    }
     let removed = cluster::removed(observed);
     let nodes = observed.nodes.values().filter_map(|view| view.node.known());
     let members = nodes
         .filter(|node| !removed.contains(&node.host) && node.state != Ok(UpgradeState::Recovery));
     Quorum::among(members)
         .map_or(ConditionStatus::Unknown, |quorum| quorum.is_majority(quorum.answering).into())
+}
+
+/// The same for ScyllaDB. A voter that the operator cannot read counts if all nodes see it up.
+fn database_quorum(observed: &Observation) -> ConditionStatus {
+    let all = || observed.all_databases().map(|database| &database.facts);
+    let cluster = main_cluster(all());
+    let nodes: Vec<_> = all().filter(|facts| belongs(facts, &cluster)).collect();
+    let quorum = among(&nodes, |_| false);
+    quorum.map_or(ConditionStatus::Unknown, |quorum| quorum.is_majority().into())
 }
 
 fn degraded(observed: &Observation) -> bool {

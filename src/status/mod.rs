@@ -12,7 +12,7 @@ pub use journal::{journal, write as write_journal};
 
 use crate::{
     crd::{Group0UpgradeStatus, Phase, Run, Stall},
-    manual,
+    manual::{self, is_for_scylla},
     observe::{Observation, ObservedNode, UpgradeState},
     plan::{Action, Blocker, Plan},
 };
@@ -194,7 +194,11 @@ fn synchronize_window_millis(observed: &Observation) -> Option<i64> {
 
 /// The text of the blocker, with a link to the manual.
 fn with_runbook(plan: &Plan, why: &Blocker) -> String {
-    let page = plan.runbook().or_else(|| why.how_to().map(str::to_owned));
+    // The pages about stalls are those of `group0-node`.
+    let of_scylla =
+        plan.report.blockers.iter().filter_map(Blocker::how_to).find(|it| is_for_scylla(it));
+    let page = of_scylla.map(str::to_owned).or_else(|| plan.runbook());
+    let page = page.or_else(|| why.how_to().map(str::to_owned));
     let link = page.map_or_else(String::new, |page| format!("; see {}", manual::link(&page)));
     let text = why.to_string();
     let text = if link.is_empty() { &text } else { text.trim_end_matches('.') };
@@ -206,8 +210,10 @@ fn bounded(text: &str) -> String {
     cut(text, MAX_MESSAGE_CHARS)
 }
 
+/// Returns the first characters of a text. Control codes become escapes, because `kubectl get` shows
+/// the status on a terminal.
 fn cut(text: &str, chars: usize) -> String {
-    text.chars().take(chars).collect()
+    crate::text::printable(text).chars().take(chars).collect()
 }
 
 #[cfg(test)]

@@ -5,7 +5,9 @@
 use super::*;
 use crate::{
     crd::{ClusterRef, Group0UpgradeSpec},
-    observe::{KubernetesNode, NodeView, Object, Part, Pod, PodName, PodState, Set},
+    observe::{
+        DatabaseCluster, KubernetesNode, NodeView, Object, Part, Pod, PodName, PodState, Set,
+    },
     plan::{Action, FailedAction, Halt, Intent, Journal, KnownNode, Progress, plan},
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -49,6 +51,7 @@ fn silent(count: u32) -> Observation {
         owner: Some(crate::observe::Owner { uid: "uid".into(), exists: true }),
     };
     Observation {
+        databases: DatabaseCluster::default(),
         object: Object { uid: "uid".into(), generation: 7, ..Object::default() },
         sets: vec![Part::Known { value: set, age: SignedDuration::ZERO }],
         budgets: Part::Known { value: vec!["db".into()], age: SignedDuration::ZERO },

@@ -12,9 +12,9 @@ use group0_operator::{
         Pacing, Window,
     },
     observe::{
-        Evidence, Group, GroupId, HostId, KubernetesNode, Micros, NodeView, Object, Observation,
-        ObservedNode, Owner, Part, Pod, PodName, PodState, Procedure, Set, UpgradeState,
-        UpgradeStep, Wait, WaitKind,
+        DatabaseCluster, Evidence, Group, GroupId, HostId, KubernetesNode, Micros, NodeView,
+        Object, Observation, ObservedNode, Owner, Part, Pod, PodName, PodState, Procedure, Set,
+        UpgradeState, UpgradeStep, Wait, WaitKind,
     },
     plan::{Action, Halt, Intent, Journal, KnownNode, Progress},
 };
@@ -255,6 +255,7 @@ impl Choices {
         let nodes = nodes.collect();
         let budgets = self.or(vec!["db".into()], &[Vec::new(), vec!["db".into(), "other".into()]]);
         Observation {
+            databases: DatabaseCluster::default(),
             object: Object {
                 uid: "own-uid".into(),
                 generation: 1 + i64::from(self.below(2)),

@@ -7,8 +7,8 @@ use group0_operator::{
     act::Failure,
     crd::{ClusterRef, Dialect, Group0Upgrade, Group0UpgradeSpec, Phase},
     observe::{
-        Database, Heartbeat, HeartbeatPair, Heartbeats, HostId, KubernetesNode, NodeView, Object,
-        Observation, Owner, Part, Pod, PodName, Set,
+        Database, DatabaseCluster, Heartbeat, HeartbeatPair, Heartbeats, HostId, KubernetesNode,
+        NodeView, Object, Observation, Owner, Part, Pod, PodName, Set,
     },
     plan::{Action, Journal, Plan, RecoveryStep, audit::audit, plan},
     readiness::{
@@ -83,7 +83,13 @@ pub fn seen(state: &str, change: impl Fn(&mut Database)) -> Observation {
         nodes.insert(PodName::new(0, "db", ordinal), NodeView { pod: known(pod()), node });
     }
     let object = Object { uid: "own-uid".into(), generation: 1, ..Object::default() };
-    Observation { object, sets: vec![known(new_set("db", 3))], budgets: known(vec![]), nodes }
+    Observation {
+        databases: DatabaseCluster::default(),
+        object,
+        sets: vec![known(new_set("db", 3))],
+        budgets: known(vec![]),
+        nodes,
+    }
 }
 
 fn codes(plan: &Plan) -> Vec<&str> {

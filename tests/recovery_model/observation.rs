@@ -9,9 +9,9 @@ use group0_core::recovery::{Mode, Record};
 use group0_operator::{
     crd::{ClusterRef, Group0UpgradeSpec, GuardOverride, RecoveryMode},
     observe::{
-        Evidence, Group, GroupId, HostId, Incarnation, KubernetesNode, Micros, NodeView, Object,
-        Observation, ObservedNode, Part, Peer, Pod, PodName, PodState, Position, Procedure, Set,
-        UpgradeState, UpgradeStep,
+        DatabaseCluster, Evidence, Group, GroupId, HostId, Incarnation, KubernetesNode, Micros,
+        NodeView, Object, Observation, ObservedNode, Part, Peer, Pod, PodName, PodState, Position,
+        Procedure, Set, UpgradeState, UpgradeStep,
     },
     plan::Journal,
 };
@@ -83,6 +83,7 @@ impl ObservedState {
     /// Converts the observation to the planner's type.
     pub fn observation(&self) -> Observation {
         Observation {
+            databases: DatabaseCluster::default(),
             object: Object { uid: "own-uid".into(), generation: 1, ..Object::default() },
             sets: vec![known(set())],
             budgets: known(vec!["db".into()]),

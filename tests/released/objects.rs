@@ -10,7 +10,7 @@ use crate::release::Release;
 use group0_operator::{
     act::{Event, Failure, Order, Platform, Stored},
     crd::{Group0Upgrade, Group0UpgradeStatus},
-    observe::{NodeView, Object, Observation, Owner, Part, PodName, Set},
+    observe::{DatabaseCluster, NodeView, Object, Observation, Owner, Part, PodName, Set},
     plan::{Action, Intent, Journal, plan_hash},
     reconcile::{Operator, Reconciled},
     status, validate,
@@ -132,6 +132,7 @@ impl Platform for Blind {
         let view =
             |pod| (pod, NodeView { pod: Part::Unknown(unseen()), node: Part::Unknown(unseen()) });
         Observation {
+            databases: DatabaseCluster::default(),
             object: Object {
                 uid: self.object.metadata.uid.clone().unwrap_or_default(),
                 ..Object::default()

@@ -8,8 +8,8 @@ use crate::{
 use group0_operator::{
     crd::{ClusterRef, Group0UpgradeSpec},
     observe::{
-        Group, GroupId, HostId, NodeView, Object, Observation, ObservedNode, Owner, Part, Peer,
-        Pod, PodName, PodState, Procedure, Set, UpgradeState,
+        DatabaseCluster, Group, GroupId, HostId, NodeView, Object, Observation, ObservedNode,
+        Owner, Part, Peer, Pod, PodName, PodState, Procedure, Set, UpgradeState,
     },
 };
 use k8s_openapi::jiff::Timestamp;
@@ -51,6 +51,7 @@ pub fn observation(seen: &Seen) -> Observation {
         ..new_set("db", 3)
     };
     Observation {
+        databases: DatabaseCluster::default(),
         object: Object {
             uid: seen.object.0.to_string(),
             generation: seen.object.1.into(),

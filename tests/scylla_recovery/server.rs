@@ -260,14 +260,10 @@ impl Cluster {
             can_upgrade_topology: true,
             group: node.group(),
             voters,
-            in_topology: BTreeSet::new(),
-            peers: Vec::new(),
             members: members.map(member).collect(),
-            removed: BTreeSet::new(),
-            forces_gossip: false,
-            auth_copies: BTreeMap::new(),
+            ..Facts::default()
         };
-        let api = Api { mode: Some("NORMAL".into()), leader: None, complaint: None };
+        let api = Api { mode: Some("NORMAL".into()), ..Api::default() };
         let details = suggest_recovery(&facts).then(Details::default);
         let under_way = self.removal.iter().map(|_| "a node leaves the cluster".into()).collect();
         Ok(Database { facts, api, heartbeats: None, under_way, rehearsal: None, details })

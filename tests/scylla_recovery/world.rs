@@ -11,7 +11,9 @@ use group0_operator::{
     crd::{
         ClusterRef, ConfirmedDead, Dialect, Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus,
     },
-    observe::{Database, NodeView, Object, Observation, Owner, Part, Pod, PodName, Set},
+    observe::{
+        Database, DatabaseCluster, NodeView, Object, Observation, Owner, Part, Pod, PodName, Set,
+    },
     plan::{Action, DatabaseTask},
     quorum_loss::writes::is_in_recovery_mode,
 };
@@ -472,6 +474,7 @@ impl Platform for World {
             ..new_set("db", replicas)
         };
         Observation {
+            databases: DatabaseCluster::default(),
             object: Object { uid: "own-uid".into(), generation: 1, ..Object::default() },
             nodes: nodes.collect(),
             sets: vec![known(set)],

@@ -2,7 +2,8 @@
 //! Meanwhile, nodes die, start and join, and repairs run. The operator itself is slow at times, or
 //! is killed.
 //!
-//! Each random seed produces one cluster. `GROUP0_SCYLLA_SEEDS` sets the number of seeds. To show
+//! Each random seed produces one cluster, of one family of releases.
+//! `GROUP0_SCYLLA_SEEDS` sets the number of seeds. To show
 //! that the operator's safety checks are really exercised, each run counts the moments at which the
 //! operator would have done harm without them.
 
@@ -21,7 +22,7 @@ use group0_operator::{
     crd::Phase,
     reconcile::{Operator, Reconciled},
 };
-use server::{Millis, Topology};
+use server::{Family, Millis, Topology};
 use std::{
     collections::BTreeMap,
     pin::pin,
@@ -32,6 +33,18 @@ use world::{Happening, Missing, QUIET, Trap, World};
 /// The upgrade must complete within this time after [`QUIET`], when the last event happens to the
 /// cluster.
 const PATIENCE: Millis = 400_000;
+
+/// The family of each seed, in turn. Those that can move come twice.
+const FAMILIES: [Family; 8] = [
+    Family::V2026_1,
+    Family::V6,
+    Family::V2025,
+    Family::V2026_2,
+    Family::V2026_1,
+    Family::V6,
+    Family::V2025,
+    Family::V5_4,
+];
 
 /// The outcome of one random seed.
 struct Run {
@@ -49,7 +62,7 @@ fn of_dice(dice: &mut Dice, range: std::ops::Range<u64>) -> Millis {
 fn happenings(world: &mut World) {
     let dice = &mut world.dice;
     let approved = of_dice(dice, 10_000..120_000);
-    let mut plan = vec![(approved, Happening::Approve), (QUIET, Happening::LowerCopies)];
+    let mut plan = vec![(approved, Happening::Approve), (QUIET, Happening::Mend)];
     let nodes = world.cluster.hosts.len();
     for _ in 0..dice.within(0..5) {
         let at = approved + of_dice(dice, 0..40_000) - 25_000;
@@ -89,9 +102,8 @@ fn run(seed: u64, missing: Option<Missing>) -> Run {
     let mut dice = Dice::of(seed, 1);
     let nodes = dice.pick(&[1, 2, 3, 3, 3, 4, 5]);
     let elsewhere = if dice.chance(500_000) { 1 + dice.index(2) } else { 0 };
-    let all = nodes + elsewhere;
-    let copies = if dice.chance(150_000) { all + 1 } else { 1 + dice.index(all) };
-    let mut world = World::new(nodes, elsewhere, copies, dice, missing);
+    let family = FAMILIES[usize::try_from(seed).unwrap() % FAMILIES.len()];
+    let mut world = World::new(nodes, elsewhere, family, dice, missing);
     happenings(&mut world);
     let mut operator = Operator::default();
     loop {
@@ -119,6 +131,12 @@ fn run(seed: u64, missing: Option<Missing>) -> Run {
                 world.pass(Millis::try_from(wait.as_millis()).unwrap().clamp(20, 1_000));
             }
             Poll::Ready(_) => world.pass(500),
+        }
+        if family == Family::V5_4 && world.now > QUIET + 60_000 {
+            let message = &world.object.status.as_ref().unwrap().message;
+            let is_told = message.contains("Upgrade to 6.0");
+            world.harm.extend((!is_told).then(|| format!("the status says: {message}")));
+            return Run { armed: world.armed, harm: world.harm, requests: world.requests };
         }
         if world.now > QUIET + PATIENCE {
             let status = world.object.status.as_ref();
@@ -157,7 +175,7 @@ fn clusters_move_once_without_harm() {
     }
     println!("{} clusters, {requests} requests; traps armed: {armed:?}", seeds());
     let least = u32::try_from(seeds() / 20).unwrap();
-    assert!(armed.len() == 7 && armed.values().all(|count| *count >= least), "{armed:?}");
+    assert!(armed.len() == 10 && armed.values().all(|count| *count >= least), "{armed:?}");
 }
 
 #[test]
@@ -167,6 +185,10 @@ fn without_any_one_guard_harm_is_done_within_100_seeds() {
         Missing::Status,
         Missing::LastCheck,
         Missing::AuthCopies,
+        Missing::DistributedCopies,
+        Missing::Ghost,
+        Missing::Remote,
+        Missing::SafeReading,
         Missing::Work,
         Missing::Roll,
         Missing::Approval,

@@ -1,10 +1,11 @@
-//! Simulates the parts of a ScyllaDB 6.0 cluster that matter when its topology moves to Raft. The
-//! times between events were measured on a real cluster of release 6.0.4.
+//! Simulates the parts of a ScyllaDB cluster that matter when its topology moves to Raft, in each
+//! family of releases. The times between events were measured on a real cluster of release 6.0.4.
 
 use group0_operator::{
     observe::{Database, Heartbeat, Heartbeats, HostId},
     readiness::{
-        facts::{Answers, Facts, Row, Table},
+        facts::{Answers, Facts, Row, Table, Unread},
+        may_read_cluster_status,
         verdict::Api,
     },
 };
@@ -28,6 +29,39 @@ const DEATH_NOTICED: Millis = 21_500;
 const GOSSIP_LAG: Millis = 1_000;
 /// The time from the request until the topology is on Raft on every node, if all nodes are up.
 const UPGRADE_TAKES: Millis = 300;
+
+/// The time from the end of that move until the state of view building is on Raft, too.
+const VIEWS_TAKE: Millis = 2_000;
+/// A member of group 0 that the ring has lost.
+const GHOST: Uuid = Uuid::from_u128(0xDEAD);
+/// A new node that gossips, but never joins.
+const STRANGER: Uuid = Uuid::from_u128(0xBEEF);
+
+/// Releases that behave alike. The order is that of their age.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Family {
+    /// The topology cannot move.
+    V5_4,
+    V6,
+    /// From here on, `system.cluster_status` can abort a node.
+    V2025,
+    /// The state of view building must move, too, and does so only after the topology.
+    V2026_1,
+    /// The topology is always on Raft.
+    V2026_2,
+}
+
+impl Family {
+    const fn version(self) -> &'static str {
+        match self {
+            Self::V5_4 => "5.4.9",
+            Self::V6 => "6.0.4",
+            Self::V2025 => "2025.1.14",
+            Self::V2026_1 => "2026.1.11",
+            Self::V2026_2 => "2026.2.5",
+        }
+    }
+}
 
 /// One node of the cluster.
 #[derive(Clone, Debug)]
@@ -79,6 +113,16 @@ pub struct Cluster {
     pub topology: Topology,
     /// The replication factor of `system_auth`.
     pub auth_copies: usize,
+    /// The replication factor of `system_distributed`.
+    pub distributed_copies: usize,
+    /// Its release.
+    pub family: Family,
+    /// Whether group 0 has a member that is no node of the cluster.
+    pub has_ghost: bool,
+    /// Whether the nodes without a pod have `force_gossip_topology_changes` set.
+    pub forces_gossip_elsewhere: bool,
+    /// Whether a new node gossips without joining.
+    pub has_stranger: bool,
     /// The time at which a repair began. `None` if none runs.
     pub repair_since: Option<Millis>,
 }
@@ -109,13 +153,19 @@ impl Host {
 }
 
 impl Cluster {
-    /// Completes the move of the topology to Raft if two conditions are met. All nodes must have
-    /// been up for [`UPGRADE_TAKES`], and the number of nodes must be at least the replication
-    /// factor of `system_auth`.
+    /// Whether the move reads more replicas of `system_distributed` than can exist.
+    pub fn lacks_distributed_nodes(&self) -> bool {
+        self.hosts.len() > 2 && self.distributed_copies > self.hosts.len()
+    }
+
+    /// Completes the move of the topology to Raft once all nodes have been up for [`UPGRADE_TAKES`].
+    /// The move waits for every member of group 0, and for every replica of two keyspaces.
     pub fn pass(&mut self, now: Millis) {
         let Topology::Building(since) = self.topology else { return };
         let members = self.hosts.iter().filter(|host| host.joined.is_some());
         let is_able = members.clone().count() >= self.auth_copies
+            && !self.lacks_distributed_nodes()
+            && !self.has_ghost
             && members.clone().all(|host| host.is_normal(now));
         self.topology = match (is_able, since) {
             (false, _) => Topology::Building(None),
@@ -183,21 +233,38 @@ impl Cluster {
 
     /// Returns the facts that the given node reports about the cluster. Heartbeats and repairs
     /// change quickly, so the caller adds them later, when the answer arrives at the operator.
-    pub fn answer(&self, of: usize, now: Millis) -> Result<Database, String> {
+    ///
+    /// The REST API of a node without a pod is out of reach. `is_rash` reads `system.cluster_status`
+    /// whatever the client's rule says. The outer error is the harm that the reading has done.
+    pub fn answer(
+        &self,
+        of: usize,
+        now: Millis,
+        is_rash: bool,
+    ) -> Result<Result<Database, String>, &'static str> {
         let host = &self.hosts[of];
         if !host.is_normal(now) {
-            return Err("port 9042: connection refused".into());
+            return Ok(Err("port 9042: connection refused".into()));
         }
-        let facts = Facts::read(&self.rows(of, now))?;
-        let api = Api { mode: host.mode(now).map(Into::into), leader: None, complaint: None };
-        Ok(Database {
-            facts,
-            api,
-            heartbeats: None,
-            under_way: self.under_way(now),
-            rehearsal: None,
-            details: None,
-        })
+        let mut answers = self.rows(of, now);
+        let mut gossip = answers.remove(&Table::Gossip).unwrap();
+        let is_on_raft = matches!(self.topology, Topology::Done(_));
+        if self.family >= Family::V2025 && host.has_pod {
+            let stranger = json!({"peer": "127.0.77.99", "host_id": STRANGER, "status": "UNKNOWN", "up": true});
+            gossip.extend(self.has_stranger.then(|| row(stranger)));
+            answers.insert(Table::Gossip, gossip.clone());
+        }
+        if is_rash || may_read_cluster_status(&answers, &Unread::new()) {
+            if self.family >= Family::V2025 && is_on_raft && self.has_stranger {
+                return Err("reading system.cluster_status has aborted a node");
+            }
+            answers.insert(Table::ClusterStatus, gossip);
+        }
+        let facts = Facts::read(&answers).unwrap();
+        let mode = host.mode(now).filter(|_| host.has_pod);
+        let api = Api { mode: mode.map(Into::into), ..Api::default() };
+        let under_way = Vec::new();
+        Ok(Ok(Database { facts, api, heartbeats: None, under_way, rehearsal: None, details: None }))
     }
 
     fn rows(&self, of: usize, now: Millis) -> Answers {
@@ -214,8 +281,13 @@ impl Cluster {
             json!({"key": "raft_group0_id", "value": Uuid::from_u128(7)}),
             json!({"key": "enabled_features", "value": "SUPPORTS_CONSISTENT_TOPOLOGY_CHANGES"}),
         ];
-        if state == Some("done") {
+        own.push(json!({"key": "group0_schema_version", "value": Uuid::from_u128(9)}));
+        if let Topology::Done(at) = self.topology {
             own.push(json!({"key": "auth_version", "value": "2"}));
+            own.push(json!({"key": "service_level_version", "value": "2"}));
+            if self.family >= Family::V2025 && now >= at + VIEWS_TAKE {
+                own.push(json!({"key": "view_builder_version", "value": "20"}));
+            }
         }
         let peers = others().filter(|other| self.hosts[*other].joined.is_some()).map(|other| {
             json!({"peer": address(other), "rpc_address": address(other),
@@ -225,17 +297,22 @@ impl Cluster {
             json!({"peer": address(other), "host_id": self.hosts[other].id,
                 "status": self.status(of, other, now), "up": self.is_seen_up(of, other, now)})
         });
-        let voters = self.hosts.iter().map(
-            |host| json!({"group_id": Uuid::from_u128(7), "server_id": host.id, "can_vote": true}),
+        let servers = self.hosts.iter().map(|host| host.id).chain(self.has_ghost.then_some(GHOST));
+        let voters = servers.map(
+            |id| json!({"group_id": Uuid::from_u128(7), "server_id": id, "can_vote": id != GHOST}),
         );
-        let in_topology = self.hosts.iter().filter(|host| state.is_some() && !host.is_left_out);
-        let class = "org.apache.cassandra.locator.SimpleStrategy";
-        let copies = json!({"class": class, "replication_factor": self.auth_copies.to_string()});
+        let in_topology = self.hosts.iter().filter(|it| state == Some("done") && !it.is_left_out);
+        let copies = |keyspace: &str, copies: usize| {
+            let class = "org.apache.cassandra.locator.SimpleStrategy";
+            let replication = json!({"class": class, "replication_factor": copies.to_string()});
+            json!({"keyspace_name": keyspace, "replication": replication})
+        };
+        let forces = (self.forces_gossip_elsewhere && !host.has_pod).to_string();
         [
-            (Table::Versions, vec![json!({"version": "6.0.4"})]),
+            (Table::Versions, vec![json!({"version": self.family.version()})]),
             (
                 Table::Local,
-                vec![json!({"cluster_name": "c", "host_id": host.id,
+                vec![json!({"cluster_name": "c", "host_id": host.id, "broadcast_address": address(of),
                 "data_center": "dc1", "schema_version": Uuid::from_u128(9)})],
             ),
             (Table::Peers, peers.collect()),
@@ -251,8 +328,15 @@ impl Cluster {
                     .collect(),
             ),
             (Table::RaftState, voters.collect()),
-            (Table::ClusterStatus, statuses.collect()),
-            (Table::AuthKeyspace, vec![json!({"replication": copies})]),
+            (Table::Gossip, statuses.collect()),
+            (Table::Config, vec![json!({"name": "force_gossip_topology_changes", "value": forces})]),
+            (
+                Table::AuthKeyspace,
+                vec![
+                    copies("system_auth", self.auth_copies),
+                    copies("system_distributed", self.distributed_copies),
+                ],
+            ),
         ]
         .into_iter()
         .map(|(table, rows)| (table, rows.into_iter().map(row).collect()))
@@ -264,6 +348,9 @@ impl Cluster {
     pub fn request(&mut self, to: usize, now: Millis) -> Result<(), &'static str> {
         if !self.hosts[to].is_normal(now) {
             return Err("the request has crashed a node that was starting");
+        }
+        if self.family == Family::V5_4 {
+            return Err("this release cannot move its topology");
         }
         if self.topology != Topology::NotUpgraded {
             return Ok(());

@@ -4,14 +4,14 @@
 use crate::{
     dice::Dice,
     observed::{new_pod, new_set},
-    server::{Cluster, Host, Millis, Process, Topology},
+    server::{Cluster, Family, Host, Millis, Process, Topology},
 };
 use group0_operator::{
     act::{Event, Failure, Order, Stored},
     crd::{ClusterRef, Dialect, Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus, Phase},
     observe::{
-        Database, Heartbeat, HeartbeatLog, NodeView, Object, Observation, Owner,
-        POLL_DATABASE_EVERY, Part, PodName, Set,
+        Database, DatabaseCluster, Heartbeat, HeartbeatLog, HostId, NodeView, Object, Observation,
+        Owner, POLL_DATABASE_EVERY, Part, PodName, RemoteNode, Set,
     },
     plan::Action,
 };
@@ -34,6 +34,12 @@ const TOO_LATE: Millis = PROOF_MAX + 4_000;
 /// the next pod.
 const ROLL_PAUSE: Millis = 12_000;
 
+/// The pause between two polls of a node without a pod.
+const REMOTE_PAUSE: Millis = 5_000;
+/// The time until a poll of a dead node without a pod fails. Its network drops the packets, so the
+/// former connection and a new one each run into their time limit.
+const REMOTE_TIMEOUTS: Millis = 20_000;
+
 /// One of the operator's safety checks. A test switches it off to prove that it is needed. To
 /// switch it off, the test usually feeds the operator false data that always passes the check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,6 +52,14 @@ pub enum Missing {
     LastCheck,
     /// The replication of `system_auth` is hidden from the operator.
     AuthCopies,
+    /// The replication of `system_distributed` is hidden from the operator.
+    DistributedCopies,
+    /// Group 0 seems to have no member without a vote.
+    Ghost,
+    /// The settings of the nodes without a pod are hidden from the operator.
+    Remote,
+    /// `system.cluster_status` is read in every state.
+    SafeReading,
     /// No topology change or repair seems to be in progress.
     Work,
     /// Every pod seems to have been created from the current template.
@@ -68,6 +82,12 @@ pub enum Trap {
     JustJoined,
     /// `system_auth` has more copies than there are nodes.
     AuthCopies,
+    /// `system_distributed` has more copies than there are nodes.
+    DistributedCopies,
+    /// Group 0 has a member that is no node of the cluster.
+    Ghost,
+    /// A node without a pod would not start again after the move.
+    GossipForced,
     /// A repair runs.
     Repair,
     /// Pods are restarted one after the other.
@@ -91,8 +111,8 @@ pub enum Happening {
     Roll,
     /// A person approves the run.
     Approve,
-    /// A person lowers the replication factor of `system_auth`.
-    LowerCopies,
+    /// A person corrects the replication factors and the settings, and removes the ghost.
+    Mend,
 }
 
 /// The operator's view of one node, and the time of its next query to that node.
@@ -153,22 +173,29 @@ impl World {
     pub fn new(
         nodes: usize,
         elsewhere: usize,
-        auth_copies: usize,
-        dice: Dice,
+        family: Family,
+        mut dice: Dice,
         missing: Option<Missing>,
     ) -> Self {
         let reference =
             ClusterRef { dialect: Dialect::ScyllaDb, ..ClusterRef::new(vec!["db".into()]) };
         let mut object = Group0Upgrade::new("db", Group0UpgradeSpec::new_for(reference));
         object.metadata.uid = Some("own-uid".into());
+        let all = nodes + elsewhere;
+        let has_moved = family == Family::V2026_2;
         Self {
             now: 0,
             cluster: Cluster {
                 hosts: (0..nodes + elsewhere)
                     .map(|number| Host { has_pod: number < nodes, ..Host::member(number) })
                     .collect(),
-                topology: Topology::NotUpgraded,
-                auth_copies,
+                topology: if has_moved { Topology::Done(-900_000) } else { Topology::NotUpgraded },
+                auth_copies: if dice.chance(150_000) { all + 1 } else { 1 + dice.index(all) },
+                distributed_copies: if dice.chance(150_000) { all + 2 } else { 3 },
+                family,
+                has_ghost: dice.chance(100_000) && !has_moved,
+                forces_gossip_elsewhere: dice.chance(200_000) && elsewhere > 0 && !has_moved,
+                has_stranger: false,
                 repair_since: None,
             },
             dice,
@@ -219,6 +246,9 @@ impl World {
             }
             self.roll();
             self.cluster.pass(now);
+            // Soon after each move, a new node tries to join, and gives up.
+            self.cluster.has_stranger = matches!(self.cluster.topology, Topology::Done(at)
+                if (5_000..15_000).contains(&(now - at.max(0))));
             self.follow();
         }
     }
@@ -254,7 +284,12 @@ impl World {
                 self.object.spec.approved_run_id = run;
                 self.version += 1;
             }
-            Happening::LowerCopies => self.cluster.auth_copies = 1,
+            Happening::Mend => {
+                (self.cluster.auth_copies, self.cluster.distributed_copies) = (1, 3);
+                self.cluster.forces_gossip_elsewhere = false;
+                // During the move, ScyllaDB refuses the removal.
+                self.cluster.has_ghost &= self.cluster.topology != Topology::NotUpgraded;
+            }
         }
     }
 
@@ -294,13 +329,19 @@ impl World {
     /// answer.
     fn follow(&mut self) {
         self.followers.resize_with(self.cluster.hosts.len(), Follower::default);
-        let pause = Millis::try_from(POLL_DATABASE_EVERY.as_millis()).unwrap();
+        let is_rash = self.has(Missing::SafeReading);
         for (of, follower) in self.followers.iter_mut().enumerate() {
+            let has_pod = self.cluster.hosts[of].has_pod;
+            let pause = Millis::try_from(POLL_DATABASE_EVERY.as_millis()).unwrap();
+            let pause = if has_pod { pause } else { REMOTE_PAUSE };
             if let Some((arrives, said)) = follower.asking.take_if(|(at, _)| *at <= self.now) {
                 let is_up = self.cluster.hosts[of].mode(self.now) == Some("NORMAL");
                 let said = said.and_then(|database| {
                     if !is_up {
                         return Err("connection closed".to_owned());
+                    }
+                    if !has_pod {
+                        return Ok(database);
                     }
                     let at = Duration::from_millis(u64::try_from(arrives).unwrap_or_default());
                     let heartbeats = follower.heard.add(at, self.cluster.heartbeats(of, self.now));
@@ -313,7 +354,12 @@ impl World {
             } else if follower.asking.is_none() && self.now >= follower.ask_at {
                 let slow = if self.dice.chance(20_000) { 4_000 } else { 40 };
                 let takes = Millis::try_from(self.dice.within(10..slow)).unwrap();
-                follower.asking = Some((self.now + takes, self.cluster.answer(of, self.now)));
+                let said = self.cluster.answer(of, self.now, is_rash).unwrap_or_else(|harm| {
+                    self.harm.push(harm.into());
+                    Err("connection closed".into())
+                });
+                let takes = if said.is_err() && !has_pod { REMOTE_TIMEOUTS } else { takes };
+                follower.asking = Some((self.now + takes, said));
             }
         }
     }
@@ -349,6 +395,13 @@ impl World {
         if self.has(Missing::AuthCopies) {
             database.facts.auth_copies.clear();
         }
+        if self.has(Missing::DistributedCopies) {
+            database.facts.distributed_copies.clear();
+        }
+        if self.has(Missing::Ghost) {
+            database.facts.non_voters.clear();
+        }
+        database.facts.forces_gossip &= !self.has(Missing::Remote);
         if self.has(Missing::Work) {
             database.under_way.clear();
         }
@@ -370,6 +423,9 @@ impl World {
             (Trap::UnnoticedDeath, dead.into_iter().any(|at| self.now - at < 20_000)),
             (Trap::JustJoined, hosts.iter().any(is_young)),
             (Trap::AuthCopies, self.cluster.auth_copies > hosts.len()),
+            (Trap::DistributedCopies, self.cluster.lacks_distributed_nodes()),
+            (Trap::Ghost, self.cluster.has_ghost),
+            (Trap::GossipForced, self.cluster.forces_gossip_elsewhere),
             (Trap::Repair, self.cluster.repair_since.is_some()),
             (Trap::Roll, self.is_rolling()),
         ]
@@ -408,6 +464,9 @@ impl World {
                     self.cluster.auth_copies > self.cluster.hosts.len(),
                     "system_auth has more copies than nodes",
                 ),
+                (self.cluster.lacks_distributed_nodes(), "system_distributed has too many copies"),
+                (self.cluster.has_ghost, "group 0 has a ghost"),
+                (self.cluster.forces_gossip_elsewhere, "a node without a pod forces gossip"),
             ];
             harm.extend(checks.into_iter().filter(|(is, _)| *is).map(|(_, why)| why));
         }
@@ -479,7 +538,13 @@ impl group0_operator::act::Platform for World {
             (name, NodeView { pod: pod(of), node: self.view(of) })
         });
         let set = Set { owner: self.owner.clone(), ..new_set("db", 3) };
+        let hosts = self.cluster.hosts.iter().enumerate();
+        let remote = hosts.filter(|(_, host)| !host.has_pod).map(|(of, host)| {
+            let address = format!("127.0.77.{}", of + 1);
+            (HostId(host.id), RemoteNode { address, node: self.view(of), refuses: false })
+        });
         Observation {
+            databases: DatabaseCluster { remote: remote.collect(), ..DatabaseCluster::default() },
             object: Object { uid: "own-uid".into(), generation: 1, ..Object::default() },
             sets: vec![known(set)],
             budgets: Part::Known { value: vec![], age: SignedDuration::ZERO },

@@ -14,7 +14,7 @@ use group0_core::{
 use group0_operator::{
     act::{Event, Failure, Order, Platform, Stored},
     crd::Group0UpgradeStatus,
-    observe::{NodeView, Object, Observation, ObservedNode, Part, PodName},
+    observe::{DatabaseCluster, NodeView, Object, Observation, ObservedNode, Part, PodName},
     plan::Action,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -231,7 +231,13 @@ impl Platform for SimPlatform {
                     let node = mailbox.node(mailbox.pid(&name)?);
                     Some((name, NodeView { pod, node }))
                 });
-                Observation { object, sets, budgets, nodes: nodes.collect() }
+                Observation {
+                    databases: DatabaseCluster::default(),
+                    object,
+                    sets,
+                    budgets,
+                    nodes: nodes.collect(),
+                }
             }
             Err(why) => nothing(&mailbox, &why),
         }
@@ -307,6 +313,7 @@ fn nothing(mailbox: &Mailbox, why: &str) -> Observation {
         (name.clone(), NodeView { pod: Part::Unknown(why.to_owned()), node: mailbox.node(pid) })
     };
     Observation {
+        databases: DatabaseCluster::default(),
         object: Object::default(),
         sets: Vec::new(),
         budgets: Part::Unknown(why.to_owned()),

@@ -3,6 +3,10 @@
 - apiGroups: [""]
   resources: [pods/portforward]
   verbs: [get, create]
+# To read the certificate authority of the nodes (clusterRef.scylla.caConfigMapRef).
+- apiGroups: [""]
+  resources: [configmaps]
+  verbs: [get]
 # To see whether scylla-operator may replace nodes during the upgrade.
 - apiGroups: [scylla.scylladb.com]
   resources: [scyllaclusters, scylladbdatacenters]

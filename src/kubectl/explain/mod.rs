@@ -3,10 +3,13 @@
 
 mod markdown;
 mod pages;
+mod scylla;
 
 use super::{NAME, change, screen::Look};
 use crate::{
+    crd::Dialect,
     journal::{StallClass, Step},
+    manual::{SCYLLA_FINDINGS, is_for_scylla},
     plan::{
         Blocker, Ends,
         guard::{DONOR_BEHIND, Guard, overridable},
@@ -17,7 +20,8 @@ use pages::{PAGES, page};
 use std::{collections::BTreeSet, fmt::Write as _};
 
 /// The kinds of topics, in the order in which they are listed.
-const KINDS: [&str; 5] = ["Reasons", "Guards", "Stalls", "Steps of a recovery", "Pages"];
+const KINDS: [&str; 6] =
+    ["Reasons", "Guards", "Stalls", "Steps of a recovery", "Findings on ScyllaDB", "Pages"];
 
 /// Returns all topics, by kind.
 fn by_kind() -> [(&'static str, Vec<String>); KINDS.len()] {
@@ -26,8 +30,10 @@ fn by_kind() -> [(&'static str, Vec<String>); KINDS.len()] {
     let stalls = StallClass::ALL.iter().map(ToString::to_string).collect();
     let steps = Step::ALL.iter().map(|step| step.name()).collect();
     let pages = PAGES.iter().map(|(name, _)| (*name).to_owned()).collect();
-    let [reason, guard, stall, step, page] = KINDS;
-    [(reason, reasons), (guard, guards), (stall, stalls), (step, steps), (page, pages)]
+    let codes: BTreeSet<_> = scylla::codes().map(|(code, ..)| code.to_owned()).collect();
+    let [reason, guard, stall, step, code, page] = KINDS;
+    let codes = (code, codes.into_iter().collect());
+    [(reason, reasons), (guard, guards), (stall, stalls), (step, steps), codes, (page, pages)]
 }
 
 /// Returns every topic once.
@@ -46,6 +52,33 @@ pub fn list(look: Look) -> String {
 
 /// Explains a topic. An error says that there is none of this name, and which one may be meant.
 pub fn explain(topic: &str, look: Look) -> Result<String, String> {
+    explain_for(topic, None, look)
+}
+
+/// Returns the products that have a topic of this name: whether ScyllaDB has, and `group0-node`.
+fn products(name: &str) -> (bool, bool) {
+    let is_own = scylla::is_own_reason(name);
+    let is_shared = by_kind().iter().take(4).any(|(_, names)| names.iter().any(|it| it == name));
+    (is_own || scylla::codes().any(|(code, ..)| code == name), is_shared && !is_own)
+}
+
+/// Returns the command that explains a topic for a cluster of this dialect.
+pub(super) fn command(topic: &str, dialect: Dialect) -> String {
+    let option = match (dialect, products(topic)) {
+        (Dialect::Group0, (true, _)) => " --dialect group0",
+        (Dialect::ScyllaDb, (_, true)) => " --dialect scylladb",
+        _ => "",
+    };
+    format!("{NAME} explain {}{option}", crate::text::shell_word(topic))
+}
+
+/// Explains a topic for the clusters of one dialect. Without a dialect, a topic that both have
+/// leads to no runbook, because the wrong one would do harm.
+pub(super) fn explain_for(
+    topic: &str,
+    dialect: Option<Dialect>,
+    look: Look,
+) -> Result<String, String> {
     let Some(name) = topics().into_iter().find(|name| name.eq_ignore_ascii_case(topic)) else {
         return Err(format!(
             "the manual has no topic {topic}.{} To list all topics, run: {NAME} explain",
@@ -53,17 +86,54 @@ pub fn explain(topic: &str, look: Look) -> Result<String, String> {
         ));
     };
     if let Some(text) = page(&name) {
-        return Ok(markdown::rendered(text, look) + &more(&name, text));
+        if dialect == Some(Dialect::ScyllaDb) && is_node_runbook(&name) {
+            return Err(format!(
+                "{name} is a runbook for group0-node. For ScyllaDB, run: {NAME} explain {SCYLLA_FINDINGS}"
+            ));
+        }
+        return Ok(shown(&name, text, look));
     }
     let mut text = format!("# {name}\n");
-    text += &reason(&name).unwrap_or_default();
-    text += &guard(&name).unwrap_or_default();
-    let about = page_about(&name);
-    let mut shown = markdown::rendered(&text, look);
-    if let Some((path, page)) = about {
-        shown = shown + "\n" + &markdown::rendered(page, look) + &more(path, page);
-    }
-    Ok(shown)
+    let about = match (dialect, products(&name)) {
+        (None, (true, true)) => {
+            let [scylla, node] = [Dialect::ScyllaDb, Dialect::Group0].map(|it| command(&name, it));
+            let _ = write!(
+                text,
+                "\nWhat to do depends on the software of the nodes. The steps for one would harm the \
+                 other.\n\n```\n{scylla}    # ScyllaDB\n{node}      # group0-node\n```\n"
+            );
+            None
+        }
+        (Some(Dialect::ScyllaDb), _) | (_, (true, false)) => {
+            let meaning = scylla::meaning(&name);
+            text += &if meaning.is_empty() { reason(&name).unwrap_or_default() } else { meaning };
+            let path = scylla::page_about(&name);
+            page(path).map(|page| (path, page))
+        }
+        _ => {
+            text += &reason(&name).unwrap_or_default();
+            text += &guard(&name).unwrap_or_default();
+            page_about(&name)
+        }
+    };
+    let about = about.map(|(path, page)| "\n".to_owned() + &shown(path, page, look));
+    Ok(markdown::rendered(&text, look) + &about.unwrap_or_default())
+}
+
+/// Whether a page has steps that only `group0-node` takes.
+fn is_node_runbook(path: &str) -> bool {
+    let folders = ["troubleshooting/", "how-to/re", "how-to/declare", "how-to/use-schema"];
+    folders.iter().any(|start| path.starts_with(start)) && !is_for_scylla(path)
+}
+
+/// Returns a page, with the product of a runbook before it and further pages after it.
+fn shown(path: &str, text: &str, look: Look) -> String {
+    let product = if is_node_runbook(path) {
+        format!("This page is for group0-node. For ScyllaDB: {NAME} explain scylladb\n\n")
+    } else {
+        String::new()
+    };
+    product + &markdown::rendered(text, look) + &more(path, text)
 }
 
 /// Describes a reason for which an upgrade waits.
@@ -102,7 +172,7 @@ fn page_about(name: &str) -> Option<(&'static str, &'static str)> {
     let linked = linked.and_then(|(.., meaning)| pages::links("reference/reasons", meaning).next());
     let code = format!("`{name}`");
     let mentions = |(path, text): &&(&str, &str)| {
-        !path.starts_with("reference/") && text.contains(code.as_str())
+        !path.starts_with("reference/") && !is_for_scylla(path) && text.contains(code.as_str())
     };
     let by_link = || PAGES.iter().find(|(path, _)| Some(*path) == linked);
     let overrides = || {
@@ -115,7 +185,8 @@ fn page_about(name: &str) -> Option<(&'static str, &'static str)> {
 
 /// Lists the pages to which this page leads.
 fn more(path: &str, text: &str) -> String {
-    let linked: BTreeSet<_> = pages::links(path, text).filter(|other| *other != path).collect();
+    let fits = |other: &&str| *other != path && !(is_for_scylla(path) && is_node_runbook(other));
+    let linked: BTreeSet<_> = pages::links(path, text).filter(fits).collect();
     let linked: Vec<_> = linked.into_iter().collect();
     if linked.is_empty() {
         return String::new();
@@ -147,6 +218,22 @@ mod tests {
         assert!(text.contains("kubectl group0 override ClockOff"), "{text}");
         let text = explain("FlagNotTaken", LOOK).unwrap();
         assert!(text.contains("A node runs without its flag (WrongConfig)"), "{text}");
+    }
+
+    #[test]
+    fn a_user_of_scylladb_is_led_to_no_runbook_of_the_node() {
+        let leads_astray = |text: &str| {
+            let named = |(path, _): &(&str, &str)| is_node_runbook(path) && text.contains(path);
+            text.contains("This page is for group0-node") || PAGES.iter().any(named)
+        };
+        for topic in topics().into_iter().filter(|topic| page(topic).is_none()) {
+            let text = explain_for(&topic, Some(Dialect::ScyllaDb), LOOK).unwrap();
+            assert!(!leads_astray(&text), "{topic}: {text}");
+            let text = explain(&topic, LOOK).unwrap();
+            assert!(!products(&topic).0 || !leads_astray(&text), "{topic}: {text}");
+        }
+        assert!(leads_astray(&explain_for("QuorumLost", Some(Dialect::Group0), LOOK).unwrap()));
+        assert!(explain_for("how-to/recover-by-hand", Some(Dialect::ScyllaDb), LOOK).is_err());
     }
 
     #[test]

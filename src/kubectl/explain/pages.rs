@@ -12,7 +12,9 @@ macro_rules! pages {
 
 pages! {
     "concepts",
+    "recover-scylladb-by-hand",
     "scylladb",
+    "scylladb-connect",
     "how-to/approve",
     "how-to/cancel",
     "how-to/certificates",
@@ -32,6 +34,7 @@ pages! {
     "reference/guards",
     "reference/operator",
     "reference/reasons",
+    "reference/scylladb-releases",
     "troubleshooting/README",
     "troubleshooting/agree-schema",
     "troubleshooting/approve",
@@ -52,6 +55,7 @@ pages! {
     "troubleshooting/roll-forward",
     "troubleshooting/schema-changes-refused",
     "troubleshooting/schema-disagreement",
+    "troubleshooting/scylladb-findings",
     "troubleshooting/scylladb-quorum-lost",
     "troubleshooting/slow-disk",
     "troubleshooting/step-refused",

@@ -10,7 +10,8 @@ use crate::{
     quorum_loss::writes::{Write, is_in_recovery_mode},
     readiness::facts::{Facts, Progress},
 };
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
+use uuid::Uuid;
 
 /// The audit counts a node as alive if the node's last answer is at most this old. The planner
 /// accepts older answers, so it also counts each of these nodes as alive.
@@ -82,9 +83,13 @@ impl Audit<'_> {
         let is_moving = |progress: &Progress| matches!(progress, Progress::Moving(_));
         let is_stuck =
             |facts: &Facts| is_moving(&facts.schema) || is_moving(&facts.stored_topology);
-        let voters = self.survivors().map(|(_, facts)| &facts.voters).max_by_key(|it| it.len())?;
-        let alive = self.survivors().filter(|(_, facts)| voters.contains(&facts.host_id)).count();
-        let has_majority = alive * 2 > voters.len();
+        let reporting = self.survivors().map(|(_, facts)| facts).filter(|it| !it.voters.is_empty());
+        let newest =
+            reporting.max_by_key(|it| (it.commit_index, it.joint.is_some(), it.voters.len()))?;
+        let answers = |host: &&Uuid| self.survivors().any(|(_, facts)| facts.host_id == **host);
+        let is_majority = |set: &BTreeSet<Uuid>| set.iter().filter(answers).count() * 2 > set.len();
+        let sets = newest.joint.as_ref().map_or(std::slice::from_ref(&newest.voters), |sets| sets);
+        let has_majority = sets.iter().all(is_majority);
         (has_majority && !self.has_forgotten() && !self.survivors().any(|(_, it)| is_stuck(it)))
             .then(|| "to recover the cluster although a majority of its voters answers".into())
     }

@@ -7,9 +7,10 @@ use crate::{
     crd::Group0UpgradeSpec,
     observe::{Database, HostId, NodeView, Observation, Part},
     plan::{Action, Journal, Plan},
-    readiness::facts::Progress,
+    readiness::facts::{Facts, Progress},
 };
 use k8s_openapi::jiff::SignedDuration;
+use std::collections::BTreeSet;
 
 /// The maximum age of an answer that proves members alive.
 const PROOF_MAX: SignedDuration = SignedDuration::from_secs(10);
@@ -54,6 +55,11 @@ pub(super) fn audit(
     forbidden.into_iter().chain(rash).collect()
 }
 
+fn is_ready(facts: &Facts) -> bool {
+    let is_before = facts.schema == Progress::Raft && facts.topology == Progress::NotYet;
+    is_before && !facts.forces_gossip && facts.unread.is_empty()
+}
+
 /// Returns why the operator must not request the move of the topology to Raft now.
 fn rash(
     spec: &Group0UpgradeSpec,
@@ -72,12 +78,22 @@ fn rash(
     let database = |view: &NodeView| view.node.known().and_then(|node| node.database.clone());
     let is_waiting = |it: &Database| {
         let is_up = it.api.mode.as_deref() == Some("NORMAL");
-        is_up && it.facts.schema == Progress::Raft && it.facts.topology == Progress::NotYet
+        is_up && is_ready(&it.facts)
     };
     let unready =
         observed.nodes.iter().find(|(_, view)| !database(view).is_some_and(|it| is_waiting(&it)));
     if let Some((name, _)) = unready {
         return Some(format!("to move the topology to Raft while {name} is not ready for it"));
+    }
+    let read = observed.all_databases().filter(|it| is_ready(&it.facts));
+    let read: BTreeSet<_> = read.map(|it| it.facts.host_id).collect();
+    let mut listed = observed
+        .all_databases()
+        .flat_map(|it| it.facts.in_group().copied().chain(it.facts.member_ids()));
+    if let Some(host) = listed.find(|host| !read.contains(host)) {
+        return Some(format!(
+            "to move the topology to Raft while host {host} is not known to be ready"
+        ));
     }
     let is_recent =
         |view: &&NodeView| matches!(&view.node, Part::Known { age, .. } if *age <= PROOF_MAX);

@@ -13,8 +13,8 @@ pub use parts::{host, known, new_node, new_pod, new_set, peer};
 use group0_operator::{
     crd::{ClusterRef, Group0UpgradeSpec, Group0UpgradeStatus, Mode},
     observe::{
-        GroupId, HostId, NodeView, Object, Observation, ObservedNode, Owner, Part, Peer, Pod,
-        PodName, Procedure, Set,
+        DatabaseCluster, GroupId, HostId, NodeView, Object, Observation, ObservedNode, Owner, Part,
+        Peer, Pod, PodName, Procedure, Set,
     },
     plan::{Action, FailedAction, Intent, Journal, Plan, audit, plan},
     status,
@@ -39,6 +39,7 @@ impl Default for World {
     fn default() -> Self {
         let cluster_ref = ClusterRef::new(vec!["db".into()]);
         let seen = Observation {
+            databases: DatabaseCluster::default(),
             object: Object { uid: "own-uid".into(), generation: 1, ..Object::default() },
             sets: vec![known(new_set("db", 0))],
             budgets: known(vec!["db".into()]),

@@ -1,0 +1,227 @@
+//! Polls one ScyllaDB node, and keeps its last answer.
+
+use crate::{
+    crd::MAX_NODES,
+    observe::{
+        Database, HeartbeatLog, ObservedNode, POLL_DATABASE_EVERY,
+        follow::{Follow, StatusSource},
+    },
+    quorum_loss::{
+        rehearsal::{self, Rehearsal},
+        survivors::{Details, questions, suggest_recovery},
+    },
+    readiness::{
+        facts::{Facts, Table},
+        verdict::Unanswered,
+    },
+    scylla::{
+        ask::{Access, Session},
+        route::Route,
+    },
+};
+use k8s_openapi::jiff::Timestamp;
+use std::{
+    fmt::{self, Write as _},
+    hash::{DefaultHasher, Hasher as _},
+    net::IpAddr,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::{Duration, Instant},
+};
+use tokio::sync::Notify;
+use uuid::Uuid;
+
+/// The pause between two polls of a member without a pod.
+const POLL_REMOTE_EVERY: Duration = Duration::from_secs(5);
+/// The time between two rehearsals of a recovery on each node.
+const REHEARSE_EVERY: Duration = Duration::from_hours(1);
+/// The same after a failed rehearsal, so that the status soon shows a granted permission.
+const REHEARSE_AGAIN_AFTER: Duration = Duration::from_mins(1);
+
+/// A node that is polled until this value is dropped.
+pub struct Polled {
+    pub follow: Follow,
+    refuses: Arc<AtomicBool>,
+}
+
+impl Polled {
+    /// Polls the node of a pod.
+    pub fn pod(access: Arc<Access>, route: Route, changed: Arc<Notify>) -> Self {
+        Self::start(Poll::new(access, vec![route], None), POLL_DATABASE_EVERY, changed)
+    }
+
+    /// Polls a member at the first of these addresses at which this very host answers.
+    pub fn remote(access: Arc<Access>, host: Uuid, at: &[IpAddr], changed: Arc<Notify>) -> Self {
+        let routes = at.iter().map(|address| Route::Direct(address.to_string())).collect();
+        Self::start(Poll::new(access, routes, Some(host)), POLL_REMOTE_EVERY, changed)
+    }
+
+    fn start(poll: Poll, every: Duration, changed: Arc<Notify>) -> Self {
+        Self { refuses: poll.refuses.clone(), follow: Follow::poll(poll, every, changed) }
+    }
+
+    /// Whether the last poll has failed for another reason than an outage.
+    pub fn refuses(&self) -> bool {
+        self.refuses.load(Ordering::Relaxed)
+    }
+}
+
+struct Poll {
+    access: Arc<Access>,
+    routes: Vec<Route>,
+    /// The host that must answer, if the node runs in no pod.
+    remote: Option<Uuid>,
+    /// The connections of the last poll, and their route. The next poll reuses them, because logging
+    /// in puts more load on the server than all the queries of one poll.
+    session: Option<(Session, Route)>,
+    refuses: Arc<AtomicBool>,
+    /// The moment from which the times in `heartbeats` are measured.
+    since: Instant,
+    heartbeats: HeartbeatLog,
+    /// The digest of the last answer without its heartbeats, and the number of this answer.
+    last: Option<(u64, u64)>,
+    /// The last rehearsal of a recovery, and when it took place.
+    rehearsed: Option<(Rehearsal, Instant)>,
+}
+
+impl StatusSource for Poll {
+    async fn ask(&mut self) -> Result<ObservedNode, String> {
+        let answer = self.poll().await;
+        let refuses = !matches!(answer, Ok(_) | Err(Unanswered::Other(_)));
+        self.refuses.store(refuses, Ordering::Relaxed);
+        answer.map_err(|why| why.to_string())
+    }
+}
+
+impl Poll {
+    fn new(access: Arc<Access>, routes: Vec<Route>, remote: Option<Uuid>) -> Self {
+        Self {
+            access,
+            routes,
+            remote,
+            session: None,
+            refuses: Arc::default(),
+            since: Instant::now(),
+            heartbeats: HeartbeatLog::default(),
+            last: None,
+            rehearsed: None,
+        }
+    }
+
+    async fn poll(&mut self) -> Result<ObservedNode, Unanswered> {
+        // The server may have closed the idle connection, so a failure is repeated with a new one.
+        if let Some((session, route)) = self.session.take()
+            && let Ok(node) = self.read(session, route).await
+        {
+            return Ok(node);
+        }
+        let mut failure = None;
+        for route in self.routes.clone() {
+            let read = match self.access.open(&route).await {
+                Ok(session) => self.read(session, route).await,
+                Err(why) => Err(why),
+            };
+            match read {
+                Ok(node) => return Ok(node),
+                Err(why) => drop(failure.get_or_insert(why)),
+            }
+        }
+        Err(failure.unwrap_or_else(|| Unanswered::Other("it has no address".into())))
+    }
+
+    async fn read(
+        &mut self,
+        mut session: Session,
+        route: Route,
+    ) -> Result<ObservedNode, Unanswered> {
+        let mut facts = session.partial_facts().await?;
+        if self.remote.is_some_and(|host| host != facts.host_id) {
+            return Err(Unanswered::Other(format!("another node answers, host {}", facts.host_id)));
+        }
+        let api = session.api(&facts).await;
+        let (mut reading, mut under_way) = (None, Vec::new());
+        if self.remote.is_none() {
+            if let Some(why) = api.complaint {
+                return Err(Unanswered::Refused(why));
+            }
+            let now = self.since.elapsed();
+            reading = Some((now, session.heartbeats().await.map_err(Unanswered::Refused)?));
+            self.rehearse(&route).await;
+        }
+        if api.mode.is_some() {
+            under_way = session.work(&facts).await.map_err(Unanswered::Refused)?;
+        }
+        let mut details = None;
+        if suggest_recovery(&facts) {
+            let answers = session.answers(&questions()).await.map_err(|why| why.to_string());
+            match answers.and_then(|answers| Details::read(&answers)) {
+                Ok(read) => details = Some(read),
+                Err(why) => drop(facts.unread.insert(Table::Keyspaces, why)),
+            }
+        }
+        if self.remote.is_some() && facts.members.len() > MAX_NODES {
+            forget_others(&mut facts);
+        }
+        let rehearsal = self.rehearsed.as_ref().map(|(rehearsal, _)| rehearsal.clone());
+        let database = Database { facts, api, heartbeats: None, under_way, rehearsal, details };
+        // A REST API that does not answer now may do so on a new connection.
+        let is_whole = database.api.complaint.is_none() && session.is_usable();
+        self.session = is_whole.then_some((session, route));
+        let digest = digest(&database);
+        let sequence = match self.last {
+            Some((last, sequence)) if last == digest => sequence,
+            // The number of a status is the present time, so that numbers also grow across restarts
+            // of the operator.
+            _ => u64::try_from(Timestamp::now().as_microsecond()).unwrap_or_default(),
+        };
+        self.last = Some((digest, sequence));
+        let heartbeats = reading.and_then(|(now, after)| self.heartbeats.add(now, after));
+        Ok(Database { heartbeats, ..database }.into_node(sequence))
+    }
+
+    /// Checks with a new login whether a recovery would be possible, if that is due. Changes nothing.
+    async fn rehearse(&mut self, route: &Route) {
+        let is_due = |(last, at): &(Rehearsal, Instant)| {
+            let has_failed = last.has_tablets.is_err();
+            at.elapsed() >= if has_failed { REHEARSE_AGAIN_AFTER } else { REHEARSE_EVERY }
+        };
+        if self.rehearsed.as_ref().is_none_or(is_due) {
+            let answers =
+                async { self.access.open(route).await?.answers(&rehearsal::QUESTIONS).await };
+            let answers = answers.await.map_err(|why| why.to_string());
+            let role = self.access.login.as_ref().map(|login| login.user.clone());
+            self.rehearsed = Some((Rehearsal::new(role, answers), Instant::now()));
+        }
+    }
+}
+
+/// Keeps only what a node says of itself. In a large cluster, the lists of all members from all
+/// members would not fit into the operator's memory. The nodes in pods supply these lists.
+fn forget_others(facts: &mut Facts) {
+    let own = facts.host_id;
+    facts.members = facts.members.iter().filter(|it| it.host_id == Some(own)).cloned().collect();
+    (facts.peers, facts.joiners, facts.lacks_gossip) = (Vec::new(), Vec::new(), true);
+    for hosts in [&mut facts.in_topology, &mut facts.removed, &mut facts.non_voters] {
+        hosts.retain(|host| *host == own);
+    }
+    // One voter is kept, which shows that the node runs group 0. Without a commit index, this
+    // configuration never counts.
+    facts.voters = facts.voters.iter().copied().take(1).collect();
+    (facts.joint, facts.commit_index) = (None, None);
+}
+
+/// Returns a number that changes with the answer, so that no second copy of it has to be kept.
+fn digest(database: &Database) -> u64 {
+    struct Digest(DefaultHasher);
+    impl fmt::Write for Digest {
+        fn write_str(&mut self, text: &str) -> fmt::Result {
+            self.0.write(text.as_bytes());
+            Ok(())
+        }
+    }
+    let mut digest = Digest(DefaultHasher::new());
+    let _ = write!(digest, "{database:?}");
+    digest.0.finish()
+}

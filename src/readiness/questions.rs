@@ -1,0 +1,181 @@
+//! The statements that are sent to a node, and the rule that keeps the one harmful statement from a
+//! node that it could harm.
+
+use super::{
+    facts::{Progress, is_recovery_state, stored_topology},
+    release::Behavior,
+};
+use serde::de::DeserializeOwned;
+use serde_json::{Map, Value};
+use std::{collections::BTreeMap, fmt};
+
+/// One row of a table, with the value of each column as JSON. UUIDs and IP addresses are text. The
+/// value is null if this client cannot decode the column's type, such as `blob`.
+pub type Row = Map<String, Value>;
+
+/// The rows that one node returned. A table that its release lacks is missing here.
+pub type Answers = BTreeMap<Table, Vec<Row>>;
+
+/// The tables that a node has but did not return, each with the reason.
+pub type Unread = BTreeMap<Table, String>;
+
+/// A statement that is sent to each node.
+#[derive(Clone, Copy, Debug)]
+pub struct Question {
+    /// The table that it reads.
+    pub table: Table,
+    /// The CQL text.
+    pub statement: &'static str,
+    /// Whether some releases lack the table or one of its columns. Their error is ignored.
+    pub optional: bool,
+}
+
+/// The tables that the statements read. A table has several variants if separate statements read
+/// it: a column that one release lacks then costs only its own statement. Two variants are no
+/// tables. `Permission` is the statement that tests whether the CQL role may write. `Gossip` is
+/// the list of endpoints from the REST API, with the columns of `ClusterStatus`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[allow(missing_docs, reason = "the variants are named after the tables")]
+pub enum Table {
+    Versions,
+    Local,
+    Peers,
+    ScyllaLocal,
+    TopologyState,
+    TopologyNodes,
+    RaftState,
+    ClusterStatus,
+    AuthKeyspace,
+    Config,
+    Keyspaces,
+    Tablets,
+    Discovery,
+    History,
+    RaftLog,
+    Permission,
+    Gossip,
+    TopologyExcluded,
+    TopologyTokens,
+    RackLists,
+}
+
+impl fmt::Display for Table {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Versions => "system.versions",
+            Self::Local => "system.local",
+            Self::Peers => "system.peers",
+            Self::ScyllaLocal | Self::Permission => "system.scylla_local",
+            Self::TopologyState
+            | Self::TopologyNodes
+            | Self::TopologyExcluded
+            | Self::TopologyTokens => "system.topology",
+            Self::RaftState => "system.raft_state",
+            Self::ClusterStatus => "system.cluster_status",
+            Self::AuthKeyspace | Self::Keyspaces | Self::RackLists => "system_schema.keyspaces",
+            Self::Config => "system.config",
+            Self::Tablets => "system.tablets",
+            Self::Discovery => "system.discovery",
+            Self::History => "system.group0_history",
+            Self::RaftLog => "system.raft",
+            Self::Gossip => "/failure_detector/endpoints/",
+        })
+    }
+}
+
+/// Creates a statement.
+pub const fn question(table: Table, statement: &'static str, optional: bool) -> Question {
+    Question { table, statement, optional }
+}
+
+/// The statement that only [`may_read_cluster_status`] permits.
+pub(crate) const CLUSTER_STATUS: Question = question(
+    Table::ClusterStatus,
+    "SELECT peer, host_id, status, up FROM system.cluster_status",
+    false,
+);
+
+/// The statement for the commit index of each Raft group.
+pub(crate) const RAFT_LOG: Question =
+    question(Table::RaftLog, "SELECT DISTINCT group_id, commit_idx FROM system.raft", true);
+
+/// The statements from whose rows the facts about a node are read. The first statement also shows
+/// whether the server is ScyllaDB, because other databases lack `system.versions`.
+///
+/// Send the one for `system.cluster_status` only if [`may_read_cluster_status`] permits it.
+pub const QUESTIONS: [Question; 10] = [
+    question(Table::Versions, "SELECT version FROM system.versions", false),
+    question(
+        Table::Local,
+        "SELECT cluster_name, host_id, broadcast_address, data_center, rack, schema_version FROM \
+         system.local",
+        false,
+    ),
+    question(
+        Table::Peers,
+        "SELECT peer, rpc_address, host_id, data_center, rack FROM system.peers",
+        false,
+    ),
+    question(Table::ScyllaLocal, "SELECT key, value FROM system.scylla_local", false),
+    question(Table::TopologyState, "SELECT DISTINCT key, upgrade_state FROM system.topology", true),
+    question(Table::TopologyNodes, "SELECT host_id, node_state FROM system.topology", true),
+    question(
+        Table::RaftState,
+        "SELECT group_id, disposition, server_id, can_vote FROM system.raft_state",
+        true,
+    ),
+    CLUSTER_STATUS,
+    question(
+        Table::AuthKeyspace,
+        "SELECT keyspace_name, replication FROM system_schema.keyspaces WHERE keyspace_name IN \
+         ('system_auth', 'system_distributed')",
+        true,
+    ),
+    question(
+        Table::Config,
+        "SELECT name, value FROM system.config WHERE name IN ('force_gossip_topology_changes', \
+         'recovery_leader')",
+        true,
+    ),
+];
+
+/// Returns the statements that every node can answer without harm, in any state.
+pub(crate) fn harmless() -> Vec<Question> {
+    let excluded = "SELECT DISTINCT key, ignore_nodes FROM system.topology";
+    let others = QUESTIONS.into_iter().filter(|it| it.table != Table::ClusterStatus);
+    others.chain([RAFT_LOG, question(Table::TopologyExcluded, excluded, true)]).collect()
+}
+
+/// Whether to ask the node with these answers for `system.cluster_status`.
+///
+/// From 2025.1 on, this table raises an internal error if the topology is on Raft and a new node
+/// gossips. With `abort_on_internal_error` the node then dies. So these releases are asked only if
+/// their REST API has not reported gossip, and if their tables prove that the topology is on gossip.
+pub fn may_read_cluster_status(answers: &Answers, unread: &Unread) -> bool {
+    if version(answers).and_then(|it| Behavior::ClusterStatusCanAbort.of(it)) == Some(false) {
+        return true;
+    }
+    let proofs = [Table::ScyllaLocal, Table::TopologyState, Table::TopologyNodes, Table::RaftState];
+    let is_empty = |table| answers.get(&table).is_none_or(Vec::is_empty);
+    let never_moved =
+        is_empty(Table::TopologyNodes) && matches!(stored_topology(answers), Ok(Progress::NotYet));
+    let is_in_recovery_mode = is_recovery_state(answers) && is_empty(Table::RaftState);
+    version(answers).and_then(|it| Behavior::StartConditions.of(it)) == Some(false)
+        && !answers.contains_key(&Table::Gossip)
+        && proofs.iter().all(|table| !unread.contains_key(table))
+        && (never_moved || is_in_recovery_mode)
+}
+
+/// Returns the version of the server that gave these answers.
+pub(crate) fn version(answers: &Answers) -> Option<&str> {
+    answers.get(&Table::Versions)?.first()?.get("version")?.as_str()
+}
+
+/// Reads all rows of a table. A table that the release lacks has no rows.
+pub fn all<T: DeserializeOwned>(answers: &Answers, table: Table) -> Result<Vec<T>, String> {
+    let rows = answers.get(&table).into_iter().flatten();
+    rows.map(T::deserialize).collect::<Result<_, _>>().map_err(|error| {
+        let error = crate::text::shortened(&error.to_string(), 200);
+        format!("{table} has unexpected rows: {error}")
+    })
+}
