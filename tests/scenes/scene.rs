@@ -1,0 +1,135 @@
+//! Loads a recorded scene, changes it, and serves it with `replay.py`.
+
+use crate::subnet::Subnet;
+use flate2::{Compression, read::GzDecoder, write::GzEncoder};
+use serde_json::{Value, json};
+use std::{
+    fs::File,
+    io::{BufRead as _, BufReader, Write as _},
+    path::Path,
+    process::{Child, Command, Stdio},
+    thread::{self, JoinHandle},
+};
+use tempfile::NamedTempFile;
+
+pub const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/scenes");
+
+/// The answers of a cluster, in the format that `record.py` describes. The second sample is served.
+pub struct Scene(Value);
+
+impl Scene {
+    /// `name` is `RELEASE/SCENE`.
+    pub fn load(name: &str) -> Self {
+        let file = File::open(Path::new(FOLDER).join(format!("{name}.json.gz"))).unwrap();
+        Self(serde_json::from_reader(BufReader::new(GzDecoder::new(file))).unwrap())
+    }
+
+    /// Changes the answer of each of these nodes to a question about this table.
+    pub fn answer(mut self, table: &str, nodes: &[u8], change: impl Fn(&mut Value)) -> Self {
+        for (address, samples) in self.0["tables"][table].as_object_mut().unwrap() {
+            let is_meant = nodes.iter().any(|node| address.ends_with(&format!(".{node}")));
+            if is_meant && samples[1].is_object() {
+                change(&mut samples[1]);
+            }
+        }
+        self
+    }
+
+    /// Sets a column in every row of a table.
+    pub fn set(self, table: &str, nodes: &[u8], column: &str, value: &Value) -> Self {
+        self.answer(table, nodes, |answer| {
+            let columns = answer["columns"].as_array().unwrap();
+            let place = columns.iter().position(|it| it[0] == column).unwrap();
+            for row in answer["rows"].as_array_mut().unwrap() {
+                row[place] = value.clone();
+            }
+        })
+    }
+
+    pub fn on_release(self, nodes: &[u8], release: &str) -> Self {
+        self.set("system.versions", nodes, "version", &json!(release))
+    }
+
+    /// Sets a key of `system.scylla_local`, or deletes it.
+    pub fn marker(self, nodes: &[u8], key: &str, value: Option<&str>) -> Self {
+        self.answer("system.scylla_local", nodes, |answer| {
+            let rows = answer["rows"].as_array_mut().unwrap();
+            rows.retain(|row| row[0] != key);
+            rows.extend(value.map(|value| json!([key, value])));
+        })
+    }
+
+    pub fn serve(self) -> Replay {
+        let (subnet, file) = (Subnet::take(), NamedTempFile::new().unwrap());
+        let mut packed = GzEncoder::new(&file, Compression::fast());
+        packed.write_all(self.0.to_string().as_bytes()).unwrap();
+        packed.finish().unwrap();
+        let first = subnet.host(0).to_string();
+        let mut process = Command::new("python3")
+            .args(["-B", &format!("{FOLDER}/replay.py"), "--sample", "2"])
+            .arg(file.path())
+            .arg(first.rsplit_once('.').unwrap().0)
+            .stdout(Stdio::piped())
+            .spawn()
+            .expect("python3 runs");
+        let mut lines =
+            BufReader::new(process.stdout.take().unwrap()).lines().map_while(Result::ok);
+        assert_eq!(lines.next().as_deref(), Some("ready"));
+        Replay { subnet, process, requests: Some(thread::spawn(|| lines.collect())) }
+    }
+}
+
+/// A scene that is being served, until this value is dropped.
+pub struct Replay {
+    subnet: Subnet,
+    process: Child,
+    requests: Option<JoinHandle<Vec<String>>>,
+}
+
+impl Replay {
+    /// The address of the node that was recorded at x.y.z.`node`.
+    pub fn address(&self, node: u8) -> String {
+        self.subnet.host(usize::from(node) - 1).to_string()
+    }
+
+    /// Runs `group0-operator` against one node. Returns its exit code and its output.
+    pub fn run(&self, command: &str, node: u8, more: &[&str]) -> (i32, String) {
+        let output = Command::new(env!("CARGO_BIN_EXE_group0-operator"))
+            .args([command, "--hosts", &self.address(node)])
+            .args(more)
+            .output()
+            .unwrap();
+        (output.status.code().unwrap(), String::from_utf8(output.stdout).unwrap())
+    }
+
+    /// The same, with the report on the cluster as JSON.
+    pub fn report(&self, command: &str, node: u8, more: &[&str]) -> (i32, Value) {
+        let (code, text) = self.run(command, node, &[more, &["-o", "json"]].concat());
+        (code, serde_json::from_str::<Value>(&text).unwrap()["clusters"][0].take())
+    }
+
+    /// Returns the exit code of `check`, the codes of its findings and notes, and `request` if it
+    /// prints the request for the move.
+    pub fn verdict(&self, node: u8, more: &[&str]) -> String {
+        let (code, report) = self.report("check", node, more);
+        let all = ["findings", "notes"].iter().flat_map(|list| report[list].as_array().unwrap());
+        let mut words: Vec<_> = all.map(|finding| finding["code"].as_str().unwrap()).collect();
+        words.sort_unstable();
+        words.dedup();
+        words.extend(report["next"].is_string().then_some("request"));
+        format!("{code} {}", words.join(" ")).trim_end().into()
+    }
+
+    /// Ends the replay, and returns each request that it has got, after the node's address.
+    pub fn requests(mut self) -> Vec<String> {
+        self.process.kill().unwrap();
+        self.requests.take().unwrap().join().unwrap()
+    }
+}
+
+impl Drop for Replay {
+    fn drop(&mut self) {
+        drop(self.process.kill());
+        drop(self.process.wait());
+    }
+}
