@@ -3,6 +3,7 @@
 
 use super::{pods::Found, report::Shell, settings::Settings};
 use crate::{
+    kubernetes::scylla_operator::CONFIG_FILE,
     quorum_loss::{
         pods,
         steps::{Order, Request},
@@ -96,6 +97,13 @@ impl Commands<'_> {
         };
         let is_managed = self.found.config_maps.contains_key(&order.node);
         let pod = shell_word(&order.node);
+        // A change of a ConfigMap takes a minute to reach a pod. A restart before that misses it.
+        let edit = |comment: String, word: &str, text: &str| {
+            let wait =
+                format!("{word} grep -qsF {} {CONFIG_FILE}; do sleep 2; done", shell_word(text));
+            let wait = target.inside("", &format!("bash -c {}", shell_word(&wait)));
+            [comment].into_iter().chain(is_managed.then_some(wait)).collect()
+        };
         match (&order.request, &target.pod) {
             (Request::Cql(statements), _) => vec![self.cqlsh(&target, statements)],
             (Request::Post(path), _) => vec![target.post(path)],
@@ -130,8 +138,13 @@ impl Commands<'_> {
                  the firewall of every survivor"
                     .into(),
             ],
-            (Request::AddSetting(line), _) => vec![format!("# add to {file}: {line}")],
-            (Request::RemoveSetting(key), _) => vec![format!("# remove from {file}: {key}")],
+            (Request::AddSetting(line), _) => {
+                let value = line.rsplit(' ').next().unwrap_or(line);
+                edit(format!("# add to {file}: {line}"), "until", value)
+            }
+            (Request::RemoveSetting(key), _) => {
+                edit(format!("# remove from {file}: {key}"), "while", key)
+            }
             (Request::Replace { host, ignore }, in_pod) => {
                 let ignore =
                     pods::ignore_setting(ignore).map(|it| format!("# add to {file}: {it}"));

@@ -125,7 +125,7 @@ async fn situation(access: &Access, found: &Found, lost: Option<&Lost>) -> Situa
                 denial = denial.or(denied);
             }
             (Some(Err(why)), Ok(facts)) => {
-                drop(facts.unread.insert(Table::Keyspaces, why.to_string()))
+                facts.unread.insert(Table::Keyspaces, why.to_string());
             }
             _ => {}
         }

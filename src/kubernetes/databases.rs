@@ -10,7 +10,7 @@ use super::{
 use crate::{
     act::Failure,
     check::search::addresses,
-    crd::{ClusterRef, ScyllaAccess},
+    crd::{ClusterRef, MAX_NODES, ScyllaAccess},
     journal::DatabaseTask,
     observe::{DatabaseCluster, HostId, NodeView, Part, PodName, RemoteNode, Set},
     readiness::rows::HOSTS_MAX,
@@ -118,11 +118,13 @@ impl Databases {
                 }
             }
         }
+        let is_large = listed.len() > MAX_NODES;
         listed.retain(|host, _| !in_pods.contains(host));
         self.remote.retain(|host, (all, _)| listed.get(&host.0) == Some(all));
         for (host, all) in listed {
             self.remote.entry(HostId(host)).or_insert_with(|| {
-                let polled = Polled::remote(access.clone(), host, &all, self.changed.clone());
+                let polled =
+                    Polled::remote(access.clone(), (host, &all), is_large, self.changed.clone());
                 (all, polled)
             });
         }

@@ -52,10 +52,18 @@ impl Polled {
         Self::start(Poll::new(access, vec![route], None), POLL_DATABASE_EVERY, changed)
     }
 
-    /// Polls a member at the first of these addresses at which this very host answers.
-    pub fn remote(access: Arc<Access>, host: Uuid, at: &[IpAddr], changed: Arc<Notify>) -> Self {
+    /// Polls a member at the first of these addresses at which this very host answers. A member of a
+    /// large cluster is asked only about itself, because the work would grow with the square of the
+    /// members.
+    pub fn remote(
+        access: Arc<Access>,
+        (host, at): (Uuid, &[IpAddr]),
+        is_large: bool,
+        changed: Arc<Notify>,
+    ) -> Self {
         let routes = at.iter().map(|address| Route::Direct(address.to_string())).collect();
-        Self::start(Poll::new(access, routes, Some(host)), POLL_REMOTE_EVERY, changed)
+        let poll = Poll { is_brief: is_large, ..Poll::new(access, routes, Some(host)) };
+        Self::start(poll, POLL_REMOTE_EVERY, changed)
     }
 
     fn start(poll: Poll, every: Duration, changed: Arc<Notify>) -> Self {
@@ -73,6 +81,8 @@ struct Poll {
     routes: Vec<Route>,
     /// The host that must answer, if the node runs in no pod.
     remote: Option<Uuid>,
+    /// Whether the node is asked only about itself.
+    is_brief: bool,
     /// The connections of the last poll, and their route. The next poll reuses them, because logging
     /// in puts more load on the server than all the queries of one poll.
     session: Option<(Session, Route)>,
@@ -101,6 +111,7 @@ impl Poll {
             access,
             routes,
             remote,
+            is_brief: false,
             session: None,
             refuses: Arc::default(),
             since: Instant::now(),
@@ -136,7 +147,13 @@ impl Poll {
         mut session: Session,
         route: Route,
     ) -> Result<ObservedNode, Unanswered> {
-        let mut facts = session.partial_facts().await?;
+        let facts =
+            if self.is_brief { session.own_facts().await } else { session.partial_facts().await };
+        let mut facts = facts?;
+        self.is_brief |= self.remote.is_some() && facts.members.len() > MAX_NODES;
+        if self.is_brief {
+            forget_others(&mut facts);
+        }
         if self.remote.is_some_and(|host| host != facts.host_id) {
             return Err(Unanswered::Other(format!("another node answers, host {}", facts.host_id)));
         }
@@ -154,15 +171,12 @@ impl Poll {
             under_way = session.work(&facts).await.map_err(Unanswered::Refused)?;
         }
         let mut details = None;
-        if suggest_recovery(&facts) {
+        if !self.is_brief && suggest_recovery(&facts) {
             let answers = session.answers(&questions()).await.map_err(|why| why.to_string());
             match answers.and_then(|answers| Details::read(&answers)) {
                 Ok(read) => details = Some(read),
                 Err(why) => drop(facts.unread.insert(Table::Keyspaces, why)),
             }
-        }
-        if self.remote.is_some() && facts.members.len() > MAX_NODES {
-            forget_others(&mut facts);
         }
         let rehearsal = self.rehearsed.as_ref().map(|(rehearsal, _)| rehearsal.clone());
         let database = Database { facts, api, heartbeats: None, under_way, rehearsal, details };
@@ -203,12 +217,12 @@ fn forget_others(facts: &mut Facts) {
     let own = facts.host_id;
     facts.members = facts.members.iter().filter(|it| it.host_id == Some(own)).cloned().collect();
     (facts.peers, facts.joiners, facts.lacks_gossip) = (Vec::new(), Vec::new(), true);
-    for hosts in [&mut facts.in_topology, &mut facts.removed, &mut facts.non_voters] {
-        hosts.retain(|host| *host == own);
-    }
-    // One voter is kept, which shows that the node runs group 0. Without a commit index, this
-    // configuration never counts.
-    facts.voters = facts.voters.iter().copied().take(1).collect();
+    // One host of each list shows that the node has a topology on Raft, and that it runs group 0.
+    // Without a commit index, this configuration never counts.
+    facts.in_topology = facts.in_topology.iter().copied().take(1).collect();
+    facts.voters = facts.in_group().copied().take(1).collect();
+    facts.removed.clear();
+    facts.non_voters.clear();
     (facts.joint, facts.commit_index) = (None, None);
 }
 

@@ -164,7 +164,7 @@ fn refill(leader: &Survivor<'_>, hosts: &Hosts<'_>) -> [Step; 3] {
     let mut left = if leader.facts.has(Behavior::ExcludeNode) { BTreeSet::new() } else { lost };
     let mut ignored = |host: &Uuid| {
         left.remove(host);
-        Vec::from_iter(left.iter().copied())
+        left.iter().copied().collect::<Vec<_>>()
     };
     let replace = |(host, name): &(Uuid, String)| {
         Order::new(name, Request::Replace { host: *host, ignore: ignored(host) })

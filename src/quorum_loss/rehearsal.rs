@@ -59,8 +59,8 @@ impl Rehearsal {
         }
         let is_local = facts.topology == Progress::Raft;
         match &self.role {
-            Some(role) if !is_local && role == DEFAULT_SUPERUSER => Some(format!(
-                "the role {role} would be unable to log in after a quorum loss, because its login \
+            Some(name) if !is_local && name == DEFAULT_SUPERUSER => Some(format!(
+                "the role {name} would be unable to log in after a quorum loss, because its login \
                  needs a majority of the nodes. Instead, use another role that is a superuser"
             )),
             Some(_) if !is_local => copies(facts),

@@ -217,12 +217,12 @@ impl Facts {
         let is_former = |server: &Server| server.disposition.as_deref() == Some("PREVIOUS");
         let voters = |former: bool| -> BTreeSet<Uuid> {
             let set = servers.iter().filter(|it| it.can_vote && is_former(it) == former);
-            set.map(|server| server.server_id).collect()
+            set.map(|server| server.id).collect()
         };
         let (new, former) = (voters(false), voters(true));
         self.voters = &new | &former;
         self.joint = (!former.is_empty()).then_some([new, former]);
-        let all = servers.iter().map(|server| server.server_id);
+        let all = servers.iter().map(|server| server.id);
         self.non_voters = all.filter(|host| !self.voters.contains(host)).collect();
         let mut logs = reader.rows::<rows::Log>(Table::RaftLog, usize::MAX).into_iter();
         self.commit_index =

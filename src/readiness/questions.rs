@@ -146,6 +146,23 @@ pub(crate) fn harmless() -> Vec<Question> {
     others.chain([RAFT_LOG, question(Table::TopologyExcluded, excluded, true)]).collect()
 }
 
+/// Returns the same statements with one row of each list of hosts, so that the size of the answer
+/// does not depend on the size of the cluster.
+pub(crate) fn without_lists() -> Vec<Question> {
+    let sample = |question: Question| {
+        let statement = match question.table {
+            Table::Peers => return None,
+            Table::TopologyNodes => "SELECT host_id, node_state FROM system.topology LIMIT 1",
+            Table::RaftState => {
+                "SELECT group_id, disposition, server_id, can_vote FROM system.raft_state LIMIT 1"
+            }
+            _ => question.statement,
+        };
+        Some(Question { statement, ..question })
+    };
+    harmless().into_iter().filter_map(sample).collect()
+}
+
 /// Whether to ask the node with these answers for `system.cluster_status`.
 ///
 /// From 2025.1 on, this table raises an internal error if the topology is on Raft and a new node

@@ -98,7 +98,8 @@ pub(super) struct Server {
     pub group_id: Uuid,
     /// `PREVIOUS` for the former set of a joint configuration.
     pub disposition: Option<String>,
-    pub server_id: Uuid,
+    #[serde(rename = "server_id")]
+    pub id: Uuid,
     pub can_vote: bool,
 }
 

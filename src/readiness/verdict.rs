@@ -207,7 +207,7 @@ pub fn judge(nodes: &[Node]) -> Verdict {
         all.extend(cluster.metadata(rule));
         all.extend(cluster.leftovers());
     }
-    let (notes, findings): (Vec<_>, Vec<_>) =
+    let (remarks, findings): (Vec<_>, Vec<_>) =
         all.into_iter().partition(|finding| finding.outcome == Outcome::Ready);
     let least = if rule.is_some() { Outcome::Ready } else { Outcome::Unknown };
     let outcome = findings.iter().map(|finding| finding.outcome).fold(least, Outcome::max);
@@ -223,7 +223,14 @@ pub fn judge(nodes: &[Node]) -> Verdict {
     let is_next = matches!(findings.as_slice(), [only]
         if only.code == Code::TopologyNotOnRaft && only.nodes.len() == cluster.size());
     let next = is_next.then_some(Next::UpgradeTopology);
-    Verdict { outcome, summary: summary.into(), findings, notes, next, quorum: cluster.quorum }
+    Verdict {
+        outcome,
+        summary: summary.into(),
+        findings,
+        notes: remarks,
+        next,
+        quorum: cluster.quorum,
+    }
 }
 
 /// Whether `member` shows that `host` has joined and is up.

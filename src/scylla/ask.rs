@@ -12,7 +12,7 @@ use crate::{
     readiness::{
         facts::{Answers, Facts, Progress, Question, Table, Unread},
         may_read_cluster_status,
-        questions::{CLUSTER_STATUS, harmless, version},
+        questions::{CLUSTER_STATUS, harmless, version, without_lists},
         release::Behavior,
         rows::kept,
         verdict::{Api, Node, Unanswered},
@@ -153,6 +153,16 @@ impl Session {
         let (mut answers, unread) = self.sort(&questions, &results, usize::MAX)?;
         answers.extend(gossip.map(|all| (Table::Gossip, all.iter().map(Endpoint::row).collect())));
         Facts::read_partly(&answers, unread).map_err(Unanswered::Refused)
+    }
+
+    /// Reads only what the node says of itself. The lists of hosts in the result are incomplete.
+    pub(crate) async fn own_facts(&mut self) -> Result<Facts, Unanswered> {
+        let questions = without_lists();
+        let results = self.send(&questions).await;
+        let (answers, unread) = self.sort(&questions, &results, FIRST_ROWS)?;
+        let facts = Facts::read_partly(&answers, unread).map_err(Unanswered::Refused)?;
+        self.match_rest(Some(facts.host_id)).await;
+        Ok(facts)
     }
 
     /// Runs these statements and returns their rows by table. If an optional statement reads a

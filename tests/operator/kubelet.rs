@@ -225,7 +225,7 @@ impl Kubelet {
             self.running.insert(name.clone(), fresh);
         }
         self.keep_running(pod, &name);
-        self.tell(&name).await;
+        self.tell(pod, &name).await;
     }
 
     fn is_on_lost_machine(&self, pod: &Pod) -> bool {
@@ -354,7 +354,8 @@ impl Kubelet {
         self.scylla.get(number).copied().unwrap_or_else(|| self.subnet.host(number))
     }
 
-    async fn tell(&mut self, name: &str) {
+    async fn tell(&mut self, pod: &Pod, name: &str) {
+        let container = pod.spec.as_ref().map(|spec| &spec.containers[0].name);
         let address = self.address(name);
         let ready = !self.scylla.is_empty() || is_ready(address).await;
         let Some(running) = self.running.get_mut(name) else { return };
@@ -364,7 +365,7 @@ impl Kubelet {
             "podIP": address,
             "podIPs": [{"ip": address}],
             "conditions": [{"type": "Ready", "status": word}, {"type": "ContainersReady", "status": word}],
-            "containerStatuses": [{"name": "node", "image": IMAGE, "imageID": "", "ready": ready, "started": true,
+            "containerStatuses": [{"name": container, "image": IMAGE, "imageID": "", "ready": ready, "started": true,
                 "restartCount": running.restarts, "state": {"running": {"startedAt": running.started}}}],
         }});
         if running.told.as_ref() != Some(&status) {

@@ -28,6 +28,7 @@ mod scene;
 #[path = "../harness/script.rs"]
 mod script;
 mod scylla;
+mod scylla_operator;
 mod scylla_recovery;
 #[path = "../harness/subnet.rs"]
 mod subnet;

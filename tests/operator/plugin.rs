@@ -220,7 +220,7 @@ async fn the_plugin_moves_a_scylladb_cluster() {
     let Some(scene) = Scene::of_scylla(3).await else { return };
     let person = Person::new(&scene);
     let operator = scene.operator(0);
-    scene.replace_nodes(false).await.unwrap();
+    scene.replace_nodes(false).await;
     scene.upgrade(json!({"clusterRef": {"dialect": "ScyllaDB"}})).await;
     scene.until("to wait for approval", |status| status.blocked_by == "AwaitingApproval").await;
     let text = person.does("status");

@@ -5,24 +5,20 @@ use crate::{
     binary, control_plane,
     kubelet::{Kubelet, Machines, NETWORK, machine_name},
     operator::{self, Operator, Start},
+    scylla_operator,
     subnet::Subnet,
 };
 use group0_operator::crd::{self, Group0Upgrade, Group0UpgradeStatus, Phase};
-use k8s_openapi::{
-    api::{
-        apps::v1::StatefulSet,
-        coordination::v1::Lease,
-        core::v1::{Namespace, Node, PersistentVolumeClaim, Pod},
-        policy::v1::PodDisruptionBudget,
-    },
-    apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition,
+use k8s_openapi::api::{
+    apps::v1::StatefulSet,
+    coordination::v1::Lease,
+    core::v1::{Namespace, Node, PersistentVolumeClaim, Pod},
+    policy::v1::PodDisruptionBudget,
 };
+use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::{
     Api, Client, Resource, ResourceExt,
-    api::{
-        ApiResource, DeleteParams, DynamicObject, GroupVersionKind, ListParams, Patch, PatchParams,
-        PostParams,
-    },
+    api::{DeleteParams, ListParams, Patch, PatchParams, PostParams},
 };
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
@@ -88,19 +84,13 @@ impl Scene {
     }
 
     /// Creates a cluster of nodes that imitate ScyllaDB. Their schema is already on Raft, and their
-    /// topology is not. The StatefulSet looks as if scylla-operator had created it: its owner is a
-    /// `ScyllaCluster`. The field `automaticOrphanedNodeCleanup` of this owner is set, so
+    /// topology is not. The StatefulSet looks as if scylla-operator had created it, and
     /// scylla-operator may replace nodes by itself.
     pub async fn of_scylla(replicas: usize) -> Option<Self> {
         let scene = Self::empty().await?;
-        let owner = scene.scylla_cluster().await;
+        let owners = scylla_operator::owners(&scene.client, &scene.namespace, true).await;
         let mut set = serde_json::to_value(stateful_set(SET, 0, replicas, &[scene.pod])).unwrap();
-        set["metadata"]["ownerReferences"] = json!([{"apiVersion": "scylla.scylladb.com/v1",
-            "kind": "ScyllaCluster", "name": SET, "uid": owner, "controller": true}]);
-        set["spec"]["podManagementPolicy"] = json!("OrderedReady");
-        set["spec"]["updateStrategy"] = json!({"type": "RollingUpdate"});
-        let sidecar = json!({"name": "scylla-manager-agent", "image": "agent"});
-        set["spec"]["template"]["spec"]["containers"].as_array_mut().unwrap().push(sidecar);
+        scylla_operator::shape(&mut set, owners);
         scene.add_cluster(as_scylla(serde_json::from_value(set).unwrap())).await;
         scene.until_ready(replicas).await;
         Some(scene)
@@ -116,35 +106,9 @@ impl Scene {
         Some(scene)
     }
 
-    /// Creates a `ScyllaCluster` and its definition, and returns its UID.
-    async fn scylla_cluster(&self) -> String {
-        let schema = json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true});
-        let names = json!({"kind": "ScyllaCluster", "plural": "scyllaclusters", "singular": "scyllacluster"});
-        let definition = json!({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
-            "metadata": {"name": "scyllaclusters.scylla.scylladb.com"},
-            "spec": {"group": "scylla.scylladb.com", "names": names, "scope": "Namespaced",
-                "versions": [{"name": "v1", "served": true, "storage": true, "schema": {"openAPIV3Schema": schema}}]}});
-        let definitions: Api<CustomResourceDefinition> = Api::all(self.client.clone());
-        let (name, parameters) =
-            ("scyllaclusters.scylla.scylladb.com", PatchParams::apply("test").force());
-        definitions.patch(name, &parameters, &Patch::Apply(&definition)).await.unwrap();
-        loop {
-            if let Ok(object) = self.replace_nodes(true).await {
-                return object.uid().unwrap();
-            }
-            sleep(Duration::from_millis(50)).await;
-        }
-    }
-
     /// Sets whether scylla-operator may replace nodes by itself.
-    pub async fn replace_nodes(&self, may: bool) -> Result<DynamicObject, kube::Error> {
-        let kind = GroupVersionKind::gvk("scylla.scylladb.com", "v1", "ScyllaCluster");
-        let kind = ApiResource::from_gvk(&kind);
-        let api =
-            Api::<DynamicObject>::namespaced_with(self.client.clone(), &self.namespace, &kind);
-        let object = json!({"apiVersion": "scylla.scylladb.com/v1", "kind": "ScyllaCluster",
-            "metadata": {"name": SET}, "spec": {"automaticOrphanedNodeCleanup": may}});
-        api.patch(SET, &PatchParams::apply("test").force(), &Patch::Apply(&object)).await
+    pub async fn replace_nodes(&self, may: bool) {
+        scylla_operator::owners(&self.client, &self.namespace, may).await;
     }
 
     /// The same as `new`, but with volumes that move with their pods.

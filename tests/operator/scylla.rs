@@ -19,11 +19,13 @@ async fn its_topology_moves_after_approval_and_no_pod_is_touched() {
         scene.until("to wait for its owner", |status| status.blocked_by == "NodesReplaced").await;
     let remedy = "set automaticOrphanedNodeCleanup: false in ScyllaCluster db";
     assert!(unsafe_now.message.contains(remedy), "{}", unsafe_now.message);
-    scene.replace_nodes(false).await.unwrap();
+    scene.replace_nodes(false).await;
     let waiting =
         scene.until("to wait for approval", |status| status.blocked_by == "AwaitingApproval").await;
     assert!(waiting.message.contains("or run a repair"), "{}", waiting.message);
     assert_eq!(waiting.progress, "0/3");
+    let nodes = serde_json::to_string(&waiting.nodes).unwrap();
+    assert!(!nodes.contains("starting"), "the container scylla is found: {nodes}");
     let is_possible =
         |condition: &Condition| condition.type_ == "RecoveryPossible" && condition.status == "True";
     scene

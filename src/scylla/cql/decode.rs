@@ -126,9 +126,8 @@ pub(super) fn refusal(frame: &Frame) -> Option<Failure> {
         let (code, message) = (bytes.int()?, shortened(bytes.string()?, MESSAGE_CHARS_MAX));
         // The library allocates by the counts in other errors, and lacks those of ScyllaDB.
         let is_plain = matches!(code, 0x000A | 0x0100 | 0x1000..=0x1300 | 0x2000..=0x2300);
-        let known =
-            is_plain.then(|| ErrorBody::from_cursor(&mut Cursor::new(whole.0), Version::V4));
-        let code = known.and_then(Result::ok).map_or(ErrorType::Server, |error| error.ty);
+        let parse = || ErrorBody::from_cursor(&mut Cursor::new(whole.0), Version::V4).ok();
+        let code = is_plain.then(parse).flatten().map_or(ErrorType::Server, |error| error.ty);
         Ok(Failure::Refused { code, message })
     };
     (frame.opcode == ERROR).then(|| read().unwrap_or_else(garbled))
