@@ -110,6 +110,7 @@ mod tests {
         assert_eq!((tls.trusted, tls.checks), (vec!["/ca.pem".into()], Checks::WithoutName));
         assert!(read("[connection]\nssl = false\n[ssl]\ncertfile = a").unwrap().tls.is_none());
         assert_eq!(read("[ssl]\nvalidate = false").unwrap().tls.unwrap().checks, Checks::None);
+        assert_eq!(read("[connection]\rport = 7\r").unwrap().port, Some(7));
         assert!(read("[connection]\nport = x").is_err());
         let credentials = "[PlainTextAuthProvider]\nusername = other\npassword = x";
         fs::write(folder.path().join("credentials"), credentials).unwrap();

@@ -111,14 +111,14 @@ fn read(path: &Path) -> Result<Vec<u8>, Error> {
     }
 }
 
+/// Reads a text file, with every kind of line end as a line feed.
 pub(super) fn read_text(path: &Path) -> Result<String, Error> {
-    decode(&read(path)?).map(|(text, _)| text).map_err(|why| unreadable(path, why))
+    let (text, _) = decode(&read(path)?).map_err(|why| unreadable(path, why))?;
+    Ok(text.replace("\r\n", "\n").replace('\r', "\n"))
 }
 
-/// Reads a password from a file, without the line end that editors add.
+/// Reads a password from the first line of a file that is not empty. Blanks belong to it.
 fn read_secret(path: &Path) -> Result<String, Error> {
-    match read_text(path)?.trim_end_matches(['\r', '\n']) {
-        "" => Err(unreadable(path, "is empty; write the password into it")),
-        secret => Ok(secret.to_owned()),
-    }
+    let secret = read_text(path)?.lines().find(|line| !line.trim().is_empty()).map(str::to_owned);
+    secret.ok_or_else(|| unreadable(path, "is empty; write the password into it"))
 }
