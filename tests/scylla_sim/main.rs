@@ -73,7 +73,9 @@ fn happenings(world: &mut World) {
         match dice.within(0..9) {
             0..3 => {
                 let at = if dice.coin() { at } else { approved - of_dice(dice, 13_000..21_000) };
-                plan.extend([(at, Happening::Kill(of)), (at + after, Happening::Start(of, takes))]);
+                let is_cut = nodes > 2 && dice.coin();
+                let end = if is_cut { Happening::CutOff(of) } else { Happening::Kill(of) };
+                plan.extend([(at, end), (at + after, Happening::Start(of, takes))]);
             }
             3 | 4 => {
                 let at = approved - of_dice(dice, 300..1_300);
@@ -98,11 +100,15 @@ fn happenings(world: &mut World) {
     world.plan = plan;
 }
 
+fn family(seed: u64) -> Family {
+    FAMILIES[usize::try_from(seed).unwrap() % FAMILIES.len()]
+}
+
 fn run(seed: u64, missing: Option<Missing>) -> Run {
     let mut dice = Dice::of(seed, 1);
     let nodes = dice.pick(&[1, 2, 3, 3, 3, 4, 5]);
     let elsewhere = if dice.chance(500_000) { 1 + dice.index(2) } else { 0 };
-    let family = FAMILIES[usize::try_from(seed).unwrap() % FAMILIES.len()];
+    let family = family(seed);
     let mut world = World::new(nodes, elsewhere, family, dice, missing);
     happenings(&mut world);
     let mut operator = Operator::default();
@@ -196,7 +202,8 @@ fn without_any_one_guard_harm_is_done_within_100_seeds() {
     ]
     .into_iter()
     .filter(|missing| {
-        let found = (0..100).find_map(|seed| {
+        let can_move = |seed: &u64| !matches!(family(*seed), Family::V5_4 | Family::V2026_2);
+        let found = (0..).filter(can_move).take(100).find_map(|seed| {
             let harm = run(seed, Some(*missing)).harm;
             (!harm.is_empty()).then_some((seed, harm))
         });

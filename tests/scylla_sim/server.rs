@@ -72,6 +72,9 @@ pub struct Host {
     pub process: Process,
     /// The time at which `process` ended. `None` while it runs.
     pub ended: Option<Millis>,
+    /// Whether it has ended only for the other nodes, whose network to it is cut. The operator still
+    /// reaches it.
+    pub is_cut_off: bool,
     /// The process before `process`, and the time at which it ended.
     pub former: (Process, Millis),
     /// The time at which the node was `NORMAL` for the first time. `None` while it joins.
@@ -134,6 +137,7 @@ impl Host {
             id: Uuid::from_u128(0xA000 + number as u128),
             process: Process { since: -1_000_000, normal_at: -990_000 },
             ended: None,
+            is_cut_off: false,
             former: (Process { since: -2_000_000, normal_at: -2_000_000 }, -1_000_000),
             joined: Some(-990_000),
             is_left_out: false,
@@ -144,7 +148,8 @@ impl Host {
     /// Returns the operation mode that the REST API reports. `None` while the API is closed.
     pub fn mode(&self, now: Millis) -> Option<&'static str> {
         let mode = if now >= self.process.normal_at { "NORMAL" } else { "STARTING" };
-        (self.ended.is_none() && now >= self.process.since + REST_OPENS).then_some(mode)
+        ((self.ended.is_none() || self.is_cut_off) && now >= self.process.since + REST_OPENS)
+            .then_some(mode)
     }
 
     fn is_normal(&self, now: Millis) -> bool {
@@ -166,7 +171,7 @@ impl Cluster {
         let is_able = members.clone().count() >= self.auth_copies
             && !self.lacks_distributed_nodes()
             && !self.has_ghost
-            && members.clone().all(|host| host.is_normal(now));
+            && members.clone().all(|host| host.is_normal(now) && !host.is_cut_off);
         self.topology = match (is_able, since) {
             (false, _) => Topology::Building(None),
             (true, None) => Topology::Building(Some(now)),

@@ -101,6 +101,8 @@ pub enum Trap {
 pub enum Happening {
     /// A process is killed, and announces nothing.
     Kill(usize),
+    /// A node loses its network to the other nodes, until it is started again.
+    CutOff(usize),
     /// A stopped node is started, and its start takes this time.
     Start(usize, Millis),
     /// A new node joins, which takes this time.
@@ -183,6 +185,10 @@ impl World {
         object.metadata.uid = Some("own-uid".into());
         let all = nodes + elsewhere;
         let has_moved = family == Family::V2026_2;
+        // An obstacle holds the request back until all is quiet, so it hides the traps of timing.
+        let has_obstacles = dice.chance(300_000);
+        let [auth, distributed, ghost, forces] =
+            [350_000, 350_000, 350_000, 700_000].map(|it| dice.chance(it) && has_obstacles);
         Self {
             now: 0,
             cluster: Cluster {
@@ -190,11 +196,11 @@ impl World {
                     .map(|number| Host { has_pod: number < nodes, ..Host::member(number) })
                     .collect(),
                 topology: if has_moved { Topology::Done(-900_000) } else { Topology::NotUpgraded },
-                auth_copies: if dice.chance(150_000) { all + 1 } else { 1 + dice.index(all) },
-                distributed_copies: if dice.chance(150_000) { all + 2 } else { 3 },
+                auth_copies: if auth { all + 1 } else { 1 + dice.index(all) },
+                distributed_copies: if distributed { all + 2 } else { 3 },
                 family,
-                has_ghost: dice.chance(100_000) && !has_moved,
-                forces_gossip_elsewhere: dice.chance(200_000) && elsewhere > 0 && !has_moved,
+                has_ghost: ghost && !has_moved,
+                forces_gossip_elsewhere: forces && elsewhere > 0 && !has_moved,
                 has_stranger: false,
                 repair_since: None,
             },
@@ -256,7 +262,13 @@ impl World {
     fn happen(&mut self, happening: Happening) {
         let now = self.now;
         match happening {
-            Happening::Kill(of) => drop(self.cluster.hosts[of].ended.get_or_insert(now)),
+            Happening::Kill(of) | Happening::CutOff(of) => {
+                let host = &mut self.cluster.hosts[of];
+                host.is_cut_off = matches!(happening, Happening::CutOff(_))
+                    && host.ended.is_none()
+                    && now >= host.process.normal_at;
+                host.ended.get_or_insert(now);
+            }
             Happening::Start(of, takes) => self.start(of, takes),
             Happening::Join(takes) if self.cluster.topology == Topology::NotUpgraded => {
                 let host = Host {
@@ -294,6 +306,7 @@ impl World {
     }
 
     fn start(&mut self, of: usize, takes: Millis) {
+        self.cluster.hosts[of].is_cut_off = false;
         let host = &mut self.cluster.hosts[of];
         if host.ended.is_some() {
             if host.is_left_out {
