@@ -224,3 +224,48 @@ fn user_option(user: &str) -> String {
     let option = if user.starts_with('-') { "--username=" } else { "-u " };
     format!(" {option}{}", shell_word(user))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::args::CheckArguments;
+    use clap::{Args as _, FromArgMatches as _};
+    use std::process::Command;
+
+    /// Runs the lines for a pod of scylla-operator in bash. Returns each call of kubectl, with every
+    /// argument in brackets.
+    fn calls(request: Request) -> String {
+        let command = CheckArguments::augment_args(clap::Command::new("check"));
+        let matches = command.get_matches_from(["check", "--namespace", "x"]);
+        let settings = Settings::new(&CheckArguments::from_arg_matches(&matches).unwrap(), None);
+        let (namespace, container) = ("n $(s)".into(), "scylla".into());
+        let found = Found {
+            shell: Shell::Pod { namespace, container, options: String::new() },
+            config_maps: [("db-0".into(), "scylla-config".into())].into(),
+            ..Found::of_machines(Vec::new())
+        };
+        let order = Order { node: "db-0".into(), request, done: false, task: None };
+        let lines = Commands { settings: &settings.unwrap(), found: &found }.of(&order).join("\n");
+        let script = format!("kubectl() {{ printf '[%s]' \"$@\"; echo; }}\n{lines}");
+        let output = Command::new("bash").args(["-ec", &script]).output().unwrap();
+        assert!(output.status.success(), "{lines}");
+        String::from_utf8(output.stdout).unwrap()
+    }
+
+    #[test]
+    fn commands_for_a_pod_keep_text_as_text() {
+        let requests = [
+            Request::Cql(vec!["SELECT '\"$(id)`id`!'".into()]),
+            Request::AddSetting("recovery_leader: 1a".into()),
+            Request::Restart,
+        ];
+        expect_test::expect![[r#"
+            [exec][-n][n $(s)][db-0][-c][scylla][--][cqlsh][127.0.0.1][9042][-e][SELECT '"$(id)`id`!';]
+            [exec][-n][n $(s)][db-0][-c][scylla][--][bash][-c][until grep -qsF 1a /mnt/scylla-config/scylla.yaml; do sleep 2; done]
+            [exec][-n][n $(s)][db-0][-c][scylla][--][bash][-c][nodetool drain; kill 1]
+            [wait][-n][n $(s)][--for=condition=Ready=false][pod/db-0][--timeout=24h]
+            [wait][-n][n $(s)][--for=condition=Ready=true][pod/db-0][--timeout=24h]
+        "#]]
+        .assert_eq(&requests.map(calls).concat());
+    }
+}

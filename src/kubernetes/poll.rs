@@ -239,3 +239,21 @@ fn digest(database: &Database) -> u64 {
     let _ = write!(digest, "{database:?}");
     digest.0.finish()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::readiness::{recorded::recorded, verdict::judge};
+
+    #[test]
+    fn the_verdict_needs_the_lists_of_only_some_nodes() {
+        for state in ["a-legacy-healthy", "e-done"] {
+            let mut nodes = recorded(state);
+            let whole = judge(&nodes);
+            for node in &mut nodes[2..] {
+                forget_others(node.answer.as_mut().unwrap());
+            }
+            assert_eq!(judge(&nodes), whole, "{state}");
+        }
+    }
+}
