@@ -47,6 +47,7 @@ class Node:
         self.folder = cluster.folder / f"node{number}"
         self.process: subprocess.Popen[bytes] | None = None
         self.settings: dict[str, Any] = {}
+        self.has_served = False
         self.folder.mkdir()
         (self.folder / "cassandra-rackdc.properties").write_text(f"dc={data_center}\nrack=rack{number}\n")
         # The steps of ScyllaDB's manual: a certificate without extensions, named in CN only.
@@ -72,16 +73,20 @@ class Node:
             self.process = subprocess.Popen([program, "--options-file", str(self.folder / "scylla.yaml"), *SMALL],
                                             env=os.environ | {"SCYLLA_CONF": str(self.folder)}, stdout=log, stderr=log)
 
-    def start(self, program: str) -> None:
+    def start(self, program: str, needs_login: bool = True) -> None:
         def serves() -> bool:
             if not self.runs():
                 lines = (self.folder / "log").read_text(errors="replace").splitlines()
                 errors = [line for line in lines if "Startup failed" in line or "Aborting" in line]
                 raise Ended(f"{self.address}: {(errors or lines)[-1]}")
-            return "rows" in self.try_cql("SELECT key FROM system.local")
+            try:
+                return "rows" in self.try_cql("SELECT key FROM system.local")
+            except record.LoginRefused:
+                return not needs_login
 
         self.spawn(program)
         until(f"{self.address} to serve CQL", serves)
+        self.has_served = True
 
     def runs(self) -> bool:
         return self.process is not None and self.process.poll() is None
@@ -143,7 +148,8 @@ class Cluster:
         """Starts one node in each of these data centres, and stores a table, a view and a row on all of them."""
         self.settings = dict(settings)
         for name in data_centers:
-            self.add(name).start(program)
+            # On gossip topology, a login needs a replica of system_auth in the node's data centre.
+            self.add(name).start(program, needs_login=name == data_centers[0])
         first = self.nodes[0]
         copies = ", ".join(f"'{name}': {data_centers.count(name)}" for name in set(data_centers))
         replication = f"replication = {{'class': 'NetworkTopologyStrategy', {copies}}}"
@@ -166,5 +172,11 @@ class Cluster:
 
     def record(self, scene: Path, note: str) -> None:
         scene.parent.mkdir(parents=True, exist_ok=True)
-        nodes = [node.address for node in self.nodes]
+        nodes = [node.address for node in self.nodes if node.has_served]
+        setting = "UPDATE system.config SET value = '{}' WHERE name = 'abort_on_internal_error'"
+        serving = [node for node in self.nodes if node.runs() and node.has_served]
+        for node in serving:
+            node.cql(setting.format("false"))
         subprocess.run([sys.executable, SCENES / "record.py", scene, *nodes, "--note", note, "--gap", "3", *self.access], check=True)
+        for node in serving:
+            node.cql(setting.format("true"))

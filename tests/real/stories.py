@@ -186,7 +186,7 @@ def recovery(user: User, program: str) -> None:
     joiner = cluster.add()
     joiner.spawn(program)
     user.expect(1, "NoAnswer", "QuorumLost", "WouldBeJoiner")
-    user.record("joiner", "As majority-lost; the new node .6 tries to join.")
+    user.record("joiner", "As majority-lost; the new node .6, which was not recorded, tries to join.")
     assert all(node.runs() for node in survivors), "with abort_on_internal_error, a harmful read ends a node"
     joiner.stop(signal.SIGKILL)
 
