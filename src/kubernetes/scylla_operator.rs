@@ -1,4 +1,4 @@
-//! What this program knows of scylla-operator and of the objects that it creates.
+//! Describes scylla-operator and the objects that it creates.
 
 use super::api_error_text;
 use k8s_openapi::{api::apps::v1::StatefulSet, apimachinery::pkg::apis::meta::v1::OwnerReference};

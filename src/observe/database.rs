@@ -38,7 +38,7 @@ pub struct Database {
     pub details: Option<Details>,
 }
 
-/// What is observed of a ScyllaDB cluster besides the answers of its pods.
+/// The observations of a ScyllaDB cluster besides the answers of its pods.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct DatabaseCluster {
     /// The pods that cannot be read for another reason than an outage, such as a refused login.

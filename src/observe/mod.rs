@@ -115,7 +115,7 @@ pub struct Observation {
     pub budgets: Part<Vec<String>>,
     /// Each member of the cluster.
     pub nodes: BTreeMap<PodName, NodeView>,
-    /// What only a ScyllaDB cluster has.
+    /// Further observations of a ScyllaDB cluster. Empty for other dialects.
     pub databases: DatabaseCluster,
 }
 

@@ -186,7 +186,7 @@ impl Session {
         results: &Results,
         most: usize,
     ) -> Result<(Answers, Unread), Unanswered> {
-        // Of these tables, which can be large, only the first row matters.
+        // These tables can be large, and only their first row matters.
         let is_sample = |table| matches!(table, Table::Tablets | Table::History);
         let rows = results.rows(|number| if is_sample(questions[number].table) { 1 } else { most });
         let (mut answers, mut unread) = (Answers::new(), Unread::new());

@@ -138,7 +138,7 @@ pub(super) struct Page(Frame);
 
 /// The beginning of a page of rows.
 struct Head<'a> {
-    /// What the server needs to send the next page, if there is one.
+    /// The paging state for the next page, if there is one.
     next: Option<&'a [u8]>,
     columns: Vec<(&'a str, Vec<u16>)>,
     rows: usize,

@@ -32,7 +32,7 @@ pub struct Pem<'a> {
     pub identity: Option<(&'a [u8], &'a [u8])>,
 }
 
-/// What is checked of a node's certificate.
+/// The checks that a node's certificate must pass.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Checks {
     /// Its issuer, its dates and its name.
