@@ -193,6 +193,7 @@ impl Metrics {
             Refusal::WrongDestination { .. } => "wrong_destination",
             Refusal::RemovedHost(_) => "removed_host",
             Refusal::OtherGroup { .. } => "other_group",
+            Refusal::ForgottenMembership(_) => "forgotten_membership",
             Refusal::NotNow(_) => "not_now",
             Refusal::Never(_) => "never",
         };

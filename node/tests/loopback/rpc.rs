@@ -108,6 +108,7 @@ fn answer_all(input: &Input) -> Vec<Reply> {
         }
         PeerRequest::MigrationRequest { snapshot_of: None, .. } => Ok((
             PeerReply::Migration(Box::new(Migration {
+                purge_horizon: None,
                 digests: None,
                 rows: rows(),
                 state: state(UpgradeState::PreRaft),
@@ -219,6 +220,7 @@ fn answer_with_much(input: &Input) -> Vec<Reply> {
     let Input::Request { id, .. } = input else { return vec![] };
     let (rows, version) = (rows_of(12_000), uuid::Uuid::from_u128(7));
     let migration = Migration {
+        purge_horizon: None,
         digests: None,
         rows,
         state: state(UpgradeState::PreRaft),

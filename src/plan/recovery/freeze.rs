@@ -41,13 +41,15 @@ pub(super) fn plan(input: &PlanInput<'_>, trigger: StallClass) -> Result<Recover
     if refused.is_empty() { Ok(members.recovery(input, trigger, frozen)) } else { Err(refused) }
 }
 
-/// The number of the next plan, higher than any that the journal or a node knows.
+/// The number of the next plan: higher than any that the journal or a node knows, and at least the
+/// highest incarnation. A plan's group gets an incarnation above both, so no two plans share one.
 fn next_number(input: &PlanInput<'_>) -> u64 {
-    let nodes = input.observed.nodes.values().filter_map(|view| view.node.known());
+    let nodes = || input.observed.nodes.values().filter_map(|view| view.node.known());
     let stored =
-        nodes.filter_map(|node| node.evidence.plan.as_ref()).map(|stored| stored.plan.number);
+        nodes().filter_map(|node| node.evidence.plan.as_ref()).map(|stored| stored.plan.number);
     let last = input.journal.recovery.as_ref().map(|recovery| recovery.plan.number);
-    stored.chain(last).max().unwrap_or_default() + 1
+    let after_plans = stored.chain(last).max().unwrap_or_default() + 1;
+    nodes().map(|node| node.evidence.incarnation.0.into()).fold(after_plans, u64::max)
 }
 
 impl<'a> MembersByState<'a> {

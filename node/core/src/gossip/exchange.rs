@@ -8,7 +8,7 @@ use crate::ids::{Generation, HostId};
 use std::{collections::BTreeSet, net::SocketAddr, time::Duration};
 
 /// The maximum number of times that a process raises its own generation. It does so when a peer
-/// remembers a higher generation of this host. After a restore from a backup, one raise is enough.
+/// remembers a higher generation of this host. For an outdated store, one raise is enough.
 /// Without this limit, two processes with the same host id would outbid each other forever.
 const GENERATION_RAISES_MAX: u32 = 3;
 
@@ -285,6 +285,9 @@ impl Gossip {
     /// and also its generation if the remembered generation is higher. One process raises its
     /// generation at most [`GENERATION_RAISES_MAX`] times.
     fn supersede(&mut self, now: Duration, remembered: Entry) {
+        if remembered.generation != self.me.generation {
+            self.remembered = self.remembered.max(remembered.generation);
+        }
         if self.me.entry().is_newer_than(&remembered) {
             return;
         }

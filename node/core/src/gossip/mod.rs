@@ -37,7 +37,7 @@ use crate::{
 use bytes::Bytes;
 use detector::Detector;
 use identity::Identity;
-use packet::{Entry, Packet};
+use packet::{Delta, Entry, Packet};
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::SocketAddr,
@@ -78,6 +78,8 @@ pub struct Gossip {
     /// How often this process skipped to a higher generation because another host remembered a
     /// later one.
     generation_raises: u32,
+    /// See [`Self::remembered_generation`].
+    remembered: Generation,
     ended: bool,
     ignored: Ignored,
     send: Vec<(SocketAddr, Bytes)>,
@@ -193,6 +195,7 @@ impl Gossip {
             version_push_at: now,
             has_unpushed_version: false,
             generation_raises: 0,
+            remembered: Generation::default(),
             ended: false,
             ignored: Ignored::default(),
             send: Vec::new(),
@@ -290,6 +293,16 @@ impl Gossip {
         self.live().find(|host| {
             self.endpoints.get(host).is_some_and(|endpoint| endpoint.address == address)
         })
+    }
+
+    /// The latest generation of another process of this host that a peer has reported.
+    pub(crate) const fn remembered_generation(&self) -> Generation {
+        self.remembered
+    }
+
+    /// The datagram that shows a restarted host its endpoint from before the restart.
+    pub(crate) fn reminder(former: &Endpoint) -> Option<Bytes> {
+        Packet::Delta(Delta { endpoints: vec![former.clone()], ..Delta::default() }).encode()
     }
 
     /// Counts of what was ignored.

@@ -4,7 +4,7 @@
 use super::Path;
 use crate::{
     gossip::Endpoint,
-    ids::{GroupId, HostId, Incarnation},
+    ids::{GroupId, HostId, Incarnation, Micros},
     raft::{Member, RaftMessage},
     schema::{Digests, Rows},
 };
@@ -214,6 +214,9 @@ pub struct Migration {
     pub state: StateReply,
     /// The version of the whole schema.
     pub version: uuid::Uuid,
+    /// A write timestamp up to which the replier has had every cell. Any such cell that it lacks
+    /// was dropped. `None` if the replier does not know one.
+    pub purge_horizon: Option<Micros>,
     /// The position in the log. `None` unless a snapshot was requested.
     pub snapshot: Option<crate::raft::Snapshot>,
     /// The history, newest row last. Empty unless a snapshot was requested.
@@ -310,6 +313,12 @@ pub enum Refusal {
     /// Impossible. A retry does not help.
     #[error("{0}")]
     Never(String),
+    /// The sender is a member of the group with this incarnation, but has sent a lower one.
+    #[error(
+        "the sending host is a member of group 0 (incarnation {0}), but its message does not show \
+         that. Either the message was delayed, or the workdir of that host is an outdated copy"
+    )]
+    ForgottenMembership(Incarnation),
 }
 
 fn named(group: Option<GroupId>) -> String {

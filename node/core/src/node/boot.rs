@@ -403,7 +403,11 @@ impl Node {
 
     pub(super) fn boot_pulled(&mut self, migration: &Migration) {
         if matches!(self.boot, Boot::PullingSchema(_)) {
-            self.merge_rows(&migration.rows);
+            // An earlier attempt to join may have left rows that were dropped since.
+            if let Some(horizon) = migration.purge_horizon {
+                self.delete_cells(&self.surplus_over(migration).cells_until(horizon));
+            }
+            self.merge_copy(migration);
             self.await_peers(Some(migration.state.host));
         }
     }

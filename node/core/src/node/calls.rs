@@ -5,7 +5,7 @@ use crate::{
     ids::{Generation, GroupId, HostId},
     io::{
         CallError, CallId, Destination, ExchangeReply, Header, Path, PeerReply, PeerRequest,
-        RequestId, Send,
+        Refusal, RequestId, Send,
     },
     raft::RaftMessage,
     schema::Schema,
@@ -39,8 +39,8 @@ pub enum Purpose {
     /// round, the peer must merge the schema rows of the leaving host, agree to the removal, or
     /// record the removal. Contains the id of the peer, not of the departing host.
     RemoveHost(HostId),
-    /// Asks a host of the ring for its upgrade state, to learn whether this node was removed. If
-    /// this node was removed, the host refuses the call and names the removal as the reason.
+    /// Asks a host of the ring for its upgrade state, to learn whether it refuses this node, and
+    /// why.
     CheckRemoved,
     /// Forwards a peer's request for a membership change to the leader.
     ForwardModify(RequestId),
@@ -58,9 +58,8 @@ pub enum Purpose {
     /// Pulls the schema of a host whose schema version differs from that of this node. Contains the
     /// gossip generation of that host at the time of the call.
     BackgroundPull(HostId, Generation),
-    /// Pushes a schema change. Contains the id of the client's request, if a client waits for the
-    /// answer.
-    Push(HostId, Option<RequestId>),
+    /// Pushes a schema change. Contains the id of the client's request.
+    Push(HostId, RequestId),
     /// Asks for permission to join the ring.
     JoinRing(SocketAddr),
     /// The first boot pulls the schema.
@@ -204,13 +203,18 @@ impl Node {
     }
 
     fn answered(&mut self, purpose: Purpose, reply: PeerReply) {
+        if let PeerReply::Migration(copy) = &reply
+            && let Err(why) = self.check_copy(&purpose, copy)
+        {
+            return self.failed(purpose, &CallError::Refused(Refusal::Never(why)));
+        }
         match (purpose, reply) {
             (Purpose::GetState(host), PeerReply::State(state)) => self.state_received(host, state),
             (Purpose::Compare(host), PeerReply::Schema { version, state }) => {
                 self.compare(host, version, state);
             }
             (Purpose::ComparePull(host), PeerReply::Migration(migration)) => {
-                let changed = self.merge_rows(&migration.rows);
+                let changed = self.merge_copy(&migration);
                 let comparison = if changed {
                     Comparison::Pulled
                 } else {
@@ -245,7 +249,7 @@ impl Node {
             }
             (Purpose::BackgroundPull(host, start), PeerReply::Migration(migration)) => {
                 self.lag.pulled(host);
-                self.receive_rows(&migration.rows);
+                self.receive_copy(&migration);
                 self.exchange_completed(host, start);
             }
             (Purpose::BootPull, PeerReply::Migration(migration)) => self.boot_pulled(&migration),
@@ -255,11 +259,10 @@ impl Node {
             (Purpose::Snapshot(group, message), PeerReply::Migration(migration)) => {
                 self.snapshot_pulled(group, *message, *migration);
             }
-            (Purpose::Push(host, Some(operation)), PeerReply::Merged { .. }) => {
+            (Purpose::Push(host, operation), PeerReply::Merged { .. }) => {
                 self.push_answered(operation, host);
             }
-            (Purpose::Push(_, None), PeerReply::Merged { .. })
-            | (Purpose::CheckRemoved, PeerReply::State(_)) => {}
+            (Purpose::CheckRemoved, PeerReply::State(_)) => {}
             (purpose, reply) => {
                 tracing::warn!(
                     target: "rpc", ?purpose, ?reply,
@@ -277,6 +280,9 @@ impl Node {
     pub(super) fn failed(&mut self, purpose: Purpose, error: &CallError) {
         if error.is_removal_of(self.host) {
             self.removed_by_peers();
+        }
+        if let CallError::Refused(Refusal::ForgottenMembership(incarnation)) = error {
+            self.membership_reported(*incarnation);
         }
         match purpose {
             Purpose::RemoveHost(peer) => {
@@ -308,8 +314,8 @@ impl Node {
                 self.lag.pull_failed(host, self.now.elapsed, error);
                 self.compare_later(host);
             }
-            Purpose::Push(host, Some(operation)) => self.push_answered(operation, host),
-            Purpose::Push(_, None) | Purpose::CheckRemoved => {}
+            Purpose::Push(host, operation) => self.push_answered(operation, host),
+            Purpose::CheckRemoved => {}
             Purpose::BootPull => self.boot_pull_failed(error),
             Purpose::JoinRing(address) => self.join_ring_answered(address, Err(error.clone())),
             Purpose::Snapshot(_, message) => self.snapshot_not_pulled(message.from, error),

@@ -29,6 +29,9 @@ pub struct Cluster {
     /// The hosts whose commands this node has applied in the current step. Their clients wait for
     /// this node's new schema version.
     pub creators: BTreeSet<HostId>,
+    /// The generation of this host's previous process, according to its store. `None` once a peer
+    /// has shown that it is outdated.
+    pub stored_generation: Option<Generation>,
     /// The number of configured seeds whose host names cannot be resolved. `None` until the driver
     /// loop has tried to resolve them.
     pub unresolved_seeds: Option<usize>,
@@ -56,7 +59,7 @@ impl Cluster {
     }
 
     /// The other hosts of the ring, by `system.peers`.
-    pub const fn hosts(&self) -> &BTreeSet<HostId> {
+    pub fn hosts(&self) -> &BTreeSet<HostId> {
         self.peers.hosts()
     }
 
@@ -88,6 +91,7 @@ impl Node {
 
     fn carry_out_gossip(&mut self, effects: GossipEffects) {
         self.timers.set(Timer::Gossip, effects.wake_at);
+        self.check_remembered_process();
         for (address, bytes) in effects.send {
             self.send_gossip(address, bytes);
         }
@@ -111,30 +115,48 @@ impl Node {
     }
 
     /// Resolves the host names of the configured seeds again if a peer is down. If all hosts of a
-    /// cluster have new addresses, they can find each other only by these names. If no other host
-    /// of the ring is up, also checks whether this host was removed.
+    /// cluster have new addresses, they can find each other only by these names. Also checks whether
+    /// the peers refuse this host.
     pub(super) fn resolve_seeds_again(&mut self) {
-        let is_up = |host: &HostId| self.cluster.is_up(*host);
-        if !self.cluster.hosts().is_empty()
-            && !self.cluster.hosts().iter().any(is_up)
-            && self.boot.is_completed()
-        {
-            self.check_whether_removed();
+        if self.boot.is_completed() {
+            self.check_whether_refused();
         }
-        if self.cluster.peers.rows().keys().any(|host| !self.cluster.is_up(*host)) {
+        let is_down = |host| !self.cluster.is_up(host);
+        if self.cluster.peers.rows().keys().copied().any(is_down) || !self.silent_seeds().is_empty()
+        {
             self.effects.send.push(Send::Resolve);
             self.timers.set(Timer::ResolveSeeds, self.now.elapsed + RESOLVE_EVERY);
         }
     }
 
-    /// Finds out whether this host was removed, by calling each host of the ring. The call asks for
-    /// the upgrade state, but only a refusal matters: hosts refuse the calls of a removed host and
-    /// name the removal as the reason. Gossip cannot reveal the removal, because hosts ignore the
-    /// gossip of a removed host.
-    fn check_whether_removed(&mut self) {
+    /// The other seeds, if this host has joined and sees no host up. Its store may know neither the
+    /// present hosts nor their addresses.
+    fn silent_seeds(&self) -> Vec<SocketAddr> {
+        let is_alone = self.boot.is_completed() && self.cluster.live().next().is_none();
+        let is_other = |seed: &&SocketAddr| **seed != self.settings.broadcast_address;
+        self.settings.seeds.iter().filter(is_other).filter(|_| is_alone).copied().collect()
+    }
+
+    /// Finds out whether peers seem down only because they ignore the gossip of this host. They do
+    /// so if it was removed, or has forgotten its group. The call asks for the upgrade state, but
+    /// only a refusal matters, which names the reason. Calls every seed and every host of the ring if
+    /// none is up, and otherwise those that are down and report a newer group.
+    fn check_whether_refused(&mut self) {
         self.forget_calls(|purpose| matches!(purpose, Purpose::CheckRemoved));
-        for host in self.cluster.hosts().clone() {
+        let (cluster, ours) = (&self.cluster, self.local.incarnation());
+        let is_alone = !cluster.hosts().iter().any(|host| cluster.is_up(*host));
+        let is_newer = |host| cluster.endpoints().get(host).is_some_and(|it| it.incarnation > ours);
+        let down = cluster.hosts().iter().filter(|host| !cluster.is_up(**host));
+        for host in down.filter(|host| is_alone || is_newer(*host)).copied().collect::<Vec<_>>() {
             self.call(host, PeerRequest::GetGroup0UpgradeState, Purpose::CheckRemoved);
+        }
+        for seed in self.silent_seeds() {
+            self.call_address(
+                seed,
+                None,
+                PeerRequest::GetGroup0UpgradeState,
+                Purpose::CheckRemoved,
+            );
         }
     }
 
@@ -183,7 +205,12 @@ impl Node {
     }
 
     fn member_changed(&mut self, endpoint: &Endpoint) {
-        let former = self.cluster.peers.rows().get(&endpoint.host).map(|row| row.status);
+        let row = self.cluster.peers.rows().get(&endpoint.host);
+        let former = row.map(|row| row.status);
+        let earlier = row.filter(|row| row.generation < endpoint.generation);
+        if let Some(reminder) = earlier.and_then(Gossip::reminder) {
+            self.send_gossip(endpoint.address, reminder);
+        }
         self.cluster.peers.update(&mut self.effects.persist, endpoint);
         // Announce a host to CQL clients only if it is new in the ring. A host is not new if it
         // returns after a shutdown or after a failed departure.
@@ -224,25 +251,43 @@ impl Node {
         }
     }
 
-    /// Enables the Raft feature once every known member advertises it, and starts the upgrade
+    /// The endpoint of every other member, if it is known.
+    fn member_endpoints(&self) -> impl Iterator<Item = Option<&Endpoint>> {
+        let (endpoints, rows) = (self.cluster.endpoints(), self.cluster.peers.rows());
+        let hosts = self.cluster.hosts() | &self.cluster.members();
+        hosts.into_iter().map(|host| endpoints.get(&host).or_else(|| rows.get(&host)))
+    }
+
+    /// Enables [`feature::SCHEMA_COMMITLOG`] once every known member advertises it.
+    pub(super) fn try_enable_commit_log(&mut self) {
+        let name = feature::SCHEMA_COMMITLOG;
+        let has = |it: Option<&Endpoint>| it.is_some_and(|it| it.features.contains(name));
+        if !self.local.has_feature(name)
+            && self.boot.is_completed()
+            && self.has_commit_log()
+            && self.member_endpoints().all(has)
+        {
+            tracing::info!(target: "gossip", "feature {name} is enabled");
+            self.local.add_feature(&mut self.effects.persist, name);
+        }
+    }
+
+    /// Whether this node advertises [`feature::SCHEMA_COMMITLOG`].
+    fn has_commit_log(&self) -> bool {
+        self.settings.config.get("force_schema_commit_log").is_none_or(|value| value != "false")
+            || self.local.has_feature(feature::SCHEMA_COMMITLOG)
+    }
+
+    /// Enables each feature that every known member advertises. The Raft feature starts the upgrade
     /// procedure.
     pub(super) fn try_enable_feature(&mut self) {
+        self.try_enable_commit_log();
         let flag = self.flag();
         if flag.enabled
             || !self.boot.is_completed()
             || self.upgrade_state() == UpgradeState::Recovery
+            || !feature::can_enable(flag, self.member_endpoints())
         {
-            return;
-        }
-        let hosts: BTreeSet<HostId> =
-            self.cluster.hosts().union(&self.cluster.members()).copied().collect();
-        let endpoints = self.cluster.endpoints();
-        if !feature::can_enable(
-            flag,
-            hosts
-                .iter()
-                .map(|host| endpoints.get(host).or_else(|| self.cluster.peers.rows().get(host))),
-        ) {
             return;
         }
         tracing::info!(target: "raft_group0_upgrade", "feature {} is enabled", feature::SUPPORTS_RAFT_CLUSTER_MANAGEMENT);
@@ -252,10 +297,8 @@ impl Node {
     }
 
     pub(super) fn enable_feature(&mut self) {
-        let mut features = self.local.enabled_features();
-        features.insert(feature::SUPPORTS_RAFT_CLUSTER_MANAGEMENT.into());
-        let text: Vec<_> = features.into_iter().collect();
-        self.local.set(&mut self.effects.persist, key::ENABLED_FEATURES, text.join(","));
+        self.local
+            .add_feature(&mut self.effects.persist, feature::SUPPORTS_RAFT_CLUSTER_MANAGEMENT);
         self.effects.persist.points.push(Point::FeatureEnabled);
         self.watchers.touch();
     }
@@ -271,8 +314,9 @@ impl Node {
             (self.local.incarnation(), self.upgrade_state() == UpgradeState::PostRaft);
         let advertises = self.flag().advertises();
         let is_rest_published = (published.status, published.group) == (status, group)
-            && (published.incarnation, published.is_final, !published.features.is_empty())
+            && (published.incarnation, published.is_final, feature::has(&published.features))
                 == (incarnation, is_final, advertises)
+            && published.features.contains(feature::SCHEMA_COMMITLOG) == self.has_commit_log()
             && !published.tokens.is_empty();
         let creators = std::mem::take(&mut self.cluster.creators);
         if is_rest_published && published.schema_version == schema_version {
@@ -301,11 +345,9 @@ impl Node {
 
     /// The cluster features that this node advertises.
     pub(super) fn advertised(&self) -> BTreeSet<String> {
-        self.flag()
-            .advertises()
-            .then(|| feature::SUPPORTS_RAFT_CLUSTER_MANAGEMENT.into())
-            .into_iter()
-            .collect()
+        let raft = self.flag().advertises().then_some(feature::SUPPORTS_RAFT_CLUSTER_MANAGEMENT);
+        let commit_log = self.has_commit_log().then_some(feature::SCHEMA_COMMITLOG);
+        raft.into_iter().chain(commit_log).map(String::from).collect()
     }
 
     fn ring_status(&self) -> RingStatus {

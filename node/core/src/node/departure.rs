@@ -532,6 +532,7 @@ impl Node {
     fn record_removal(&mut self, host: HostId) -> Result<(), String> {
         self.may_record_removal(host)?;
         if !self.has_departed(host) {
+            self.reserve_incarnation();
             self.forget_host(host);
         }
         Ok(())
@@ -564,6 +565,7 @@ impl Node {
         if host == self.host {
             self.removed_by_peers();
         } else if !self.has_departed(host) && !self.group0.has_member(host) {
+            self.reserve_incarnation();
             self.forget_host(host);
         }
     }

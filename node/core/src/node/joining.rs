@@ -36,6 +36,9 @@ impl Node {
     pub(super) fn join_group(&mut self) {
         let founds = self.settings.recovery_leader == Some(self.host)
             && self.group0.joining.group().is_none();
+        if self.settings.recovery_leader.is_some_and(|leader| leader != self.host) {
+            self.reserve_incarnation();
+        }
         self.joining_event(joining::Event::Begin);
         if founds {
             self.found_group();

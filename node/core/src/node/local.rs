@@ -1,11 +1,14 @@
 //! Stores what a node remembers about itself: `system.scylla_local` and `system.local`.
 
 use crate::{
-    ids::{Generation, GroupId, HostId, Incarnation},
+    ids::{Generation, GroupId, HostId, Incarnation, Micros},
     io::{Persist, Table, Write},
     upgrade::UpgradeState,
 };
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 /// The keys of the table. Those of `system.scylla_local` have the same names as in ScyllaDB.
 pub mod key {
@@ -35,6 +38,11 @@ pub mod key {
     pub const HISTORY_TRUNCATED: &str = "group0_history_truncated";
     /// The incarnation of the group.
     pub const INCARNATION: &str = "group0_incarnation";
+    /// The highest incarnation that another host may have given to a group that this node never
+    /// heard of.
+    pub const RESERVED_INCARNATION: &str = "group0_incarnation_reserved";
+    /// See [`super::Local::purge_horizon`]. In microseconds.
+    pub const PURGE_HORIZON: &str = "schema_purge_horizon";
     /// The permanently removed hosts, separated by commas. Nothing removes an entry.
     pub const REMOVED: &str = "removed_host_ids";
     /// Set by the operator's `Proceed` request. The setting `consistent_cluster_management_hold`
@@ -69,10 +77,10 @@ impl BootstrapState {
     }
 }
 
-/// The table.
+/// The table. Clones share their entries.
 #[derive(Clone, Debug, Default)]
 pub struct Local {
-    entries: BTreeMap<String, String>,
+    entries: Arc<BTreeMap<String, String>>,
     /// The parsed value of [`key::REMOVED`], because every message needs it.
     removed: BTreeSet<HostId>,
 }
@@ -89,7 +97,7 @@ impl Local {
     /// Reads the stored rows.
     pub fn load<'a>(rows: impl Iterator<Item = (&'a [u8], &'a [u8])>) -> Self {
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-        let entries = rows.map(|(key, value)| (text(key), text(value))).collect();
+        let entries = Arc::new(rows.map(|(key, value)| (text(key), text(value))).collect());
         let mut local = Self { entries, removed: BTreeSet::new() };
         local.removed = local.list(key::REMOVED).filter_map(|text| text.parse().ok()).collect();
         local
@@ -110,13 +118,13 @@ impl Local {
         let value = value.into();
         if self.get(key) != Some(&value) {
             persist.writes.push(Write::Put(Table::Local, key.into(), value.clone().into_bytes()));
-            self.entries.insert(key.into(), value);
+            Arc::make_mut(&mut self.entries).insert(key.into(), value);
         }
     }
 
     /// Removes a value.
     pub fn erase(&mut self, persist: &mut Persist, key: &str) {
-        if self.entries.remove(key).is_some() {
+        if Arc::make_mut(&mut self.entries).remove(key).is_some() {
             persist.writes.push(Write::Delete(Table::Local, key.into()));
         }
     }
@@ -166,6 +174,20 @@ impl Local {
         Incarnation(
             self.get(key::INCARNATION).and_then(|text| text.parse().ok()).unwrap_or_default(),
         )
+    }
+
+    /// A write timestamp up to which this node has had every cell of the cluster's schema. If it
+    /// lacks such a cell, the cell was dropped, even if the deletion is purged by now. `None` until
+    /// all members have once had the same schema.
+    pub fn purge_horizon(&self) -> Option<Micros> {
+        self.get(key::PURGE_HORIZON)?.parse().ok().map(Micros)
+    }
+
+    /// Raises [`Self::purge_horizon`]. It never falls.
+    pub fn raise_purge_horizon(&mut self, persist: &mut Persist, horizon: Option<Micros>) {
+        if let Some(horizon) = horizon.max(self.purge_horizon()) {
+            self.set(persist, key::PURGE_HORIZON, horizon.0.to_string());
+        }
     }
 
     /// Returns the stored upgrade state. If there is no valid one, returns:
@@ -225,9 +247,15 @@ impl Local {
         Ok(self.parsed(key::OPERATOR_EPOCH)?.unwrap_or_default())
     }
 
-    /// The enabled features.
-    pub fn enabled_features(&self) -> BTreeSet<String> {
-        self.list(key::ENABLED_FEATURES).map(String::from).collect()
+    /// Whether this cluster feature is enabled.
+    pub fn has_feature(&self, name: &str) -> bool {
+        self.list(key::ENABLED_FEATURES).any(|enabled| enabled == name)
+    }
+
+    /// Enables a cluster feature. Nothing disables it again.
+    pub fn add_feature(&mut self, persist: &mut Persist, name: &str) {
+        let features: BTreeSet<_> = self.list(key::ENABLED_FEATURES).chain([name]).collect();
+        self.set(persist, key::ENABLED_FEATURES, Vec::from_iter(features).join(","));
     }
 
     /// The permanently removed hosts.

@@ -18,6 +18,8 @@
 //!   output of Raft, helped by [`membership_change`], [`snapshot`] and [`barrier`];
 //! - quorum loss: [`recovery`] lets a person or the operator recover the node after group 0 has
 //!   lost hosts that it needs;
+//! - outdated stores: [`rollback`] keeps a host that runs on an older copy of its files from
+//!   harming the others;
 //! - requests: [`serve`] answers peers, [`admin`] answers the operator, [`calls`] sends this node's
 //!   own requests and handles the answers;
 //! - testing: [`standin`] imitates a ScyllaDB node, so that tools can be tested against it;
@@ -53,6 +55,7 @@ mod purge;
 mod raft_output;
 mod reads;
 mod recovery;
+mod rollback;
 mod serve;
 mod shutdown;
 mod snapshot;
@@ -110,6 +113,7 @@ pub struct Node {
     recovery: recovery::Recovery,
     shutdown: shutdown::Shutdown,
     figures: figures::Figures,
+    stored: failed::Stored,
     requests: serve::Requests,
     watchers: admin::Watchers,
     calls: Calls,

@@ -180,10 +180,10 @@ impl Node {
             return self.effects.reply.push(Reply::Client { id, reply: ClientReply::Error(error) });
         }
         self.merge_rows(&change.rows);
-        tracing::info!(target: "schema", "Altering {} version={}", change.subject, self.schema_version());
+        tracing::info!(target: "schema", "Altering {} version={}", change.subject.escape_debug(), self.schema_version());
         let live: BTreeSet<_> = self.cluster.live_peers().collect();
         self.await_agreement(id, success(&change), Missing::Pushes(live));
-        self.push_rows(&change.rows, Some(id));
+        self.push_rows(change.rows, id);
     }
 
     /// Validates a statement against `schema`. Returns `None` if the statement changes nothing.
@@ -464,7 +464,7 @@ impl Node {
         let Some(Submitted { state, subject: Some(subject), .. }) = self.forget_command(id) else {
             return self.close_operation(id, ClientReply::Void);
         };
-        tracing::info!(target: "schema", "Altering {subject} version={state}");
+        tracing::info!(target: "schema", "Altering {} version={state}", subject.escape_debug());
         if let Some(open) = self.drop_operation(id) {
             let index = self.group0.applied();
             self.await_agreement(id, open.reply, Missing::Command { state, index });

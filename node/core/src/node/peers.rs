@@ -6,13 +6,16 @@ use crate::{
     ids::HostId,
     io::{Persist, Table, Write},
 };
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
-/// The table, by host id.
+/// The table, by host id. Clones share their rows.
 #[derive(Clone, Debug, Default)]
 pub struct Peers {
-    rows: BTreeMap<HostId, Endpoint>,
-    hosts: BTreeSet<HostId>,
+    rows: Arc<BTreeMap<HostId, Endpoint>>,
+    hosts: Arc<BTreeSet<HostId>>,
 }
 
 impl Peers {
@@ -34,12 +37,12 @@ impl Peers {
     }
 
     fn insert(&mut self, endpoint: Endpoint) {
-        self.hosts.insert(endpoint.host);
-        self.rows.insert(endpoint.host, endpoint);
+        Arc::make_mut(&mut self.hosts).insert(endpoint.host);
+        Arc::make_mut(&mut self.rows).insert(endpoint.host, endpoint);
     }
 
-    /// Updates the row of a host from its gossip state. Skips the write to disk if only the schema
-    /// version or the gossip version has changed, because these change often.
+    /// Updates the row of a host from its gossip state. Does nothing if only the schema version or
+    /// the gossip version has changed, because these change often. Read them from gossip.
     pub fn update(&mut self, persist: &mut Persist, endpoint: &Endpoint) {
         let lasting =
             |e: &Endpoint| Endpoint { version: 0, schema_version: uuid::Uuid::nil(), ..e.clone() };
@@ -50,14 +53,14 @@ impl Peers {
                 endpoint.host.0.as_bytes().to_vec(),
                 value,
             ));
+            self.insert(endpoint.clone());
         }
-        self.insert(endpoint.clone());
     }
 
     /// Removes a host's row.
     pub fn remove(&mut self, persist: &mut Persist, host: HostId) -> Option<Endpoint> {
-        self.hosts.remove(&host);
-        let row = self.rows.remove(&host);
+        Arc::make_mut(&mut self.hosts).remove(&host);
+        let row = Arc::make_mut(&mut self.rows).remove(&host);
         if row.is_some() {
             persist.writes.push(Write::Delete(Table::Peers, host.0.as_bytes().to_vec()));
         }
@@ -65,12 +68,12 @@ impl Peers {
     }
 
     /// The ids of all hosts in the table.
-    pub const fn hosts(&self) -> &BTreeSet<HostId> {
+    pub fn hosts(&self) -> &BTreeSet<HostId> {
         &self.hosts
     }
 
     /// All rows, by host id.
-    pub const fn rows(&self) -> &BTreeMap<HostId, Endpoint> {
+    pub fn rows(&self) -> &BTreeMap<HostId, Endpoint> {
         &self.rows
     }
 }

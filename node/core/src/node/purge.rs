@@ -5,6 +5,9 @@
 //! purges a deletion only after every member has reported a schema without those rows. No node
 //! purges while any member is down, joining or in recovery.
 //!
+//! Before it purges, a node stores its purge horizon. The horizon replaces the purged deletions in
+//! one respect: it reveals a host that returns to older data (see [`super::rollback`]).
+//!
 //! After the upgrade, a purge does not change the schema version, and each node purges by itself.
 //! Before the upgrade, the version is a digest that includes the deletions. All nodes must
 //! therefore purge the same deletions. So if a peer's schema version shows that the peer has
@@ -63,6 +66,9 @@ struct Candidate {
     state: TimeUuid,
     /// The processes of all members, if they had reached `state` at the last check.
     reached_by: Option<BTreeMap<HostId, Generation>>,
+    /// The schema versions of all members at the last check. This node must have reached them, too.
+    /// Otherwise its horizon could pass old rows that a member has submitted to the log.
+    versions: Vec<Uuid>,
 }
 
 impl Node {
@@ -102,11 +108,15 @@ impl Node {
             && let Some(candidate) = self.purge.candidate.take()
         {
             let reached_by = self.all_at(candidate.state);
-            if reached_by.is_some() && reached_by == candidate.reached_by {
+            let is_behind = candidate.versions.iter().any(|it| self.history.is_ahead(*it));
+            if reached_by.is_some() && reached_by == candidate.reached_by && !is_behind {
+                let horizon = candidate.schema.newest();
+                self.local.raise_purge_horizon(&mut self.effects.persist, horizon);
                 self.purge.confirmed =
                     candidate.schema.deletions_before(Micros(i64::MAX)).collect();
             } else if reached_by.is_some() {
-                self.purge.candidate = Some(Candidate { reached_by, ..candidate });
+                self.purge.candidate =
+                    Some(Candidate { reached_by, versions: self.member_versions(), ..candidate });
             }
         }
         let next =
@@ -114,13 +124,21 @@ impl Node {
         self.purge_deletions(next);
         if self.purge.confirmed.is_empty() && self.purge.candidate.is_none() {
             self.purge.confirmed.shrink_to_fit();
-            let state = self.history.last().filter(|_| !self.schema.rows().deletions.is_empty());
+            // A former release may have purged without storing a horizon.
+            let is_due =
+                !self.schema.rows().deletions.is_empty() || self.local.purge_horizon().is_none();
+            let state = self.history.last().filter(|_| is_due);
             self.purge.candidate = state.map(|state| Candidate {
                 schema: self.schema.clone(),
                 state,
                 reached_by: self.all_at(state),
+                versions: self.member_versions(),
             });
         }
+    }
+
+    fn member_versions(&self) -> Vec<Uuid> {
+        self.all_members().into_iter().flatten().map(|it| it.schema_version).collect()
     }
 
     /// Returns the gossip generation of every other member. Returns `None` unless all of them have
@@ -169,7 +187,13 @@ impl Node {
         let versions = [self.schema.version(), self.schema.version_without(digest)];
         let agree =
             |all: Vec<&Endpoint>| all.iter().all(|it| versions.contains(&it.schema_version));
-        if !expired.is_empty() && self.all_members().is_some_and(agree) {
+        let is_due = !expired.is_empty() || self.local.purge_horizon().is_none();
+        if !is_due || !self.all_members().is_some_and(agree) {
+            return;
+        }
+        let horizon = self.schema.newest().map(|newest| newest.min(cutoff));
+        self.local.raise_purge_horizon(&mut self.effects.persist, horizon);
+        if !expired.is_empty() {
             self.purge.last_cutoff = Some(cutoff);
             self.purge_deletions(expired.deletions);
             for host in self.cluster.hosts().clone() {

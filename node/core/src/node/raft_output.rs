@@ -4,7 +4,7 @@ use super::{Node, Timer, ordering::Ordering};
 use crate::{
     group0::{Command, HistoryRow, Mark},
     ids::{GroupId, HostId},
-    io::{Apply, Destination, Message, Point, Send},
+    io::{Destination, Message, Point, Send},
     raft::{Configuration, Output, RaftMessage},
 };
 use bytes::Bytes;
@@ -26,13 +26,6 @@ const LOG_BYTES_MAX: usize = 16 << 20;
 /// continue from the log and needs no snapshot. If these entries would take more than half of
 /// `LOG_BYTES_MAX`, fewer are kept.
 const LOG_KEPT: u64 = 200;
-
-/// The error that ends the process if this node has lost log entries that it had acknowledged. The
-/// process must end because such a node can no longer vote safely in group 0.
-const LOST_ACKNOWLEDGED: &str = "this node has lost entries of the log of group 0 that it had \
-                              acknowledged: its workdir is an outdated copy, or was copied from \
-                              another host. Nothing was changed. Remove this host from the cluster \
-                              and replace it with a host that has an empty workdir";
 
 impl Node {
     /// Handles a Raft message from another member. A message that announces a snapshot contains
@@ -126,7 +119,9 @@ impl Node {
             self.refuse_modifications("the leader of group 0 has changed. Try again");
         }
         if lost_acknowledged {
-            self.effects.apply.push(Apply::Fatal(LOST_ACKNOWLEDGED.into()));
+            self.stop_as_outdated(
+                "this node has lost entries of the log of group 0 that it had acknowledged",
+            );
         }
         for (context, index) in reads {
             self.group0.barriers.read_index_known(context, index);

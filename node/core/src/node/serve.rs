@@ -26,8 +26,8 @@ pub struct Requests {
 
 impl Node {
     /// Checks the header of a message. Refuses the message if it comes from another cluster or is
-    /// for another host. Also refuses it if its sender was removed, or if a recovery plan makes
-    /// this node ignore the sender.
+    /// for another host. Also refuses it if its sender was removed or has forgotten its group,
+    /// or if a recovery plan makes this node ignore the sender.
     fn check_header(&self, header: &Header) -> Result<(), Refusal> {
         let ours = &self.settings.cluster_name;
         if header.cluster != *ours {
@@ -48,7 +48,7 @@ impl Node {
                 header.from
             )));
         }
-        Ok(())
+        self.check_membership(header)
     }
 
     /// Refuses what [`Self::check_sender`] refuses, and every request during a shutdown.
@@ -101,6 +101,7 @@ impl Node {
         }
         match message {
             Message::Gossip(bytes) => {
+                self.check_gossip_sender(header);
                 let input = GossipInput::Datagram {
                     from: header.from,
                     from_address: header.from_address,
@@ -110,6 +111,7 @@ impl Node {
             }
             Message::Raft(group, message) => {
                 self.figures.caused_by(header.path);
+                self.check_raft_sender(header, group);
                 self.raft_message(group, header.from, message);
             }
         }
@@ -148,6 +150,10 @@ impl Node {
                 self.migrate(id, snapshot_of, known.as_ref());
             }
             PeerRequest::DefinitionsUpdate(rows) => {
+                if let Err(why) = self.check_rows(&rows) {
+                    let outcome = Err(Refusal::Never(why));
+                    return self.effects.reply.push(Reply::Peer { id, outcome });
+                }
                 self.receive_rows(&rows);
                 self.reply(id, PeerReply::Merged { version: self.schema_version() });
             }
@@ -254,6 +260,7 @@ impl Node {
             digests: known.map(|_| self.schema.digests().clone()),
             state: state_reply(self),
             version: self.schema_version(),
+            purge_horizon: self.local.purge_horizon(),
             history: if snapshot.is_some() { self.history.unpack().collect() } else { vec![] },
             snapshot,
         };

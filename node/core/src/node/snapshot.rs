@@ -83,8 +83,10 @@ impl Node {
         if let Some(migration) = self.group0.snapshots.pulled.take() {
             if !self.boot.is_completed() {
                 self.forget_schema();
+            } else if self.upgrade_state() == UpgradeState::PostRaft {
+                self.delete_surplus(&migration);
             }
-            self.merge_rows(&migration.rows);
+            self.merge_copy(&migration);
             self.history.restore(&mut self.effects.persist, migration.history);
             self.effects.persist.points.push(Point::Snapshot);
             self.figures.progressed();

@@ -52,7 +52,7 @@ pub enum StartError {
         configured: String,
     },
     /// A stored setting cannot be read.
-    #[error("{0}. Restore this node's data or replace the node")]
+    #[error("{0}. Replace this node by a new one with an empty work directory")]
     Setting(#[from] DamagedSetting),
     /// The host has permanently left the cluster.
     #[error("{}", super::departure::LEFT)]
@@ -62,7 +62,8 @@ pub enum StartError {
     Schema(#[from] CorruptSchema),
     /// The stored history cannot be read.
     #[error(
-        "the stored group 0 history cannot be read. Restore this node's data or replace the node"
+        "the stored group 0 history cannot be read. Replace this node by a new one with an empty \
+         work directory"
     )]
     History,
     /// The stored Raft state cannot be read.
@@ -151,6 +152,7 @@ impl Node {
                 gossip,
                 peers,
                 creators: std::collections::BTreeSet::new(),
+                stored_generation: Some(local.generation()?),
                 // On the node's very first start, the process has already waited for all seed names
                 // to resolve. On later starts it does not wait, so the number of unresolved seeds
                 // is unknown at first.
@@ -179,6 +181,7 @@ impl Node {
             },
             shutdown: shutdown::Shutdown::default(),
             figures: figures::Figures::default(),
+            stored: super::failed::Stored::default(),
             requests: serve::Requests::default(),
             watchers: admin::Watchers::default(),
             calls: Calls::default(),
@@ -188,6 +191,7 @@ impl Node {
             local,
             settings,
         };
+        node.note_stored();
         node.begin();
         let effects = node.finish_step();
         Ok((node, effects))
@@ -233,6 +237,7 @@ impl Node {
         self.note_membership();
         self.boot_begin();
         self.procedure_begin();
+        self.try_enable_commit_log();
         self.check_purge();
         self.settle();
     }
@@ -259,7 +264,7 @@ fn flag(settings: &Settings, local: &Local) -> Flag {
         configured: settings.flag,
         hold: settings.hold,
         proceed: local.get(key::PROCEED).is_some(),
-        enabled: feature::has(&local.enabled_features()),
+        enabled: local.has_feature(feature::SUPPORTS_RAFT_CLUSTER_MANAGEMENT),
     }
 }
 

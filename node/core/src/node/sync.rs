@@ -10,7 +10,10 @@ use super::{Node, Purpose, Timer, boot::Boot};
 use crate::{
     gossip::Endpoint,
     ids::{Generation, GroupId, HostId},
-    io::{Apply, PeerRequest, RequestId, SchemaChange, SchemaEvent, SchemaTarget, Table, Write},
+    io::{
+        Apply, Migration, PeerRequest, RequestId, SchemaChange, SchemaEvent, SchemaTarget, Table,
+        Write,
+    },
     schema::{Merged, RowKey, Rows, Schema, SchemaTable},
     upgrade::{UpgradeState, machine},
 };
@@ -23,6 +26,10 @@ use std::{
 /// the schema of that host. Usually that host pushes the missing change within this time.
 const PULL_DELAY: Duration = Duration::from_millis(500);
 
+/// The maximum number of pushes that wait for the first exchange of a process. Peers pull the
+/// changes of further pushes.
+const HELD_MAX: usize = 64;
+
 /// The schema exchanges with other hosts.
 #[derive(Debug, Default)]
 pub struct Sync {
@@ -33,19 +40,37 @@ pub struct Sync {
     /// - after the upgrade, any comparison, because the log of group 0 delivers all changes.
     pub pulled_from: BTreeMap<HostId, Generation>,
     seen: BTreeMap<HostId, uuid::Uuid>,
+    /// The pushes that wait for the first exchange, with the requests of their clients.
+    held: Vec<(Rows, RequestId)>,
 }
 
 impl Node {
     /// Merges rows, makes them durable and notifies clients. Returns whether anything has changed.
     pub(super) fn merge_rows(&mut self, rows: &Rows) -> bool {
         let merged = self.schema.merge(rows);
+        self.schema_changed(&merged)
+    }
+
+    /// Merges a peer's whole schema. Returns whether anything has changed.
+    pub(super) fn merge_copy(&mut self, copy: &Migration) -> bool {
+        self.local.raise_purge_horizon(&mut self.effects.persist, copy.purge_horizon);
+        self.merge_rows(&copy.rows)
+    }
+
+    /// Deletes these cells of the schema without leaving a deletion.
+    pub(super) fn delete_cells(&mut self, rows: &Rows) {
+        let merged = self.schema.delete_cells(rows);
+        self.schema_changed(&merged);
+    }
+
+    fn schema_changed(&mut self, merged: &Merged) -> bool {
         if merged.is_empty() {
             return false;
         }
-        self.effects.persist.writes.extend(self.schema.writes(&merged));
+        self.effects.persist.writes.extend(self.schema.writes(merged));
         self.effects
             .apply
-            .extend(schema_events(&self.schema, &merged).into_iter().map(Apply::SchemaChanged));
+            .extend(schema_events(&self.schema, merged).into_iter().map(Apply::SchemaChanged));
         self.watchers.touch();
         true
     }
@@ -56,6 +81,18 @@ impl Node {
     pub(super) fn forget_schema(&mut self) {
         self.effects.persist.writes.push(Write::DeleteRange(Table::Schema, vec![], vec![u8::MAX]));
         self.schema = Schema::default();
+    }
+
+    /// Like [`Self::receive_rows`] for a peer's whole schema.
+    pub(super) fn receive_copy(&mut self, copy: &Migration) {
+        let is_merged = self.boot.is_completed()
+            && !self.upgrade.machine.defers_rows()
+            && self.upgrade_state() != UpgradeState::PostRaft;
+        if is_merged {
+            self.merge_copy(copy);
+        } else {
+            self.receive_rows(&copy.rows);
+        }
     }
 
     /// Handles schema rows that another node sent outside the log of group 0. Merges them into the
@@ -82,19 +119,19 @@ impl Node {
         }
     }
 
-    /// Pushes a schema change to every live peer, and returns the number of these peers.
-    /// `operation` is the id of the client's request, if a client is waiting for the peers to
-    /// answer.
-    pub(super) fn push_rows(&mut self, rows: &Rows, operation: Option<RequestId>) -> usize {
+    /// Pushes the schema change of a client's request to every live peer. Before the first exchange
+    /// of this process, the push waits: only an exchange shows whether the change is based on a
+    /// table that the cluster has dropped.
+    pub(super) fn push_rows(&mut self, rows: Rows, request: RequestId) {
         let live: Vec<_> = self.cluster.live_peers().collect();
-        for host in &live {
-            self.call(
-                *host,
-                PeerRequest::DefinitionsUpdate(rows.clone()),
-                Purpose::Push(*host, operation),
-            );
+        if !self.sync.pulled_from.is_empty() {
+            for host in live {
+                let update = PeerRequest::DefinitionsUpdate(rows.clone());
+                self.call(host, update, Purpose::Push(host, request));
+            }
+        } else if !live.is_empty() && self.sync.held.len() < HELD_MAX {
+            self.sync.held.push((rows, request));
         }
-        live.len()
     }
 
     /// Compares schemas with a host at once, because the host or this node has started or returned.
@@ -197,6 +234,9 @@ impl Node {
         if self.cluster.generation_of(host) == start {
             self.sync.pulled_from.insert(host, start);
             self.watchers.touch();
+            for (rows, request) in std::mem::take(&mut self.sync.held) {
+                self.push_rows(rows, request);
+            }
         } else {
             self.exchange_schema(host);
         }

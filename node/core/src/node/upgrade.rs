@@ -331,7 +331,7 @@ impl Node {
             Some(peer) => self.schema.rows_missing_from_peer(sent, peer, rows),
             None => self.schema.rows_missing_from(rows),
         };
-        self.merge_rows(rows);
+        self.merge_copy(migration);
         let missing_rows = !self.upgrade.missing_rows.is_empty();
         tracing::info!(
             target: "raft_group0_upgrade", %host, missing_rows,

@@ -7,6 +7,7 @@
 use super::{RowKey, Rows, Schema};
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
 /// The number of buckets. It balances the two costs of a comparison: with 10,000 tables, all
 /// digests together take about as many bytes as the rows of one bucket. This number and [`bucket`]
@@ -56,6 +57,17 @@ impl Schema {
         self.rows_differing_from(peer)
             .rows_missing_from(differing)
             .rows_missing_from(&changed_since)
+    }
+
+    /// Returns rows of this schema that a peer lacks. `differing` and `peer` are its answer to a
+    /// pull. Without `peer`, the answer has all rows. Otherwise it omits the buckets that were equal
+    /// at the time of the request, and so does the result.
+    pub(crate) fn surplus_over(&self, differing: &Rows, peer: Option<&Digests>) -> Rows {
+        let Some(peer) = peer else { return self.rows.rows_missing_from(differing) };
+        let sent: BTreeSet<u16> = differing.keys().map(bucket).collect();
+        let is_whole = |bucket| sent.contains(&bucket) || !peer.0.contains_key(&bucket);
+        self.rows_in(|bucket| self.digests.differs(peer, bucket) && is_whole(bucket))
+            .rows_missing_from(differing)
     }
 
     fn rows_in(&self, is_chosen: impl Fn(u16) -> bool) -> Rows {
@@ -109,6 +121,8 @@ mod tests {
             prop_assert_eq!(with(&now, &differing), with(&now, peer.rows()));
             let missing = now.rows_missing_from_peer(&sent, peer.digests(), &differing);
             prop_assert_eq!(missing, now.rows_missing_from(peer.rows()));
+            let surplus = sent.surplus_over(&differing, Some(peer.digests()));
+            prop_assert_eq!(surplus, sent.rows_missing_from(peer.rows()));
         }
     }
 

@@ -7,7 +7,7 @@
 
 use super::{
     Column, ColumnRole, DroppedColumn, Index, RowKey, Schema, SchemaTable, Table,
-    ddl::{EXTENSIONS, TABLETS_ENABLED, option_columns},
+    ddl::{TABLETS_ENABLED, extension_text, option_columns},
 };
 use crate::{
     cql::parse::{quote_name, quote_type_name},
@@ -332,8 +332,10 @@ fn extension_texts(extensions: Option<&Value>) -> Vec<String> {
     let (mut texts, mut others) = (Vec::new(), Vec::new());
     for (name, value) in pairs {
         match (name, value) {
-            (Value::Text(name), Value::Blob(text)) if EXTENSIONS.contains(&name.as_str()) => {
-                texts.push(format!("{name} = {}", String::from_utf8_lossy(text)));
+            (Value::Text(name), Value::Blob(blob))
+                if let Some(text) = extension_text(name, blob) =>
+            {
+                texts.push(format!("{name} = {text}"));
             }
             _ => others.push(format!("{}: {}", value_text(name), value_text(value))),
         }
@@ -456,6 +458,27 @@ mod tests {
             let _ = second.ok(&creation.statement);
         }
         assert_eq!(first.schema.creations(Ids::Shown), second.schema.creations(Ids::Shown));
+    }
+
+    #[test]
+    fn no_option_becomes_a_statement() {
+        let blob = |text: &str| value_text(&Value::Blob(text.into()));
+        let mut options = Vec::new();
+        for text in ["{'enabled': false}; DROP TABLE ks.t", "1 AND comment = 'x'", "1 --", "'", ""]
+        {
+            let entry = |name| format!("extensions = {{'{name}': {}}}", blob(text));
+            options.extend(["cdc", "memtable", "scylla_tags"].map(entry));
+        }
+        for option in options {
+            let first =
+                World::with(&[&format!("CREATE TABLE t (k int PRIMARY KEY) WITH {option}")]);
+            let mut second = World::default();
+            for creation in first.schema.creations(Ids::Shown) {
+                assert_eq!(creation.statement.matches(';').count(), 1, "{}", creation.statement);
+                let _ = second.ok(&creation.statement);
+            }
+            assert_eq!(timeless(&first.schema), timeless(&second.schema), "{option}");
+        }
     }
 
     #[test]

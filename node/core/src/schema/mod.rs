@@ -4,7 +4,8 @@
 //! a row. [`Schema`] is a whole schema with its digest and size. Cloning it is cheap. The module
 //! `store` encodes a schema for the disk, `encoding` encodes rows for the network and the log, and
 //! `lookup` reads a schema as tables and columns. `local_index` encodes the target of an index.
-//! `buckets` finds the rows in which two schemas differ.
+//! `buckets` finds the rows in which two schemas differ, and `surplus` deletes cells that only one
+//! of them has.
 //!
 //! The module [`ddl`] turns schema statements into changes. The module `creation` does the
 //! opposite: it turns a schema into the statements that [`describe()`] returns.
@@ -24,6 +25,7 @@ mod reload;
 mod rows;
 mod size;
 mod store;
+mod surplus;
 
 pub use buckets::Digests;
 pub use cells::Cells;

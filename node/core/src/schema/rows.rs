@@ -15,7 +15,7 @@ use crate::{ids::Micros, value::Value};
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
-use std::{collections::BTreeSet, ops::Bound};
+use std::{collections::BTreeSet, fmt, ops::Bound};
 
 /// A table of `system_schema`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -144,6 +144,13 @@ impl RowKey {
 
     fn prefix(&self, length: usize) -> Self {
         Self { table: self.table, parts: self.parts.prefix(length) }
+    }
+}
+
+impl fmt::Display for RowKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let name = self.parts.to_vec().join(".");
+        write!(f, "the row {} of system_schema.{}", name.escape_debug(), self.table.name())
     }
 }
 

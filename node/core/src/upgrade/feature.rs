@@ -11,6 +11,11 @@ use std::collections::BTreeSet;
 /// upgrade back.
 pub const SUPPORTS_RAFT_CLUSTER_MANAGEMENT: &str = "SUPPORTS_RAFT_CLUSTER_MANAGEMENT";
 
+/// The cluster feature that ScyllaDB needs before `consistent_cluster_management`, and that scripts
+/// therefore wait for. A node advertises it unless `force_schema_commit_log` is false. It changes
+/// nothing else: this node always logs its schema changes.
+pub const SCHEMA_COMMITLOG: &str = "SCHEMA_COMMITLOG";
+
 /// The settings that decide whether a node advertises the Raft feature.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Flag {

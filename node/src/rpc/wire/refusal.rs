@@ -2,7 +2,10 @@
 
 use super::{WireError, group, host, id};
 use group0_api::{CallError as WireCallError, refusal, v1};
-use group0_core::io::{CallError, Refusal};
+use group0_core::{
+    ids::Incarnation,
+    io::{CallError, Refusal},
+};
 use tonic::{Code, Status};
 
 /// Converts a refusal to the status of a call.
@@ -42,7 +45,8 @@ fn cause(status: &Status) -> String {
 
 fn refusal_to(refusal: &Refusal) -> v1::Refusal {
     use v1::refusal::{
-        ForeignCluster, Never, NotNow, OtherGroup, Reason, RemovedHost, WrongDestination,
+        ForeignCluster, ForgottenMembership, Never, NotNow, OtherGroup, Reason, RemovedHost,
+        WrongDestination,
     };
     let reason = match refusal {
         Refusal::ForeignCluster { ours, theirs } => {
@@ -58,6 +62,9 @@ fn refusal_to(refusal: &Refusal) -> v1::Refusal {
         }),
         Refusal::NotNow(reason) => Reason::NotNow(NotNow { reason: reason.clone() }),
         Refusal::Never(reason) => Reason::Never(Never { reason: reason.clone() }),
+        Refusal::ForgottenMembership(incarnation) => {
+            Reason::ForgottenMembership(ForgottenMembership { incarnation: incarnation.0 })
+        }
     };
     v1::Refusal { reason: Some(reason) }
 }
@@ -78,5 +85,8 @@ fn refusal_from(refusal: v1::Refusal) -> Result<Refusal, WireError> {
         },
         Reason::NotNow(not_now) => Refusal::NotNow(not_now.reason),
         Reason::Never(never) => Refusal::Never(never.reason),
+        Reason::ForgottenMembership(of) => {
+            Refusal::ForgottenMembership(Incarnation(of.incarnation))
+        }
     })
 }

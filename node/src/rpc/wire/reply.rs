@@ -7,7 +7,7 @@ use super::{
 use bytes::Bytes;
 use group0_api::v1;
 use group0_core::{
-    ids::Incarnation,
+    ids::{Incarnation, Micros},
     io::{ExchangeReply, JoinReply, Migration, Path, PeerReply, StateReply},
 };
 use uuid::Uuid;
@@ -128,6 +128,7 @@ pub fn migration_head(migration: &Migration, path: Path) -> (v1::MigrationHead, 
         snapshot: migration.snapshot.as_ref().map(raft::snapshot_to),
         length: bytes.len() as u64,
         digests: migration.digests.as_ref().map(versioned),
+        purge_horizon: migration.purge_horizon.map(|horizon| horizon.0),
     };
     (head, bytes)
 }
@@ -146,6 +147,7 @@ pub fn migration_from(head: v1::MigrationHead, bytes: &[u8]) -> Answered {
         version: uuid(&head.version, "the schema version")?,
         snapshot: head.snapshot.map(raft::snapshot_from).transpose()?,
         history,
+        purge_horizon: head.purge_horizon.map(Micros),
     };
     Ok((PeerReply::Migration(Box::new(migration)), path))
 }

@@ -157,6 +157,7 @@ fn schemas_of_any_size() {
         rows.deletions.insert(key, Micros(number));
     }
     let migration = Migration {
+        purge_horizon: Some(group0_core::ids::Micros(7)),
         digests: None,
         rows,
         state: state(),

@@ -18,7 +18,7 @@ mod types;
 mod words;
 
 use super::{
-    ast::Statement,
+    ast::{Statement, Term},
     lexer::{self, Token},
 };
 use crate::io::CqlError;
@@ -123,6 +123,12 @@ pub fn prepare(text: &str) -> Result<Prepared, CqlError> {
     let mut input = TokenSlice::new(&tokens.list);
     let statement = whole(statement).parse_next(&mut input).map_err(syntax)?;
     Ok(Prepared { statement, markers: tokens.markers, tokens: tokens.list.len() })
+}
+
+/// Parses a text that is one term.
+pub(crate) fn single_term(text: &str) -> Option<Term> {
+    let tokens = lexer::tokens(text).ok()?;
+    whole(terms::term).parse_next(&mut TokenSlice::new(&tokens.list)).ok()
 }
 
 /// Parses `inner`, after which only `;` may follow.

@@ -1,7 +1,10 @@
 //! Collects the facts that the operator needs for a recovery plan. Examples are the position of
 //! this node's last log entry, and the time of the last message from each peer.
 
-use super::{super::Node, Mode};
+use super::{
+    super::{Node, local::key},
+    Mode,
+};
 use crate::{
     gossip::HOSTS_MAX,
     ids::{HostId, Incarnation},
@@ -48,22 +51,25 @@ impl Node {
 
     /// Returns the incarnation to use if this node founds a new group 0. The incarnation is a
     /// number that grows with each recovery, so that hosts can find out which group is the newest.
-    /// The result is higher than both:
-    /// - every incarnation that this node knows;
-    /// - the number of the last recovery plan.
     ///
-    /// An earlier plan may have created a group that no survivor knows of, if the founding node was
-    /// lost right afterwards. The present plan has a higher number, so its group counts as newer
-    /// than that one, too. This protection fails if manual recoveries have raised the incarnation
-    /// above the plan numbers.
+    /// Another host may have founded a group and been lost before it announced the group. So the
+    /// result is higher than every incarnation that this node knows or has reserved, and than the
+    /// number of the last recovery plan.
     pub(in crate::node) fn next_incarnation(&self) -> Incarnation {
-        let by_plans = self
-            .recovery
-            .plans
-            .last_number()
-            .and_then(|number| u32::try_from(number).ok())
-            .unwrap_or_default();
-        Incarnation(self.highest_incarnation().0.max(by_plans).saturating_add(1))
+        let planned = self.recovery.plans.last_number().and_then(|it| u32::try_from(it).ok());
+        let reserved = self.local.parsed(key::RESERVED_INCARNATION).ok().flatten();
+        let highest = self.highest_incarnation().0.max(planned.max(reserved).unwrap_or_default());
+        Incarnation(highest.saturating_add(1))
+    }
+
+    /// Leaves the next incarnation to another host that may found a group unnoticed: one that is
+    /// being removed, or the `recovery_leader`. Such a host can found a group only while this node
+    /// has none.
+    pub(in crate::node) fn reserve_incarnation(&mut self) {
+        if self.flag().enabled && self.local.get(key::GROUP_ID).is_none() {
+            let reserved = self.next_incarnation().to_string();
+            self.local.set(&mut self.effects.persist, key::RESERVED_INCARNATION, reserved);
+        }
     }
 
     /// The last entry of the log, or the start of the log if it is empty.

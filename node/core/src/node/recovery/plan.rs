@@ -94,6 +94,9 @@ impl Node {
             ));
         }
         let mut reply = Some(AdminReply::Done);
+        if actions.iter().any(|action| matches!(action, Action::ForgetHost(host) if !self.local.removed().contains(host))) {
+            self.reserve_incarnation();
+        }
         for action in actions {
             match action {
                 Action::Enter => self.enter_recovery(),
@@ -191,7 +194,7 @@ impl Node {
             plan,
             migration.state.upgrade_state,
         )?;
-        self.merge_rows(&migration.rows);
+        self.merge_copy(migration);
         self.store_plan(record);
         Ok(())
     }

@@ -1,6 +1,6 @@
 //! Tests that the state in memory equals what a restart would load, after every single step.
 
-use super::{is_final, report, ring, upgrade, upgraded, world::World};
+use super::{is_final, report, ring, upgrade, upgraded, with_keyspace, world::World};
 use crate::{
     group0::History,
     io::{AdminRequest, Image, Table},
@@ -57,25 +57,6 @@ fn watch(world: &mut World, time: Duration) {
     watch_until(world, |world| world.now >= until);
 }
 
-/// A member of group 0 starts with old data, for example because a person has restored its volume.
-/// The data lacks log entries that the member had acknowledged. The member must detect the loss
-/// from the leader's messages, and must end its process.
-#[test]
-#[should_panic(expected = "has lost entries of the log of group 0 that it had acknowledged")]
-fn a_member_with_outdated_data_exits_with_the_reason() {
-    let mut world = upgraded(3);
-    let leads = |number: &usize| world.node(*number).group0.is_leader();
-    let leader = (0..3).find(leads).unwrap();
-    let member = (leader + 1) % 3;
-    let earlier = world.hosts[member].store.clone();
-    world.execute(leader, "CREATE TABLE ks.later (a int PRIMARY KEY)");
-    world.run(Duration::from_secs(1));
-    world.crash(member);
-    world.hosts[member].store = earlier;
-    world.start(member);
-    world.run(Duration::from_secs(5));
-}
-
 #[test]
 fn the_state_in_memory_equals_the_stored_one() {
     let mut world = ring(3);
@@ -96,4 +77,20 @@ fn the_state_in_memory_equals_the_stored_one() {
     world.start(2);
     watch_until(&mut world, |world| world.node(2).boot.is_completed());
     assert_eq!(world.node(2).history.rows().count(), 1, "it came with the snapshot");
+}
+
+#[test]
+fn after_a_failed_transaction_reads_show_the_last_stored_one() {
+    for mut world in [with_keyspace(1), upgraded(1)] {
+        let (stored, version) = (image(&world, 0), world.node(0).schema_version());
+        world.hosts[0].node.as_mut().unwrap().note_stored();
+        world.execute(0, "CREATE TABLE ks.t (a int PRIMARY KEY)");
+        world.execute(
+            0,
+            "UPDATE system.scylla_local SET value = 'recovery' WHERE key = 'group0_upgrade_state'",
+        );
+        world.hosts[0].node.as_mut().unwrap().forget_unstored();
+        assert_durable(world.node(0), &stored);
+        assert_eq!(world.node(0).status().schema_version, version);
+    }
 }

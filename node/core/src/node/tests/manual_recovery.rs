@@ -649,3 +649,23 @@ fn the_recovery_leader_applies_its_log_to_the_end() {
         assert!(plan.live.iter().all(keeps_it), "{is_named} {upgrade_state}");
     }
 }
+
+/// The founder of a manual recovery is lost before any other host has heard of its group.
+#[test]
+fn a_second_recovery_does_not_reuse_the_incarnation_of_a_lost_founder() {
+    let mut world = upgraded(4);
+    destroy(&mut world, &[3]);
+    for host in &mut world.hosts {
+        host.crash_at = Some((Point::Founded, true));
+    }
+    recover_manually(&mut world, &[0, 1, 2], &[3]);
+    world.run(LIMIT);
+    let (lost, live): (Vec<_>, Vec<_>) = (0..3).partition(|it| world.hosts[*it].node.is_none());
+    assert_eq!(world.hosts[lost[0]].stored("group0_incarnation").unwrap(), "2");
+    for host in &mut world.hosts {
+        host.crash_at = None;
+    }
+    recover_manually(&mut world, &live, &lost);
+    assert!(world.run_until(LIMIT, |world| are_final(world, &live)), "{}", report(&world));
+    assert_eq!(incarnations(&world, &live), [Incarnation(3); 2]);
+}

@@ -424,7 +424,7 @@ fn a_new_group_exceeds_the_incarnation_of_a_lost_founder() {
     world.start(founders[0]);
     assert_eq!(
         incarnations(&world, &[founders[0], next.live[0]]),
-        [Incarnation(2), Incarnation(3)]
+        [Incarnation(2), Incarnation(4)]
     );
 }
 

@@ -264,6 +264,7 @@ fn snapshot_of(
         version: uuid::Uuid::nil(),
         snapshot,
         history: vec![],
+        purge_horizon: None,
     };
     (*id, message, migration)
 }

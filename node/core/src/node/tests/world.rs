@@ -56,6 +56,10 @@ pub struct Host {
     pub sent: usize,
     /// The number of transactions so far.
     pub transactions: usize,
+    /// Whether the host may stop itself. Otherwise that fails the test.
+    pub may_stop: bool,
+    /// Why the host has last stopped itself.
+    pub stopped: Option<String>,
     /// Whether it was ever started.
     pub started: bool,
     /// The CQL addresses of the hosts that it has announced as new to its clients.
@@ -138,6 +142,8 @@ impl Host {
             steps: 0,
             sent: 0,
             transactions: 0,
+            may_stop: false,
+            stopped: None,
             started: false,
             joined: vec![],
         }
@@ -287,6 +293,10 @@ impl World {
                 Apply::Lagging(lagging) => self.hosts[host].lagging = lagging,
                 Apply::RingChanged { joined: true, address } => {
                     self.hosts[host].joined.push(address);
+                }
+                Apply::Fatal(text) if self.hosts[host].may_stop => {
+                    self.hosts[host].stopped = Some(text);
+                    return self.crash(host);
                 }
                 Apply::Fatal(text) => panic!("{host}: {text}"),
                 _ => {}

@@ -334,9 +334,23 @@ fn retype(draft: &mut Draft, table: &Table, name: &str, kind: &CqlType) -> Resul
     Ok(())
 }
 
+/// Whether the rows of an index are sorted by this column. A local index sorts by the indexed
+/// column, and a global one by the partition key of the table.
+fn sorts_an_index(draft: &Draft, table: &Table, column: &Column) -> bool {
+    let indexes = draft.schema.indexes(&table.keyspace);
+    indexes.iter().filter(|index| index.table == table.name).any(|index| {
+        let is_indexed = index.column().as_ref() == Some(&column.name);
+        match index.local() {
+            Some(_) => is_indexed,
+            None => !is_indexed && column.role == ColumnRole::PartitionKey,
+        }
+    })
+}
+
 /// Checks whether the given column can be changed to a new type (`kind`). Every stored value must
-/// be a valid value of the new type. In a clustering column, the values must also keep their order.
-/// `table` may be a view, in which the column can have a different role than in the base table.
+/// be a valid value of the new type. If the table or an index sorts by the column, the values must
+/// also keep their order. `table` may be a view, in which the column can have a different role than
+/// in the base table.
 fn check_retyped(
     draft: &Draft,
     table: &Table,
@@ -349,8 +363,9 @@ fn check_retyped(
     if is_clustering && table.layout != Layout::Cql {
         return invalid(format!("Cannot alter clustering column {name} in a non-CQL3 table"));
     }
+    let is_sorted = is_clustering || sorts_an_index(draft, table, column);
     let fits =
-        if is_clustering { comparison.sorts(kind, former) } else { comparison.reads(kind, former) };
+        if is_sorted { comparison.sorts(kind, former) } else { comparison.reads(kind, former) };
     let mixes_counters = (*kind == CqlType::Counter) != (*former == CqlType::Counter);
     if fits && !mixes_counters {
         return Ok(());
@@ -359,4 +374,28 @@ fn check_retyped(
         "Cannot change {name} of {} from type {former} to type {kind}: types are incompatible.",
         table.name
     ))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::schema::ddl::tests::World;
+
+    #[test]
+    fn a_column_by_which_an_index_sorts_keeps_its_order() {
+        for (index, column, kind, is_allowed) in [
+            ("(k), \"V\"", "\"V\"", "blob", false),
+            ("(k), \"V\"", "\"V\"", "varint", true),
+            ("(k), \"V\"", "other", "blob", true),
+            ("(k), \"V\"", "k", "blob", true),
+            ("\"V\"", "k", "blob", false),
+            ("\"V\"", "\"V\"", "blob", true),
+        ] {
+            let mut world = World::with(&[
+                "CREATE TABLE t (k int, c int, \"V\" int, other int, PRIMARY KEY (k, c))",
+                &format!("CREATE INDEX ON t ({index})"),
+            ]);
+            let outcome = world.run(&format!("ALTER TABLE t ALTER {column} TYPE {kind}"));
+            assert_eq!(outcome.is_ok(), is_allowed, "index on {index}: {column} to {kind}");
+        }
+    }
 }

@@ -27,7 +27,7 @@ use crate::{
     value::Value,
 };
 pub(super) use keyspace::TABLETS_ENABLED;
-pub(super) use options::{EXTENSIONS, option_columns};
+pub(super) use options::{extension_text, option_columns};
 pub use table::{COLUMNS_MAX, TABLES_MAX};
 pub(super) use types::named_in;
 use uuid::Uuid;

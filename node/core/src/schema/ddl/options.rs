@@ -3,7 +3,10 @@
 
 use super::{Draft, invalid, misconfigured, option_values};
 use crate::{
-    cql::ast::{Options, Term},
+    cql::{
+        ast::{Options, Term},
+        parse,
+    },
     io::CqlError,
     schema::{RowKey, SchemaTable, Table},
     value::Value,
@@ -44,7 +47,7 @@ const COLUMNS: [(&str, Shape); 12] = [
 
 /// Table options of newer releases of Cassandra and ScyllaDB. They have no column of their own in
 /// `system_schema`. The text of each value is stored in the column `extensions`.
-pub(in crate::schema) const EXTENSIONS: [&str; 12] = [
+const EXTENSIONS: [&str; 12] = [
     "additional_write_policy",
     "allow_auto_snapshot",
     "cdc",
@@ -72,6 +75,22 @@ const OBSOLETE: [&str; 5] = [
 /// The names of the options that have a column of their own.
 pub(in crate::schema) fn option_columns() -> impl Iterator<Item = &'static str> {
     COLUMNS.iter().map(|(name, _)| *name)
+}
+
+/// The text of an entry of `extensions`, if a statement can give it as an option of its own. An
+/// entry may hold any bytes, so only a single constant in its stored spelling counts.
+pub(in crate::schema) fn extension_text<'a>(name: &str, stored: &'a [u8]) -> Option<&'a str> {
+    let text = str::from_utf8(stored).ok().filter(|_| EXTENSIONS.contains(&name))?;
+    let term = parse::single_term(text).filter(is_constant)?;
+    (literal(&term) == text && option_values::check_extension(name, &term).is_ok()).then_some(text)
+}
+
+fn is_constant(term: &Term) -> bool {
+    match term {
+        Term::Text(_) | Term::Number(_) | Term::Boolean(_) | Term::Uuid(_) | Term::Blob(_) => true,
+        Term::Map(pairs) => pairs.iter().all(|(key, value)| is_constant(key) && is_constant(value)),
+        _ => false,
+    }
 }
 
 /// The values of a new table for options that its statement does not set.
