@@ -41,21 +41,33 @@ pub async fn serve(
     port: Port,
     workdir: PathBuf,
 ) -> Result<(), tonic::transport::Error> {
-    let service = admin_server::AdminServer::new(Admin { port: port.clone(), workdir });
-    let keep_alive = Some(KEEP_ALIVE);
-    let router = Server::builder()
-        .http2_keepalive_interval(keep_alive)
-        .http2_keepalive_timeout(keep_alive)
-        .add_service(service);
-    listeners::serve(router, listener, tls, async move { port.stopped().await }).await
+    Admin::new(port, workdir, false).serve(listener, tls).await
 }
 
-struct Admin {
+pub(crate) struct Admin {
     port: Port,
     workdir: PathBuf,
+    allows_node_certificate: bool,
 }
 
 impl Admin {
+    pub(crate) const fn new(port: Port, workdir: PathBuf, allows_node_certificate: bool) -> Self {
+        Self { port, workdir, allows_node_certificate }
+    }
+
+    pub(crate) async fn serve(
+        self,
+        listener: TcpListener,
+        tls: Option<tls::Server>,
+    ) -> Result<(), tonic::transport::Error> {
+        let (port, keep_alive) = (self.port.clone(), Some(KEEP_ALIVE));
+        let router = Server::builder()
+            .http2_keepalive_interval(keep_alive)
+            .http2_keepalive_timeout(keep_alive)
+            .add_service(admin_server::AdminServer::new(self));
+        listeners::serve(router, listener, tls, async move { port.stopped().await }).await
+    }
+
     async fn ask(&self, request: AdminRequest) -> Result<AdminReply, Status> {
         match self.port.admin(request)?.next().await.ok_or(PortError::Stopped)? {
             AdminReply::Refused(reason) => Err(Status::failed_precondition(reason)),
@@ -79,27 +91,39 @@ impl Admin {
         request: Request<Q>,
         verb: impl FnOnce(Q) -> Result<AdminRequest, Status>,
     ) -> Result<(), Status> {
-        if !may_change(&request) {
-            let text = "without TLS, requests that change the node are accepted only from a \
-                        loopback address, so nothing was changed. Send the request to 127.0.0.1 \
-                        from the node's own machine or pod. For that, admin_address must be \
-                        127.0.0.1 or 0.0.0.0. To allow requests from other machines, enable TLS \
-                        with admin_encryption_options";
-            return Err(Status::permission_denied(text));
+        self.check_client(&request).map_err(Status::permission_denied)?;
+        let client = request.remote_addr().map(tracing::field::display);
+        let order = verb(request.into_inner())?;
+        let is_entry =
+            matches!(order, AdminRequest::Recover { step: RecoveryStep::EnterRecovery, .. });
+        let AdminReply::Done = self.ask(order).await? else { return Err(unexpected()) };
+        if is_entry {
+            tracing::warn!(target: "rpc", client, "a client of the Admin service has put this node into recovery");
         }
-        match self.ask(verb(request.into_inner())?).await? {
-            AdminReply::Done => Ok(()),
-            _ => Err(unexpected()),
-        }
+        Ok(())
     }
-}
 
-/// Whether the sender of this request is allowed to change the node. With TLS, every client is
-/// allowed, because it has presented a trusted certificate. Without TLS, only clients that connect
-/// from a loopback address are allowed.
-fn may_change<Q>(request: &Request<Q>) -> bool {
-    let peer = request.remote_addr().map(|address| address.ip().to_canonical());
-    request.peer_certs().is_some() || peer.is_some_and(|address| IpAddr::is_loopback(&address))
+    /// Refuses a client that may not change the node. With TLS, that is a client with the nodes'
+    /// certificate, which every node's pod can read. Without TLS, it is any client on another machine.
+    fn check_client<Q>(&self, request: &Request<Q>) -> Result<(), &'static str> {
+        let Some(chain) = request.peer_certs() else {
+            let peer = request.remote_addr().map(|address| address.ip().to_canonical());
+            return peer.filter(IpAddr::is_loopback).map(drop).ok_or(
+                "without TLS, requests that change the node are accepted only from a loopback \
+                 address, so nothing was changed. Send the request to 127.0.0.1 from the node's own \
+                 machine or pod. For that, admin_address must be 127.0.0.1 or 0.0.0.0. To allow \
+                 requests from other machines, enable TLS with admin_encryption_options",
+            );
+        };
+        if self.allows_node_certificate || chain.first().is_some_and(|own| !tls::is_of_nodes(own)) {
+            return Ok(());
+        }
+        Err(
+            "the certificate of the nodes (common name group0-node) gives no orders, so nothing was \
+             changed. Use another certificate of the authority, such as that in the Secret \
+             RELEASE-operator-tls, or set admin_encryption_options.allow_node_certificate to true",
+        )
+    }
 }
 
 fn unexpected() -> Status {
@@ -364,6 +388,7 @@ mod tests {
 
     #[test]
     fn without_tls_only_this_machine_may_change() {
+        let admin = Admin::new(crate::port::open().0, PathBuf::new(), false);
         for (address, may) in [
             ("127.9.9.9:1", true),
             ("[::ffff:127.0.0.1]:1", true),
@@ -374,7 +399,7 @@ mod tests {
             request
                 .extensions_mut()
                 .insert(TcpConnectInfo { local_addr: None, remote_addr: address.parse().ok() });
-            assert_eq!(may_change(&request), may, "{address}");
+            assert_eq!(admin.check_client(&request).is_ok(), may, "{address}");
         }
     }
 }

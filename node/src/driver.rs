@@ -56,6 +56,13 @@ pub trait Machine: std::marker::Send + 'static {
     fn read(&self, _input: &Input, _failure: &str) -> Option<Reply> {
         None
     }
+
+    /// Reports that the store has taken the writes of all steps so far.
+    fn note_stored(&mut self) {}
+
+    /// Reports that the writes since the last [`Self::note_stored`] have failed. Reads must not
+    /// show them.
+    fn forget_unstored(&mut self) {}
 }
 
 /// Carries out the driver's sends.
@@ -70,8 +77,16 @@ pub trait Store: std::marker::Send + 'static {
     /// [`Persist::is_deferred`] is set.
     fn commit(&mut self, persist: &Persist) -> Result<(), DiskError>;
 
-    /// Does work that no request waits for. The driver calls it once when the node becomes idle.
+    /// Begins work that no request waits for. The driver calls it once when the node becomes idle.
     fn tidy(&mut self) -> Result<(), DiskError> {
+        Ok(())
+    }
+
+    /// Ends the use of the store after a clean stop. The driver does not call it after a failure.
+    fn close(self) -> Result<(), DiskError>
+    where
+        Self: Sized,
+    {
         Ok(())
     }
 }
@@ -82,7 +97,11 @@ impl Store for Disk {
     }
 
     fn tidy(&mut self) -> Result<(), DiskError> {
-        Self::tidy(self)
+        self.begin_tidying()
+    }
+
+    fn close(self) -> Result<(), DiskError> {
+        Self::close(self)
     }
 }
 
@@ -187,15 +206,24 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
                 }
                 return self.answer_reads(&error.to_string()).await;
             }
-            let Some(inputs) = self.gather().await else { return };
+            let Some(inputs) = self.gather().await else { break };
             effects = self.turn(inputs);
         }
+        if let Err(error) = self.into_store().close() {
+            tracing::warn!(target: "storage", %error, "the last checkpoint failed; the next start needs all files of the store");
+        }
+    }
+
+    /// Drops everything else first, so that the services do not wait for the store.
+    fn into_store(self) -> S {
+        self.io.store
     }
 
     /// Runs after the store has failed: answers reads and refuses all other requests. Requests that
     /// were pending at the time of the failure get no answer, because their changes may not be
     /// durable.
     async fn answer_reads(mut self, failure: &str) {
+        self.machine.forget_unstored();
         self.askers.clear();
         self.wake_at = None;
         while let Some(inputs) = self.gather().await {
@@ -318,6 +346,7 @@ impl<M: Machine, S: Store, O: Outgoing> Driver<M, S, O> {
             let begin = Instant::now();
             self.with_store(|store| store.commit(persist))?;
             let took = begin.elapsed();
+            self.machine.note_stored();
             self.written = Some(begin + took);
             self.has_deferred = persist.is_deferred;
             if !persist.is_deferred {

@@ -22,6 +22,7 @@ use axum::{
     Json, Router,
     extract::{Path, Request, State},
     http::{StatusCode, Uri, header, uri::PathAndQuery},
+    middleware::{self, Next},
     response::{IntoResponse, Response},
     routing::get,
 };
@@ -69,10 +70,27 @@ impl Default for Start {
     }
 }
 
-/// Serves one listener until the task is dropped. The listeners for REST and for metrics have the
-/// same routes.
+/// Serves all routes until the task is dropped.
 pub async fn serve(listener: TcpListener, sources: Sources) {
-    let routes = MapRequest::new(routes(sources), without_last_slash);
+    serve_routes(listener, routes(sources)).await;
+}
+
+/// Serves only the requests that read. The metrics port needs this: many clients may reach it, and
+/// behind a proxy in the same pod all of them would count as local.
+pub(crate) async fn serve_reads(listener: TcpListener, sources: Sources) {
+    let reads_only = middleware::from_fn(async |request: Request, next: Next| {
+        if request.method().is_safe() {
+            return next.run(request).await;
+        }
+        let why = "the metrics port accepts no changes; nothing was changed. Send the request to \
+                   the REST port (api_port)";
+        Failed(StatusCode::FORBIDDEN, why.into()).into_response()
+    });
+    serve_routes(listener, routes(sources).layer(reads_only)).await;
+}
+
+async fn serve_routes(listener: TcpListener, routes: Router) {
+    let routes = MapRequest::new(routes, without_last_slash);
     group0_api::http::serve(listener, Router::new().fallback_service(routes)).await;
 }
 

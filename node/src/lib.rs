@@ -66,4 +66,12 @@ impl driver::Machine for Node {
     fn read(&self, input: &Input, failure: &str) -> Option<Reply> {
         Self::read(self, input, failure)
     }
+
+    fn note_stored(&mut self) {
+        Self::note_stored(self);
+    }
+
+    fn forget_unstored(&mut self) {
+        Self::forget_unstored(self);
+    }
 }

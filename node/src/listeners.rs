@@ -35,7 +35,7 @@ pub struct Addresses {
     pub admin: SocketAddr,
     /// REST.
     pub api: SocketAddr,
-    /// Metrics.
+    /// Metrics. With `prometheus_port: 0`, this is the address of REST.
     pub prometheus: SocketAddr,
 }
 

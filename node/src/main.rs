@@ -95,7 +95,10 @@ async fn run(path: Option<PathBuf>, program: &Program) -> Exit {
     huge_pages::allow(false);
     match attend(&running, &mut signals, path.as_deref(), config).await {
         Some(Ended::Restart) => restart(running, &mut signals.end, program).await,
-        Some(ended) => exit(&ended),
+        Some(ended) => {
+            running.stop().await;
+            exit(&ended)
+        }
         None => {
             tracing::info!("shutting down");
             exit(&running.shutdown().await)

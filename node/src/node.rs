@@ -97,7 +97,7 @@ pub struct Running {
 /// Starts a node. `make` creates its state machine from the settings, the stored data and the
 /// current time.
 pub async fn start<M: Machine>(
-    config: Config,
+    mut config: Config,
     make: impl FnOnce(Settings, Image, Now) -> Result<(M, Effects), String>,
 ) -> Result<Running, StartError> {
     let Tls { peers, to_peers, admin, cql, identities } = Tls::read(&config)?;
@@ -105,9 +105,9 @@ pub async fn start<M: Machine>(
     let sources = Sources { injections: injections.clone(), ..Sources::default() };
     let (mut tasks, mut background) = (JoinSet::new(), JoinSet::new());
     let front = Front::open(&config).await?;
-    let shown = front.addresses()?;
-    serve_front(&mut background, front, &sources);
+    let shown = serve_front(&mut background, front, &config, &sources)?;
     let (disk, image) = open_disk(&config).await?;
+    settings::keep_cluster_name(&mut config, &image);
     settings::check_schema_commit_log(&config, &image)?;
     settings::check_protection(&config, &image)?;
     sources.health.set_missing(config.missing.clone());
@@ -122,6 +122,7 @@ pub async fn start<M: Machine>(
     let (apply, applied) = mpsc::unbounded_channel();
     let (stop, round_trips) = (CancellationToken::new(), RoundTrips::default());
     let (listeners, workdir) = (Listener::all(&config, cql), config.workdir.clone());
+    let service = admin::Admin::new(port.clone(), workdir.clone(), config.allows_node_certificate);
     let outgoing = Network::new(
         port.clone(),
         sources.metrics.clone(),
@@ -145,7 +146,7 @@ pub async fn start<M: Machine>(
     let driver = run_driver(Driver::new(machine, driver_io), first)?;
     drop(sources.port.set(port.clone()));
     spawn(&mut tasks, "Peer", server::serve(back.peer, peers, port.clone()));
-    spawn(&mut tasks, "Admin", admin::serve(back.admin, admin, port.clone(), workdir.clone()));
+    spawn(&mut tasks, "Admin", service.serve(back.admin, admin));
     tasks.spawn(follow(identities, port.clone()));
     let (end, ended) = watch::channel(None);
     background.spawn(restart_after_full_disk(sources.health.clone(), workdir, end.clone()));
@@ -185,10 +186,21 @@ fn run_driver<M: Machine>(
         .spawn(move || runtime.block_on(driver.run(first)))
 }
 
-fn serve_front(tasks: &mut JoinSet<()>, front: Front, sources: &Sources) {
-    let Front { api, prometheus } = front;
-    tasks.spawn(http::serve(api, sources.clone()));
-    tasks.spawn(http::serve(prometheus, sources.clone()));
+/// Returns the addresses of REST and of metrics. `prometheus_port: 0` turns the port for metrics
+/// off, as in ScyllaDB. The REST port still serves them.
+fn serve_front(
+    tasks: &mut JoinSet<()>,
+    front: Front,
+    config: &Config,
+    sources: &Sources,
+) -> io::Result<(SocketAddr, SocketAddr)> {
+    let (api, prometheus) = front.addresses()?;
+    tasks.spawn(http::serve(front.api, sources.clone()));
+    if config.prometheus.port() == 0 {
+        return Ok((api, api));
+    }
+    tasks.spawn(http::serve_reads(front.prometheus, sources.clone()));
+    Ok((api, prometheus))
 }
 
 /// Restarts the node once a full disk has free space again. The restart is needed because the store

@@ -5,7 +5,10 @@ use crate::{
     injection::BEFORE_SYNCHRONIZE,
     seeds::Seeds,
 };
-use group0_core::io::{Image, InjectedFault, Settings, Table};
+use group0_core::{
+    io::{Image, InjectedFault, Settings, Table},
+    upgrade::feature::SCHEMA_COMMITLOG,
+};
 use std::{
     hash::{BuildHasher as _, Hasher as _, RandomState},
     net::SocketAddr,
@@ -13,9 +16,6 @@ use std::{
 
 /// The key under which a node stores the names of enabled features, separated by commas.
 const ENABLED_FEATURES: &[u8] = b"enabled_features";
-/// The name of a ScyllaDB cluster feature. Once a cluster has enabled this feature, the commit log
-/// of the schema can no longer be turned off.
-const SCHEMA_COMMITLOG: &str = "SCHEMA_COMMITLOG";
 
 /// Returns the settings of the core. `own` is the address at which peers reach this node.
 pub fn of(config: &Config, own: SocketAddr, seeds: Seeds) -> Settings {
@@ -44,6 +44,22 @@ pub fn of(config: &Config, own: SocketAddr, seeds: Seeds) -> Settings {
     }
 }
 
+/// Keeps the cluster name that a former release has stored for this configuration. The node's peers
+/// have stored the same one.
+pub(crate) fn keep_cluster_name(config: &mut Config, image: &Image) {
+    let is_stored = |name: &String| stored(image, b"cluster_name") == Some(name.as_bytes());
+    if let Some(former) = config.former_cluster_name().filter(is_stored) {
+        tracing::warn!(
+            target: "config",
+            "the cluster keeps the name '{former}', which a former release has read for \
+             cluster_name: {}. Write cluster_name: '{former}', or new nodes cannot join",
+            config.cluster_name
+        );
+        config.effective.insert("cluster_name".into(), former.clone());
+        config.cluster_name = former;
+    }
+}
+
 /// Returns an error if `consistent_cluster_management` is set while the commit log of the schema is
 /// turned off. If the cluster has enabled the feature `SCHEMA_COMMITLOG`, the log is always on.
 pub fn check_schema_commit_log(config: &Config, image: &Image) -> Result<(), ConfigError> {
@@ -64,24 +80,27 @@ pub fn check_protection(config: &Config, image: &Image) -> Result<(), ConfigErro
         Some(missing) if image.is_empty() => Err(ConfigError::Bad(missing.clone())),
         _ => {
             for missing in &config.missing {
-                tracing::warn!(target: "config", missing, "a configured safety feature is not supported");
+                tracing::warn!(target: "config", missing, "a new node would refuse this configuration");
             }
             Ok(())
         }
     }
 }
 
+/// A value of `system.scylla_local`.
+fn stored<'a>(image: &'a Image, name: &[u8]) -> Option<&'a [u8]> {
+    let row = image.iter().find(|(table, key, _)| *table == Table::Local && key == name);
+    row.map(|(_, _, value)| value.as_slice())
+}
+
 fn has_feature(image: &Image, name: &str) -> bool {
-    let mut rows =
-        image.iter().filter(|(table, key, _)| *table == Table::Local && key == ENABLED_FEATURES);
-    rows.any(|(_, _, names)| {
-        String::from_utf8_lossy(names).split(',').any(|enabled| enabled.trim() == name)
-    })
+    let names = String::from_utf8_lossy(stored(image, ENABLED_FEATURES).unwrap_or_default());
+    names.split(',').any(|enabled| enabled.trim() == name)
 }
 
 /// Returns a random number. It is derived from the random key of a new hash map, because the
 /// standard library offers no other access to the operating system's randomness.
-fn random_seed() -> u64 {
+pub(crate) fn random_seed() -> u64 {
     RandomState::new().build_hasher().finish()
 }
 
@@ -102,6 +121,24 @@ mod tests {
         let enabled =
             vec![(Table::Local, ENABLED_FEATURES.to_vec(), b"A,SCHEMA_COMMITLOG".to_vec())];
         assert_eq!(check_schema_commit_log(&config, &enabled), Ok(()));
+    }
+
+    #[test]
+    fn a_node_keeps_the_name_that_a_former_release_has_stored() {
+        for (written, stored, used) in [
+            ("1.10", "1.1", "1.1"),
+            ("01", "1.0", "1.0"),
+            ("no", "false", "false"),
+            ("1.10", "x", "1.10"),
+        ] {
+            let read = Layers::parse(&format!("cluster_name: {written}")).and_then(Config::read);
+            let mut config = read.expect("it is fine");
+            keep_cluster_name(
+                &mut config,
+                &vec![(Table::Local, "cluster_name".into(), stored.into())],
+            );
+            assert_eq!(config.cluster_name, used);
+        }
     }
 
     #[test]

@@ -179,8 +179,8 @@ fn mistakes_are_named() {
             "Bad configuration: storage_port is 70000, expected a number from 0 to 65535",
         ),
         (
-            "listen_address: nowhere",
-            r#"Bad configuration: listen_address is "nowhere", expected an IP address"#,
+            "listen_address: 10.1.2",
+            r#"Bad configuration: listen_address is "10.1.2", expected an IP address, or a host name that resolves"#,
         ),
         (
             "consistent_cluster_management: maybe",
@@ -274,8 +274,66 @@ fn mistakes_are_named() {
     for (file, expected) in mistakes {
         assert_eq!(read(file, &[]).expect_err(file), expected, "{file}");
     }
-    let error = read("a: 1\na: 2", &[]).expect_err("a key twice");
-    assert!(error.contains("duplicate"), "{error}");
+    for file in ["a: !!binary /w==", "a: 1\n---\nb: 2", "a: *b", "a: [", "a:\n\tb: 1", "? [a]\n: b"]
+    {
+        let error = read(file, &[]).expect_err(file);
+        let is_advice =
+            ["Options", "Option<", "from_", "_for_"].iter().any(|it| error.contains(it));
+        assert!(!is_advice && error.lines().count() == 1, "{file}: {error}");
+    }
+}
+
+#[test]
+fn names_keep_their_text_and_numbers_their_value() {
+    for name in ["01", "1.10", "no", "True", "1e3", "0x1F", "1_000", "+1", ".inf", "1e999", "7"] {
+        let file = format!("cluster_name: &name {name}\nrack: *name\n<<: {{data_center: {name}}}");
+        let config = read(&file, &[("GROUP0_SEEDS", &format!("[{name}]"))]).expect(name);
+        assert_eq!(
+            [&config.cluster_name, &config.rack, &config.data_center, &config.seeds[0]],
+            [name; 4]
+        );
+    }
+    let file = "storage_port: 0x1b59\nnum_tokens: 1_0\nconsistent_cluster_management: y";
+    let config = read(file, &[]).expect("fine");
+    assert_eq!((config.listen.port(), config.num_tokens, config.flag), (7001, 10, Some(true)));
+}
+
+#[test]
+fn the_first_value_of_a_repeated_key_counts() {
+    let config = read("rack: a\nx: [1]\nrack: b\nx: {y: 2}\n", &[]).expect("it starts");
+    assert_eq!(config.rack, "a");
+    let [first, second] = &config.warnings[..] else { unreachable!("{:?}", config.warnings) };
+    assert!(first.contains("key rack again") && second.contains("key x again"));
+}
+
+#[test]
+fn a_host_name_is_an_address() {
+    // The resolver knows this name without a network. Only its lower-case spelling is built in.
+    let config = read("listen_address: LocalHost\nbroadcast_rpc_address: LOCALHOST", &[]).unwrap();
+    assert_eq!(
+        [config.listen.ip(), config.broadcast_rpc].map(|it| it.to_string()),
+        ["127.0.0.1"; 2]
+    );
+}
+
+#[test]
+fn no_plain_port_opens_unasked_beside_one_that_demands_certificates() {
+    for (must_prove, plain, port) in [
+        (true, "", 9142),
+        (true, "native_transport_port:", 9142),
+        (true, "native_transport_port: 0", 9142),
+        (true, "native_transport_port: 9042", 9042),
+        (false, "", 9042),
+        (false, "native_transport_port: 9142", 9142),
+    ] {
+        let file = format!(
+            "{plain}\nnative_transport_port_ssl: 9142\nclient_encryption_options: {{enabled: true, \
+             require_client_auth: {must_prove}, certificate: c, keyfile: k, truststore: t}}"
+        );
+        let config = read(&file, &[]).expect(&file);
+        assert_eq!((config.cql.port(), config.cql_tls_port), (port, Some(9142)), "{file}");
+        assert_eq!(config.warnings.concat().contains("without TLS"), port == 9042, "{file}");
+    }
 }
 
 #[test]
@@ -307,6 +365,9 @@ fn rack_and_data_center_come_from_the_property_file() {
     std::fs::write(&path, [&[0xFF, 0xFE], wide.as_slice()].concat()).expect("written");
     let config = load().expect("complete");
     assert_eq!((config.data_center.as_str(), config.rack.as_str()), ("west", "r8"));
+    std::fs::write(directory.path().join("cassandra-rackdc.properties"), "dc=\nrack=r").unwrap();
+    assert!(load().expect("a node with data starts").missing.concat().starts_with("dc is empty"));
+    assert!(read("data_center: ''", &[]).unwrap().missing.concat().starts_with("data_center is"));
     let error =
         Layers::read(Some(&directory.path().join("missing.yaml")), []).expect_err("no such file");
     assert!(error.to_string().starts_with("cannot read the configuration"), "{error}");
@@ -347,11 +408,16 @@ fn errors_injected_at_startup_permit_later_injections() {
 
 #[test]
 fn blank_seeds_are_reported_unless_another_key_names_some() {
-    for file in ["seeds: ''", "seeds: ' , '", "seed_provider: [{parameters: [{seeds: ''}]}]"] {
+    assert!(read("", &[("GROUP0_SEEDS", "")]).unwrap().missing.concat().starts_with("seeds is"));
+    let nested = ["seed_provider: [{parameters: [{seeds: ''}]}]", "seed_provider:"];
+    for file in ["seeds: ''", "seeds: ' , '", "seeds: []", "seeds:", "seeds: ['']"]
+        .into_iter()
+        .chain(nested)
+    {
         assert!(read(file, &[]).expect(file).missing.concat().starts_with("seeds is"), "{file}");
         assert!(read(file, &[("GROUP0_SEEDS", "a")]).expect(file).missing.is_empty(), "{file}");
     }
-    for file in ["", "seeds: []", "seeds: ''\nseed_provider: [{parameters: [{seeds: a}]}]"] {
+    for file in ["", "seeds: ''\nseed_provider: [{parameters: [{seeds: a}]}]"] {
         assert!(read(file, &[]).expect(file).missing.is_empty(), "{file}");
     }
 }

@@ -1,14 +1,10 @@
 //! Tests the store: committed data is present after reopening, and damage is reported.
 
 use group0_core::io::{Persist, Table, Write};
-use group0_node::disk::{Disk, DiskError, FILE, WAL_FILE};
-use redb::{
-    StorageBackend, TableDefinition,
-    backends::{FileBackend, InMemoryBackend},
-};
+use group0_node::disk::{Disk, DiskError, FILE};
+use redb::{StorageBackend, backends::InMemoryBackend};
 use std::{
-    fs::{self, File},
-    io,
+    fs, io,
     path::Path,
     sync::{Arc, Mutex},
 };
@@ -62,29 +58,6 @@ fn what_was_committed_is_loaded_again() {
     assert_eq!(again.load().expect("loads"), expected);
 }
 
-#[test]
-fn what_a_first_start_left_that_was_killed_is_in_nobodys_way() {
-    let workdir = tempfile::tempdir().expect("a directory");
-    filled(workdir.path());
-    // Imitate a node that was killed on its first start, while it was creating the database. Two
-    // files are left: the unfinished database, and the transaction counter of an earlier database.
-    fs::rename(workdir.path().join(FILE), workdir.path().join("group0.redb.new")).expect("renamed");
-    File::options()
-        .write(true)
-        .open(workdir.path().join("group0.redb.new"))
-        .and_then(|file| file.set_len(4096))
-        .expect("cut");
-    for _ in 0..2 {
-        assert!(
-            Disk::open(workdir.path())
-                .and_then(|disk| disk.load())
-                .expect("a new database")
-                .is_empty()
-        );
-        assert!(!workdir.path().join("group0.redb.new").exists());
-    }
-}
-
 /// A file in memory that records all calls.
 #[derive(Debug, Default)]
 struct Recording {
@@ -94,8 +67,8 @@ struct Recording {
 
 #[derive(Debug)]
 enum Call {
-    SetLen(u64),
-    Write(u64, Vec<u8>),
+    SetLen,
+    Write,
     Sync,
 }
 
@@ -120,7 +93,7 @@ impl StorageBackend for Recording {
     }
 
     fn set_len(&self, length: u64) -> io::Result<()> {
-        self.record(Call::SetLen(length));
+        self.record(Call::SetLen);
         self.memory.set_len(length)
     }
 
@@ -130,7 +103,7 @@ impl StorageBackend for Recording {
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-        self.record(Call::Write(offset, data.to_vec()));
+        self.record(Call::Write);
         self.memory.write(offset, data)
     }
 }
@@ -144,8 +117,8 @@ fn a_transaction_is_synced_before_it_counts_as_made() {
         take(&calls);
         commit(&disk, vec![put(Table::Local, b"last", &[number])]);
         let mut calls = take(&calls);
-        calls.retain(|call| !matches!(call, Call::SetLen(_)));
-        assert!(matches!(calls[..], [.., Call::Write(..), Call::Sync]), "a write is not synced");
+        calls.retain(|call| !matches!(call, Call::SetLen));
+        assert!(matches!(calls[..], [.., Call::Write, Call::Sync]), "a write is not synced");
     }
 }
 
@@ -162,13 +135,17 @@ fn damage_is_noticed_or_harmless_and_never_a_panic() {
     let workdir = tempfile::tempdir().expect("a directory");
     filled(workdir.path());
     let path = workdir.path().join(FILE);
-    let whole = fs::read(&path).expect("the database");
+    let read = |name| (name, fs::read(workdir.path().join(name)).expect("a file of the store"));
+    let ((_, whole), others) = (read(FILE), ["group0.wal", "group0.commits"].map(read));
     let image = Disk::open(workdir.path()).and_then(|disk| disk.load()).expect("undamaged");
     let mut noticed = 0;
     for place in (0..whole.len()).step_by(whole.len() / 60) {
         let mut damaged = whole.clone();
         damaged[place] ^= 0xff;
         fs::write(&path, &damaged).expect("written");
+        for (name, bytes) in &others {
+            fs::write(workdir.path().join(name), bytes).expect("written");
+        }
         match Disk::open(workdir.path()).and_then(|disk| disk.load()) {
             Ok(loaded) => assert!(loaded == image, "byte {place}: damage was not noticed"),
             Err(error) => {
@@ -210,7 +187,7 @@ fn a_deferred_transaction_is_synced_by_the_next_other_one() {
     take(&calls);
     let writes = vec![put(Table::Schema, b"key", b"value")];
     disk.commit(&Persist { writes, is_deferred: true, ..Persist::default() }).expect("written");
-    assert!(matches!(take(&calls)[..], [Call::Write(..)]), "one write that is not synced");
+    assert!(matches!(take(&calls)[..], [Call::Write]), "one write that is not synced");
     commit(&disk, vec![]);
     assert!(matches!(take(&calls).last(), Some(Call::Sync)));
 }
@@ -228,54 +205,6 @@ fn transactions_of_any_size_survive_checkpoints_and_restarts() {
             commit(&disk, vec![put(table, b"key", &vec![number; size])]);
             expected.push((table, b"key".to_vec(), vec![number; size]));
         }
-    }
-}
-
-#[test]
-fn a_damaged_or_missing_write_ahead_log_is_refused_and_can_be_put_back() {
-    let workdir = tempfile::tempdir().expect("a directory");
-    let disk = Disk::open(workdir.path()).expect("a new database");
-    commit(&disk, vec![put(Table::Local, b"a", b"1")]);
-    commit(&disk, vec![put(Table::Local, b"b", b"2")]);
-    drop(disk);
-    let path = workdir.path().join(WAL_FILE);
-    let whole = fs::read(&path).expect("the log");
-    for place in 0..=whole.iter().rposition(|byte| *byte != 0).expect("records") {
-        let mut damaged = whole.clone();
-        damaged[place] ^= 1;
-        fs::write(&path, damaged).expect("written");
-        assert!(matches!(Disk::open(workdir.path()), Err(DiskError::Corrupt { .. })), "{place}");
-    }
-    fs::remove_file(&path).expect("removed");
-    let error = Disk::open(workdir.path()).expect_err("the log is missing");
-    assert!(error.to_string().contains("group0.wal is missing"), "{error}");
-    fs::write(&path, whole).expect("written");
-    assert_eq!(Disk::open(workdir.path()).and_then(|disk| disk.load()).expect("whole").len(), 2);
-}
-
-#[test]
-fn a_store_of_format_2_opens_with_the_transactions_in_its_small_log() {
-    let workdir = tempfile::tempdir().expect("a directory");
-    let path = workdir.path().join(FILE);
-    let backend = |path: &Path| {
-        let file = File::options().read(true).write(true).create_new(true).open(path);
-        FileBackend::new(file.expect("a new file")).expect("a backend")
-    };
-    let wal = workdir.path().join(WAL_FILE);
-    let disk = Disk::with_wal_on(backend(&path), backend(&wal), &path).expect("a store");
-    commit(&disk, vec![put(Table::Local, b"key", b"only in the log")]);
-    drop(disk);
-    let database = redb::Database::open(&path).expect("the database");
-    let transaction = database.begin_write().expect("a transaction");
-    let meta = transaction.open_table(TableDefinition::<&str, u64>::new("meta"));
-    meta.expect("the table").insert("format", 2).expect("written");
-    transaction.commit().expect("written");
-    drop(database);
-    assert_eq!(fs::metadata(&wal).expect("the log").len(), 256 << 10);
-    for _ in 0..2 {
-        let image = Disk::open(workdir.path()).and_then(|disk| disk.load()).expect("it opens");
-        assert_eq!(image, [(Table::Local, b"key".to_vec(), b"only in the log".to_vec())]);
-        assert_eq!(fs::metadata(&wal).expect("the log").len(), 1 << 20);
     }
 }
 
@@ -304,51 +233,4 @@ fn an_idle_store_shrinks_after_most_rows_are_deleted() {
     assert!(size() < before / 20, "{before} bytes before, {} after", size());
     drop(disk);
     assert!(Disk::open(workdir.path()).and_then(|disk| disk.load()).expect("it opens") == expected);
-}
-
-/// The file after a crash that follows these calls. Of the calls after the last sync, only those
-/// whose index `survives` have reached the disk.
-fn after_crash(calls: &[Call], survives: fn(usize) -> bool) -> InMemoryBackend {
-    let synced = calls.iter().rposition(|call| matches!(call, Call::Sync)).unwrap_or(0);
-    let file = InMemoryBackend::new();
-    for (_, call) in
-        calls.iter().enumerate().filter(|(index, _)| *index < synced || survives(*index))
-    {
-        match call {
-            Call::SetLen(length) => file.set_len(*length).expect("in memory"),
-            // A write fails if the call that extended the file was lost.
-            Call::Write(offset, data) => drop(file.write(*offset, data)),
-            Call::Sync => {}
-        }
-    }
-    file
-}
-
-#[test]
-fn a_crash_during_a_compaction_loses_nothing() {
-    let storage = Recording::default();
-    let calls = Arc::clone(&storage.calls);
-    let disk = Disk::on(storage, Path::new("memory")).expect("a new database");
-    for round in 0..10_u8 {
-        let rows = |table, count| (0..count).map(move |key| put(table, &[round, key], &[key; 900]));
-        commit(&disk, rows(Table::RaftLog, 150).chain(rows(Table::Schema, 10)).collect());
-    }
-    let mut expected = disk.load().expect("it loads");
-    expected.retain(|(table, ..)| *table == Table::Schema);
-    commit(&disk, vec![Write::DeleteRange(Table::RaftLog, vec![], vec![u8::MAX])]);
-    let begin = calls.lock().expect("no panic").len();
-    disk.tidy().expect("a healthy disk");
-    let calls = take(&calls);
-    let is_last_before_sync = |end: &usize| matches!(calls.get(*end), None | Some(Call::Sync));
-    let ends: Vec<_> = (begin..=calls.len()).filter(is_last_before_sync).collect();
-    assert!(ends.len() > 3, "the database was compacted");
-    let fates: [fn(usize) -> bool; 4] = [|_| true, |_| false, |i| i % 2 == 0, |i| i % 2 == 1];
-    for end in ends {
-        for (fate, survives) in fates.into_iter().enumerate() {
-            let file = after_crash(&calls[..end], survives);
-            let image = Disk::on(file, Path::new("memory")).and_then(|disk| disk.load());
-            let image = image.unwrap_or_else(|error| panic!("call {end}, fate {fate}: {error}"));
-            assert!(image == expected, "call {end}, fate {fate}");
-        }
-    }
 }

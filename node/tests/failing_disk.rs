@@ -33,7 +33,7 @@ const ANSWER_MAX: Duration = Duration::from_secs(5);
 /// The maximum number of schema changes that a test sends while it waits for the disk to fail. The
 /// disk fills up, or the simulated failure begins, before this number is reached. A full disk still
 /// takes the changes that fit into the write-ahead log, whose space is allocated in advance.
-const CHANGES_MAX: usize = 1_600;
+const CHANGES_MAX: usize = 3_200;
 const KEYSPACE: &str =
     "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}";
 
@@ -117,7 +117,7 @@ async fn change_until_it_fails(node: &Node, cause: &str) -> usize {
     );
     assert!(ready.contains("node"), "what to do: {ready}");
     let mut client = node.client().await;
-    assert!(tables(&mut client).await >= confirmed, "reads go on");
+    assert_eq!(tables(&mut client).await, confirmed, "reads go on, and show only what is stored");
     let refused = client
         .query(&create(CHANGES_MAX))
         .await

@@ -156,3 +156,32 @@ async fn more_is_logged_when_it_is_asked_for() {
         assert!(answer.starts_with("HTTP/1.1 400"), "{answer}");
     }
 }
+
+#[tokio::test]
+async fn the_metrics_port_changes_nothing_and_the_log_names_who_began_a_recovery() {
+    let directory = tempfile::tempdir().expect("a directory");
+    let at = |port| SocketAddr::from(([127, 23, 0, 8], port));
+    let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_group0-node"));
+    command.kill_on_drop(true).env_clear().stderr(Stdio::piped());
+    command.env("GROUP0_LISTEN_ADDRESS", "127.23.0.8").env("GROUP0_WORKDIR", directory.path());
+    let mut process = command.spawn().expect("it starts");
+    let mut client = loop {
+        match group0_node::cql::client::CqlClient::connect(at(9042)).await {
+            Ok(client) => break client,
+            Err(_) => sleep(Duration::from_millis(10)).await,
+        }
+    };
+    for path in ["/storage_service/drain/", "/system/logger/cql?level=off"] {
+        let answer = http::ask("POST", at(9180), path).await.expect("an answer");
+        assert!(answer.starts_with("HTTP/1.1 403") && answer.contains("api_port"), "{answer}");
+    }
+    assert!(http::ask("GET", at(9180), "/readyz").await.unwrap().starts_with("HTTP/1.1 200"));
+    let enter =
+        "UPDATE system.scylla_local SET value = 'recovery'\nWHERE key = 'group0_upgrade_state'";
+    client.query(enter).await.expect("accepted");
+    process.start_kill().expect("a child");
+    let log = String::from_utf8(process.wait_with_output().await.unwrap().stderr).unwrap();
+    let is_named =
+        |line: &str| line.contains("client=127.") && line.contains("group0_upgrade_state");
+    assert!(log.lines().any(is_named), "{log}");
+}

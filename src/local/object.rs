@@ -176,7 +176,7 @@ fn recorded(folder: &Folder, object: &Group0Upgrade) -> Result<Option<Group0Upgr
     let path = folder.status();
     let Some(text) = folder::read(&path)? else { return Ok(None) };
     let recorded: Group0Upgrade = serde_saphyr::from_str(&text).map_err(|error| {
-        let why = error.without_snippet();
+        let why = crate::validate::in_words(&error);
         Error::failure(format!(
             "{}: cannot be understood: {why}; move the file away to start over",
             path.display()

@@ -30,7 +30,7 @@ impl LocalSet {
             Error::failure(format!(
                 "{}: cannot be understood: {}; correct the file, or name another folder",
                 path.display(),
-                error.without_snippet()
+                crate::validate::in_words(&error)
             ))
         });
         set.map(Some)

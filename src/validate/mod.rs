@@ -65,10 +65,14 @@ fn without_end_marker(text: &str) -> &str {
     trimmed.strip_suffix("---").filter(|rest| rest.ends_with('\n')).unwrap_or(text)
 }
 
-fn not_yaml(error: &serde_saphyr::Error) -> InvalidInput {
-    let first_line = |text: String| text.lines().next().unwrap_or_default().to_owned();
+/// The error in one line, without the parser's advice to programmers.
+pub(crate) fn in_words(error: &serde_saphyr::Error) -> String {
     let options = serde_saphyr::render_options! { formatter: &UserMessageFormatter, snippets: SnippetMode::Off };
-    let message = first_line(error.render_with_options(options));
+    error.render_with_options(options).lines().next().unwrap_or_default().to_owned()
+}
+
+fn not_yaml(error: &serde_saphyr::Error) -> InvalidInput {
+    let message = in_words(error);
     match error.location() {
         Some(location) => {
             let message = message.split(" at line ").next().unwrap_or_default();

@@ -56,13 +56,15 @@ pub fn internode(keys: &mut Keys) -> Result<Option<Internode>, ConfigError> {
     }
 }
 
-/// Reads `admin_encryption_options`. Returns `None` if they are not enabled.
-pub fn admin(keys: &mut Keys) -> Result<Option<Files>, ConfigError> {
-    let options = keys.section(
-        ADMIN,
-        &["enabled", "certificate", "keyfile", "truststore", "require_client_auth"],
-    )?;
-    if options.optional("enabled")? == Some(true) { files(&options).map(Some) } else { Ok(None) }
+/// Reads `admin_encryption_options`: the files, or `None` if TLS is not enabled, and the option
+/// `allow_node_certificate`.
+pub fn admin(keys: &mut Keys) -> Result<(Option<Files>, bool), ConfigError> {
+    const NODES: &str = "allow_node_certificate";
+    let known = ["enabled", "certificate", "keyfile", "truststore", "require_client_auth", NODES];
+    let options = keys.section(ADMIN, &known)?;
+    let is_enabled = options.optional("enabled")? == Some(true);
+    let files = is_enabled.then(|| files(&options)).transpose()?;
+    Ok((files, options.optional(NODES)? == Some(true)))
 }
 
 /// Reads `client_encryption_options`. Returns `None` if client encryption is not enabled. As in
@@ -72,6 +74,12 @@ pub fn cql(keys: &mut Keys) -> Result<Option<Cql>, ConfigError> {
     let known = ["enabled", "certificate", "keyfile", "truststore", "require_client_auth"];
     let options = keys.section(CQL, &known)?;
     if options.optional("enabled")? != Some(true) {
+        if options.optional("require_client_auth") == Ok(Some(true)) {
+            keys.warn(format!(
+                "CQL clients need no certificate: {CQL}.require_client_auth has no effect unless \
+                 {CQL}.enabled is true"
+            ));
+        }
         return Ok(None);
     }
     let must_prove = options.optional("require_client_auth")? == Some(true);

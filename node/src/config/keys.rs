@@ -38,6 +38,7 @@ pub struct Keys {
     left: Map<String, Value>,
     effective: BTreeMap<String, String>,
     unknown: Vec<String>,
+    warnings: Vec<String>,
 }
 
 /// The value of a key that is a map.
@@ -49,7 +50,17 @@ pub struct Section {
 impl Keys {
     /// Takes the merged layers. No key is read yet.
     pub const fn new(merged: Map<String, Value>) -> Self {
-        Self { left: merged, effective: BTreeMap::new(), unknown: Vec::new() }
+        Self { left: merged, effective: BTreeMap::new(), unknown: Vec::new(), warnings: Vec::new() }
+    }
+
+    /// Records a value that the node accepts, but that may not do what its author wants.
+    pub fn warn(&mut self, text: String) {
+        self.warnings.push(text);
+    }
+
+    /// Whether the configuration has this key without a value. Must be called before the key is read.
+    pub fn is_blank(&self, key: &str) -> bool {
+        self.left.get(key).is_some_and(is_empty)
     }
 
     /// The value of a key, if it has one. An empty text means that it has none.
@@ -66,9 +77,6 @@ impl Keys {
     }
 
     fn given(&mut self, key: &str) -> Option<Value> {
-        let is_empty = |value: &Value| {
-            value.is_null() || value.as_str().is_some_and(|text| text.trim().is_empty())
-        };
         self.left.remove(key).filter(|value| !is_empty(value))
     }
 
@@ -83,7 +91,7 @@ impl Keys {
         Ok(read)
     }
 
-    /// An IP address, or the default.
+    /// An IP address or the address of a host name, or the default.
     pub fn host(&mut self, key: &'static str, default: IpAddr) -> Result<IpAddr, ConfigError> {
         self.take(key, default)
     }
@@ -128,15 +136,15 @@ impl Keys {
         Ok(Section { key, map })
     }
 
-    /// Whether the list of seed nodes is configured as a string without any address. This happens
-    /// when a template is not filled in. Must be called before [`Self::seeds`], which removes the
+    /// Whether the configuration has a list of seeds, but no address in it. This happens when a
+    /// template is not filled in. Must be called before [`Self::seeds`], which removes the
     /// configuration keys that this method reads.
     pub fn has_blank_seeds(&self) -> bool {
         let provider = self.left.get("seed_provider");
-        let nested = provider.and_then(|provider| provider.pointer("/0/parameters/0/seeds"));
-        let given = || self.left.get("seeds").into_iter().chain(nested);
-        let is_blank = |value: &Value| texts(value).is_none_or(|seeds| seeds.is_empty());
-        given().any(Value::is_string) && given().all(is_blank)
+        let nested = provider.map(|it| it.pointer("/0/parameters/0/seeds").unwrap_or(it));
+        let seeds = self.left.get("seeds");
+        let used = seeds.filter(|seeds| !is_empty(seeds)).or(nested).or(seeds);
+        used.is_some_and(|it| it.is_null() || texts(it).is_some_and(|seeds| seeds.is_empty()))
     }
 
     /// Returns the configured seeds: the value of `seeds`, or else that of
@@ -206,10 +214,10 @@ impl Keys {
         Ok(names.into_iter().collect())
     }
 
-    /// Returns the effective values and the unknown keys.
-    pub fn finish(self) -> (BTreeMap<String, String>, Vec<String>) {
+    /// Returns the effective values, the unknown keys and the warnings.
+    pub fn finish(self) -> (BTreeMap<String, String>, Vec<String>, Vec<String>) {
         let unknown = self.left.into_iter().map(|(key, _)| key).chain(self.unknown);
-        (self.effective, unknown.collect())
+        (self.effective, unknown.collect(), self.warnings)
     }
 }
 
@@ -229,6 +237,10 @@ impl Section {
     pub fn bad(&self, inner: &str, what: impl std::fmt::Display) -> ConfigError {
         ConfigError::bad(format!("{}.{inner} {what}", self.key))
     }
+}
+
+fn is_empty(value: &Value) -> bool {
+    value.is_null() || value.as_str().is_some_and(|text| text.trim().is_empty())
 }
 
 /// Converts a list of texts, or one text with commas, to a list. Leaves out empty texts.

@@ -1,7 +1,7 @@
 //! Merges the configuration file and the environment. Variables of the environment override keys of
 //! the file.
 
-use super::ConfigError;
+use super::{ConfigError, yaml};
 use group0_types::text;
 use serde_json::{Map, Value};
 use std::{
@@ -22,6 +22,8 @@ pub struct Layers {
     /// The folder of the configuration file. `cassandra-rackdc.properties` is read from the same
     /// folder.
     pub directory: PathBuf,
+    /// The keys that the file has more than once. Their first value counts.
+    pub repeated: Vec<String>,
 }
 
 /// Returns the path of the configuration file: `conf/scylla.yaml` under the work directory or, if
@@ -47,21 +49,24 @@ impl Layers {
             None => String::new(),
         };
         let path = path.unwrap_or_else(|| Path::new("."));
-        let mut layers = Self::parse(&text).map_err(|error| unreadable(path, &error))?;
+        let mut layers = Self::of_text(&text).map_err(|error| unreadable(path, &error))?;
         layers.directory = path.parent().map(Path::to_owned).unwrap_or_default();
         Ok(layers.with_environment(environment))
     }
 
     /// Parses the text of a configuration file, which may be empty.
     pub fn parse(text: &str) -> Result<Self, ConfigError> {
-        let merged = match serde_saphyr::from_str::<Option<Value>>(text)
-            .map_err(|error| ConfigError::bad(error.to_string()))?
-        {
-            None | Some(Value::Null) => Map::new(),
-            Some(Value::Object(map)) => map,
-            Some(_) => return Err(ConfigError::bad("expected `key: value` lines")),
+        Self::of_text(text).map_err(ConfigError::bad)
+    }
+
+    fn of_text(text: &str) -> Result<Self, String> {
+        let yaml::Document { value, repeated } = yaml::parse(text)?;
+        let merged = match value {
+            Value::Null => Map::new(),
+            Value::Object(map) => map,
+            _ => return Err("expected `key: value` lines".into()),
         };
-        Ok(Self { merged, directory: PathBuf::new() })
+        Ok(Self { merged, directory: PathBuf::new(), repeated })
     }
 
     /// Overrides keys by the variables of `environment` whose names begin with `GROUP0_`.
@@ -73,10 +78,11 @@ impl Layers {
         for (name, text) in environment {
             let Some(key) = name.strip_prefix(PREFIX) else { continue };
             let key = key.to_ascii_lowercase();
-            // Ignore an empty list of seeds in an environment variable, because it may come from a
-            // template that was not filled in. If the list were used, the node would have no seeds
-            // and would create a new cluster.
-            let says_nothing = SEEDS.contains(&key.as_str()) && text.trim().is_empty();
+            // An empty list of seeds may come from a template that was not filled in, so it does not
+            // replace the seeds of the file.
+            let says_nothing = SEEDS.contains(&key.as_str())
+                && text.trim().is_empty()
+                && SEEDS.iter().any(|key| self.merged.contains_key(*key));
             let is_ours = KEYS.contains(&key.as_str()) || !is_of_others(&key, &text);
             if is_ours && !says_nothing {
                 above.insert(key, structured(text));
@@ -106,7 +112,7 @@ fn is_of_others(key: &str, text: &str) -> bool {
 /// Parses a value that begins with `[` or `{` as a YAML list or map. Any other value stays text.
 fn structured(text: String) -> Value {
     if text.starts_with(['[', '{']) {
-        serde_saphyr::from_str(&text).unwrap_or(Value::String(text))
+        yaml::parse(&text).map_or(Value::String(text), |document| document.value)
     } else {
         Value::String(text)
     }

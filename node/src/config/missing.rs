@@ -2,7 +2,7 @@
 //!
 //! * Keys that ask for a ScyllaDB security or safety feature that this release lacks. Users would
 //!   wrongly believe that clients need a password, or that a dead node is being replaced.
-//! * An empty `seeds` string, which would make a new node create its own cluster.
+//! * An empty list of seeds, which would make a new node create its own cluster.
 
 use super::keys::{ConfigError, Keys};
 
@@ -34,7 +34,7 @@ pub fn protection(keys: &mut Keys) -> Result<Vec<String>, ConfigError> {
     }
     if keys.has_blank_seeds() {
         found.push(
-            "seeds is an empty string, so a new node would create its own cluster. Set seeds to a \
+            "seeds is empty, so a new node would create its own cluster. Set seeds to a \
              node of the existing cluster, or remove the key to create a new cluster"
                 .into(),
         );

@@ -3,15 +3,17 @@
 //!
 //! Values come from the YAML file and from environment variables with names such as `GROUP0_SEEDS`.
 //! The environment overrides the file. [`layers`] merges the two sources. [`keys`] converts the
-//! value of a key to its type and remembers the effective value. Host names are resolved later, by
-//! [`crate::seeds`].
+//! value of a key to its type and remembers the effective value. The host names of seeds are
+//! resolved later, by [`crate::seeds`].
 
 mod encryption;
 mod keys;
 mod layers;
 mod missing;
+mod ports;
 mod snitch;
 mod value;
+mod yaml;
 
 pub use encryption::{ADMIN, CQL, Cql, INTERNODE, Internode};
 pub use keys::ConfigError;
@@ -31,8 +33,6 @@ use std::{
 const STORAGE_PORT: u16 = 7000;
 /// The default port of the Admin service.
 const ADMIN_PORT: u16 = 7001;
-/// The default port for CQL clients.
-const NATIVE_TRANSPORT_PORT: u16 = 9042;
 /// The default port of the REST API.
 const API_PORT: u16 = 10_000;
 /// The default port for metrics.
@@ -63,14 +63,14 @@ pub struct Config {
     /// The address that the node announces to peers: `broadcast_address`.
     pub broadcast: IpAddr,
     /// The address on which the node listens for CQL clients: `rpc_address`,
-    /// `native_transport_port`.
+    /// `native_transport_port`. The port is `native_transport_port_ssl` if no other one opens.
     pub cql: SocketAddr,
     /// `client_encryption_options`: TLS for CQL clients, if any.
     pub cql_encryption: Option<Cql>,
     /// `native_transport_port_ssl`: the port for TLS, if `native_transport_port` stays unencrypted.
     pub cql_tls_port: Option<u16>,
     /// One message for each configuration key that asks for an unsupported security or safety
-    /// feature. Each message says what to do instead. A new node starts only if this list is empty.
+    /// feature, or that is dangerously empty. Each message says what to do instead. A new node starts only if this list is empty.
     pub missing: Vec<String>,
     /// The address that the node announces to CQL clients: `broadcast_rpc_address`.
     pub broadcast_rpc: IpAddr,
@@ -80,6 +80,9 @@ pub struct Config {
     pub internode: Option<Internode>,
     /// `admin_encryption_options`: TLS of the Admin service, if any.
     pub admin_files: Option<tls::Files>,
+    /// `admin_encryption_options.allow_node_certificate`: whether the nodes' certificate may give
+    /// orders.
+    pub allows_node_certificate: bool,
     /// The address of the REST API.
     pub api: SocketAddr,
     /// The address for metrics.
@@ -120,6 +123,8 @@ pub struct Config {
     pub effective: BTreeMap<String, String>,
     /// Keys that the node does not know. They are ignored.
     pub unknown: Vec<String>,
+    /// One message for each value that the node accepts, but that may not do what its author wants.
+    pub warnings: Vec<String>,
 }
 
 impl Config {
@@ -128,21 +133,26 @@ impl Config {
         let directory = layers.directory.clone();
         let mut keys = Keys::new(layers.merged);
         let cql_encryption = encryption::cql(&mut keys)?;
-        let cql_tls_port = keys.optional("native_transport_port_ssl")?;
+        let (cql_port, cql_tls_port) = ports::cql(&mut keys, cql_encryption.as_ref())?;
+        let (admin_files, allows_node_certificate) = encryption::admin(&mut keys)?;
+        for key in layers.repeated {
+            keys.warn(format!("the file has the key {key} again; only its first value counts"));
+        }
+        let mut missing = missing::protection(&mut keys)?;
         let listen: IpAddr = keys.host("listen_address", IpAddr::from([127, 0, 0, 1]))?;
         let broadcast = broadcast(&mut keys, "broadcast_address", listen)?;
         let rpc = keys.host("rpc_address", listen)?;
-        let (data_center, rack) = snitch::place(&mut keys, &directory)?;
+        let (data_center, rack) = snitch::place(&mut keys, &directory, &mut missing)?;
         let injections = keys.injections()?;
         let config = Self {
             cluster_name: keys.take("cluster_name", "Test Cluster".to_owned())?,
             workdir: PathBuf::from(keys.take("workdir", "/var/lib/group0".to_owned())?),
             listen: SocketAddr::new(listen, keys.take("storage_port", STORAGE_PORT)?),
             broadcast,
-            cql: SocketAddr::new(rpc, keys.take("native_transport_port", NATIVE_TRANSPORT_PORT)?),
+            cql: SocketAddr::new(rpc, cql_port),
             cql_encryption,
             cql_tls_port,
-            missing: missing::protection(&mut keys)?,
+            missing,
             broadcast_rpc: self::broadcast(
                 &mut keys,
                 "broadcast_rpc_address",
@@ -150,7 +160,8 @@ impl Config {
             )?,
             admin: keys.listener("admin_address", "admin_port", listen, ADMIN_PORT)?,
             internode: encryption::internode(&mut keys)?,
-            admin_files: encryption::admin(&mut keys)?,
+            admin_files,
+            allows_node_certificate,
             api: keys.listener("api_address", "api_port", listen, API_PORT)?,
             prometheus: keys.listener(
                 "prometheus_address",
@@ -177,13 +188,23 @@ impl Config {
             injections,
             effective: BTreeMap::new(),
             unknown: Vec::new(),
+            warnings: Vec::new(),
         };
-        let (effective, unknown) = keys.finish();
-        Ok(Self { effective, unknown, ..config })
+        let (effective, unknown, warnings) = keys.finish();
+        Ok(Self { effective, unknown, warnings, ..config })
     }
 
-    /// Logs one warning that lists all ignored keys.
+    /// The name that former releases have read for this cluster, if it is another one. They took a
+    /// name without quotes, such as `1.10` or `no`, for a number or a boolean.
+    pub(crate) fn former_cluster_name(&self) -> Option<String> {
+        yaml::reinterpreted(&self.cluster_name).filter(|former| *former != self.cluster_name)
+    }
+
+    /// Logs [`Self::warnings`], and one warning that lists all ignored keys.
     pub fn warn_of_unknown(&self) {
+        for warning in &self.warnings {
+            tracing::warn!(target: "config", "{}", warning.escape_debug());
+        }
         if !self.unknown.is_empty() {
             tracing::warn!(target: "config", keys = self.unknown.join(", "), "ignoring unknown configuration keys");
         }

@@ -10,8 +10,13 @@ use std::path::Path;
 const PROPERTIES: &str = "cassandra-rackdc.properties";
 
 /// Returns the data center and the rack of this node. The configuration keys `data_center` and
-/// `rack` take precedence over the values from `endpoint_snitch`.
-pub fn place(keys: &mut Keys, directory: &Path) -> Result<(String, String), ConfigError> {
+/// `rack` take precedence over the values from `endpoint_snitch`. Adds a message to `missing` if
+/// a name is empty.
+pub fn place(
+    keys: &mut Keys,
+    directory: &Path,
+    missing: &mut Vec<String>,
+) -> Result<(String, String), ConfigError> {
     let snitch: String = keys.take("endpoint_snitch", "SimpleSnitch".to_owned())?;
     let (data_center, rack) = match snitch.rsplit('.').next().unwrap_or_default() {
         "SimpleSnitch" => ("datacenter1".to_owned(), "rack1".to_owned()),
@@ -21,7 +26,15 @@ pub fn place(keys: &mut Keys, directory: &Path) -> Result<(String, String), Conf
             return Err(ConfigError::bad(format!("endpoint_snitch is {other}, expected {known}")));
         }
     };
-    Ok((keys.take("data_center", data_center)?, keys.take("rack", rack)?))
+    let is_blank = keys.is_blank("data_center");
+    let (data_center, rack) = (keys.take("data_center", data_center)?, keys.take("rack", rack)?);
+    if is_blank {
+        missing.push("data_center is empty. Give it a name, or remove the key".into());
+    }
+    for (key, _) in [("dc", &data_center), ("rack", &rack)].iter().filter(|it| it.1.is_empty()) {
+        missing.push(format!("{key} is empty in {PROPERTIES}. Give it a name"));
+    }
+    Ok((data_center, rack))
 }
 
 fn properties(path: &Path) -> Result<(String, String), ConfigError> {

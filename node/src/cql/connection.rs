@@ -60,7 +60,7 @@ pub(super) async fn run<B: Backend>(
     let connection = Connection {
         frames: intake::frames(read, server.room.clone(), compression.clone()),
         events: None,
-        session: Arc::new(Session::new(server.clone(), start.clone(), compression)),
+        session: Arc::new(Session::new(server.clone(), start.clone(), compression, client.address)),
         client,
         version: VERSION,
         share: Share::of(server.answers.clone()),

@@ -21,6 +21,7 @@ use group0_core::{
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
+    net::SocketAddr,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -40,6 +41,9 @@ const SUPPORTED: [(&str, &[&str]); 8] = [
 
 /// The consistency levels ANY and EACH_QUORUM, which are for writes only.
 const FOR_WRITES: [(u16, &str); 2] = [(0, "ANY"), (7, "EACH_QUORUM")];
+
+/// The log shows this many characters of a write.
+const LOGGED_CHARS_MAX: usize = 200;
 
 /// A permit for one read. A connection has [`READS_MAX`] of them.
 pub(super) type Read = OwnedSemaphorePermit;
@@ -66,12 +70,18 @@ pub(super) struct Session<B> {
     kinds: Mutex<BTreeSet<String>>,
     keyspace: Mutex<Option<String>>,
     reads: Arc<Semaphore>,
+    client: SocketAddr,
 }
 
 impl<B: Backend> Session<B> {
     /// Creates the state of a new connection, on which the client has not sent STARTUP yet. The
     /// session sets `compression` when the client chooses an algorithm.
-    pub fn new(server: Arc<CqlServer<B>>, start: Arc<Start>, compression: Chosen) -> Self {
+    pub fn new(
+        server: Arc<CqlServer<B>>,
+        start: Arc<Start>,
+        compression: Chosen,
+        client: SocketAddr,
+    ) -> Self {
         let reads = Arc::new(Semaphore::new(READS_MAX));
         Self {
             server,
@@ -80,6 +90,7 @@ impl<B: Backend> Session<B> {
             kinds: Mutex::default(),
             keyspace: Mutex::default(),
             reads,
+            client,
         }
     }
 
@@ -261,10 +272,16 @@ impl<B: Backend> Session<B> {
         } else {
             false
         };
+        let write: Option<String> = matches!(request.statement, Statement::Modify(_))
+            .then(|| request.text.chars().take(LOGGED_CHARS_MAX).collect());
         let reply = match self.own_table(&request) {
             Some(reply) => reply,
             None => self.server.backend.query(request).await,
         };
+        // The node accepts no other writes than those of a recovery by hand.
+        if let Some(statement) = write.filter(|_| !matches!(reply, ClientReply::Error(_))) {
+            tracing::warn!(target: "cql", client = %self.client, ?statement, "a CQL client has sent a step of a recovery");
+        }
         match reply {
             ClientReply::Void => Ok(Response::Void),
             ClientReply::SetKeyspace(keyspace) => {

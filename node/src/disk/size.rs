@@ -6,8 +6,9 @@
 /// The database is compacted only after its rows have shrunk by this many bytes.
 const FREED_BYTES_MIN: u64 = 1 << 20;
 
-/// A database with more bytes in its rows is not compacted, because the node does nothing else
-/// during a compaction. At this size, a compaction takes a small part of Raft's election timeout.
+/// A database with more bytes in its rows is not compacted, because no checkpoint can run
+/// meanwhile, so a burst of changes may have to wait. At this size, a compaction takes a small part
+/// of Raft's election timeout.
 const COMPACTED_BYTES_MAX: u64 = 16 << 20;
 
 /// The bytes in the keys and values of all rows.

@@ -1,22 +1,55 @@
 //! Reads and writes the tables of the database.
 
-use super::wal::Change;
+use super::{stamp::Stamp, wal::Change};
 use group0_core::io::{Image, Table};
 use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition, TableError};
 use std::{collections::BTreeMap, ops::Range};
 
 const META: TableDefinition<&str, u64> = TableDefinition::new("meta");
-const META_KEYS: [&str; 3] = ["format", "commits", "checkpoints"];
+const META_KEYS: [&str; 8] =
+    ["format", "commits", "checkpoints", "store", "start", "nonce", "witnessed", "phase"];
+
+/// The format of a database without a write-ahead log. Release 0.1.0 writes it.
+pub const FORMAT_WITHOUT_WAL: u64 = 1;
+/// The current format. Each format can hold the rows of the formats before it:
+/// - From format 2 on, the latest transactions are in a write-ahead log.
+/// - From format 3 on, the log is larger, and the history of group 0 may have compressed blocks.
+/// - From format 4 on, each file has a [`Stamp`], and the log has two segments.
+pub const FORMAT: u64 = 4;
 
 /// The table `meta`. A missing value is 0.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Meta {
     /// The format version of the store.
     pub format: u64,
-    /// The number of transactions of the node.
+    /// The number of the last transaction that the database contains.
     pub commits: u64,
-    /// The number of checkpoints of the write-ahead log.
+    /// In formats 2 and 3: the number of checkpoints of the write-ahead log.
     pub checkpoints: u64,
+    pub stamp: Stamp,
+    /// A count that was durable in the file of [`super::witness`] before this checkpoint.
+    pub witnessed: u64,
+    pub phase: Phase,
+}
+
+/// How much the database depends on the other two files. The numbers are stored.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Phase {
+    /// The log may have further transactions.
+    #[default]
+    Running = 0,
+    /// The database has every transaction. The other files are being stamped.
+    Opening = 1,
+    /// The database has every transaction, because the node has stopped cleanly.
+    Closed = 2,
+}
+
+impl Meta {
+    const fn values(&self) -> [u64; META_KEYS.len()] {
+        let Self { format, commits, checkpoints, stamp, witnessed, phase } = *self;
+        let Stamp { store, start, nonce } = stamp;
+        [format, commits, checkpoints, store, start, nonce, witnessed, phase as u64]
+    }
 }
 
 /// Reads the table `meta`.
@@ -25,9 +58,14 @@ pub fn meta(database: &Database) -> Result<Meta, redb::Error> {
         Err(TableError::TableDoesNotExist(_)) => return Ok(Meta::default()),
         table => table?,
     };
-    let [format, commits, checkpoints] =
-        META_KEYS.map(|key| table.get(key).map(|found| found.map_or(0, |it| it.value())));
-    Ok(Meta { format: format?, commits: commits?, checkpoints: checkpoints? })
+    let mut values = [0; META_KEYS.len()];
+    for (value, key) in values.iter_mut().zip(META_KEYS) {
+        *value = table.get(key)?.map_or(0, |found| found.value());
+    }
+    let [format, commits, checkpoints, store, start, nonce, witnessed, phase] = values;
+    let phase = [Phase::Opening, Phase::Closed].into_iter().find(|it| *it as u64 == phase);
+    let (stamp, phase) = (Stamp { store, start, nonce }, phase.unwrap_or_default());
+    Ok(Meta { format, commits, checkpoints, stamp, witnessed, phase })
 }
 
 /// Reads all rows of the node's tables.
@@ -67,7 +105,7 @@ pub fn write(database: &Database, changes: &[Change], meta: Meta) -> Result<i64,
         }
     }
     let mut table = transaction.open_table(META)?;
-    for (key, value) in META_KEYS.into_iter().zip([meta.format, meta.commits, meta.checkpoints]) {
+    for (key, value) in META_KEYS.into_iter().zip(meta.values()) {
         table.insert(key, value)?;
     }
     drop(table);

@@ -1,41 +1,55 @@
 //! The write-ahead log (WAL) of the store. A transaction costs one disk write in this log, compared
 //! with about ten in the database.
 //!
-//! The file has a fixed size, so that a sync need not update its metadata. When the file is full, a
-//! *checkpoint* moves its transactions into the database, and the next record starts at offset 0.
+//! The file has a fixed size, so that a sync need not update its metadata. It has a header with the
+//! store's [`Stamp`], and two segments. When one segment is full, the log continues in the other,
+//! while a *checkpoint* moves the full one into the database.
 //!
 //! A record is one transaction. Its numbers are little-endian:
 //!
 //! | bytes | content |
 //! |---|---|
+//! | 8 | the nonce of the stamp, so that records of earlier starts do not count |
 //! | 4 | CRC-32 of the rest of the record |
-//! | 8 | the number of the checkpoint that the record follows |
+//! | 8 | the number of the transaction |
+//! | 8 | the number of the last transaction that was durable before this one was written |
 //! | 4 | the length of the writes |
 //! | length | the writes, each a [`Change`] in postcard |
 //!
-//! The log ends before the first record with a wrong checksum or a different checkpoint number.
+//! The log ends before the first transaction without an intact record. A later record may prove
+//! that this is damage, and not a write that a power failure has interrupted.
 
+use super::{File, stamp::Stamp};
 use group0_core::io::{Table, Write};
-use redb::StorageBackend;
 use serde::{Deserialize, Serialize};
-use std::io;
+use std::{collections::BTreeMap, error::Error, io, mem};
 
 /// The name of the file in the work directory.
 pub const FILE: &str = "group0.wal";
-/// The size of the file in bytes, which is part of the on-disk format. A checkpoint writes each page
-/// of the database once, however many transactions have changed it. So a larger file means less work
-/// in total, but a longer pause for each checkpoint.
-const BYTES: usize = 1 << 20;
-/// The size of the file before [`Wal::grow`], and in format 2.
-const FIRST_BYTES: usize = 256 << 10;
-const HEADER_BYTES: usize = 16;
+/// The size of a segment in bytes. A checkpoint writes each page of the database once, however many
+/// transactions have changed it. So a larger segment means less work, but a longer start.
+pub const SEGMENT_BYTES: usize = 1 << 20;
+/// The size of the file's header in bytes: one page, which no record shares.
+const HEADER_BYTES: usize = 4_096;
+const RECORD_HEADER_BYTES: usize = 32;
+/// The maximum number of bytes that the encoding adds to a write: its kind, its table, two lengths.
+const CHANGE_OVERHEAD_BYTES: usize = 12;
 
 /// A [`Write`] with borrowed bytes. The first field is the index of the table in [`Table::ALL`].
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub enum Change<'a> {
-    Put(usize, &'a [u8], &'a [u8]),
+    Put(
+        usize,
+        #[serde(serialize_with = "whole")] &'a [u8],
+        #[serde(serialize_with = "whole")] &'a [u8],
+    ),
     Delete(usize, &'a [u8]),
     DeleteRange(usize, &'a [u8], &'a [u8]),
+}
+
+/// Copies the bytes at once. The encoding is that of a sequence, which is written byte by byte.
+fn whole<S: serde::Serializer>(bytes: &[u8], serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_bytes(bytes)
 }
 
 impl<'a> From<&'a Write> for Change<'a> {
@@ -49,128 +63,174 @@ impl<'a> From<&'a Write> for Change<'a> {
     }
 }
 
-/// The open log.
-#[derive(Debug)]
-pub struct Wal {
-    file: Box<dyn StorageBackend>,
-    /// A copy of the file. The records take the bytes before `end`.
-    bytes: Vec<u8>,
-    end: usize,
-    checkpoint: u64,
-}
+/// The encoded writes of consecutive transactions.
+#[derive(Clone, Debug, Default)]
+pub struct Records(pub Vec<u8>);
 
-impl Wal {
-    /// Durably replaces the content of the file with an empty log.
-    pub fn create(file: &dyn StorageBackend) -> io::Result<()> {
-        fill(file, 0, FIRST_BYTES)
-    }
-
-    /// Durably extends the file to its full size. A crash leaves one of the two sizes.
-    pub fn grow(&mut self) -> io::Result<()> {
-        if self.bytes.len() < BYTES {
-            fill(&*self.file, self.bytes.len(), BYTES)?;
-            self.bytes.resize(BYTES, 0);
-        }
-        Ok(())
-    }
-
-    /// Reads the records that follow `checkpoint`, and returns the log and the number of these
-    /// records.
-    ///
-    /// The caller must make a checkpoint before it appends, to invalidate leftover records. After a
-    /// power failure, the log may end at a torn record that has intact records behind it. Without a
-    /// checkpoint, overwriting the torn record could make them part of the log again.
-    pub fn open(file: Box<dyn StorageBackend>, checkpoint: u64) -> io::Result<(Self, u64)> {
-        let size = usize::try_from(file.len()?).unwrap_or(0);
-        if ![FIRST_BYTES, BYTES].contains(&size) {
-            let cause = format!("its write-ahead log {FILE} is missing or has the wrong size");
-            return Err(io::Error::new(io::ErrorKind::InvalidData, cause));
-        }
-        let mut bytes = vec![0; size];
-        file.read(0, &mut bytes)?;
-        let (end, count) = records(&bytes, checkpoint)
-            .fold((0, 0), |(end, count), writes| (end + HEADER_BYTES + writes.len(), count + 1));
-        Ok((Self { file, bytes, end, checkpoint }, count))
-    }
-
-    /// Appends a transaction without waiting for the disk. Returns `false` if it does not fit.
-    pub fn append(&mut self, writes: &[Write]) -> io::Result<bool> {
-        let Some(record) = encode(writes, self.checkpoint, &mut self.bytes[self.end..]) else {
-            return Ok(false);
-        };
-        self.file.write(self.end as u64, record)?;
-        self.end += record.len();
-        Ok(true)
-    }
-
-    /// Makes all records durable.
-    pub fn sync(&self) -> io::Result<()> {
-        self.file.sync_data()
-    }
-
-    /// The writes of all records, in order.
+impl Records {
+    /// The writes, in order.
     pub fn changes(&self) -> io::Result<Vec<Change<'_>>> {
-        let mut changes = Vec::new();
-        for mut rest in records(&self.bytes[..self.end], self.checkpoint) {
-            while !rest.is_empty() {
-                let (change, after) = postcard::take_from_bytes(rest).map_err(|error| {
-                    io::Error::new(io::ErrorKind::InvalidData, error.to_string())
-                })?;
-                changes.push(change);
-                rest = after;
-            }
+        let (mut changes, mut rest) = (Vec::new(), self.0.as_slice());
+        while !rest.is_empty() {
+            let (change, after) = postcard::take_from_bytes(rest).map_err(invalid)?;
+            changes.push(change);
+            rest = after;
         }
         Ok(changes)
     }
+}
 
-    /// Whether the log has no record.
+fn invalid(error: impl Error + Send + Sync + 'static) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, error)
+}
+
+/// The content of a log, as a start finds it.
+#[derive(Debug, Default)]
+pub struct Logged {
+    /// The default if the log has a former format.
+    pub stamp: Stamp,
+    /// The transactions that follow those of the database.
+    pub records: Records,
+    /// Their number.
+    pub count: u64,
+    /// The number of the last transaction that the log proves to have been durable.
+    pub durable: u64,
+}
+
+impl Logged {
+    /// Reads the transactions after the one with the number `after`. `None` if the header is
+    /// damaged, or the file has another size than the header says.
+    pub fn read(bytes: &[u8], after: u64) -> Option<Self> {
+        let (stamp, [size, _]) = Stamp::unseal(bytes)?;
+        let mut rest = bytes.get(HEADER_BYTES..).filter(|_| size == bytes.len() as u64)?;
+        let (mut logged, mut found) = (Self { stamp, ..Self::default() }, BTreeMap::new());
+        let nonce = stamp.nonce.to_le_bytes();
+        let finder = memchr::memmem::Finder::new(&nonce);
+        while let Some(start) = finder.find(rest) {
+            rest = &rest[start..];
+            let mut length = 1;
+            if let Some((number, durable, writes)) = decode(rest) {
+                found.insert(number, writes);
+                logged.durable = logged.durable.max(durable);
+                length = RECORD_HEADER_BYTES + writes.len();
+            }
+            rest = &rest[length..];
+        }
+        let next = |count: u64| found.get(&after.checked_add(count)?.checked_add(1)?);
+        while let Some(writes) = next(logged.count) {
+            logged.records.0.extend_from_slice(writes);
+            logged.count += 1;
+        }
+        Some(logged)
+    }
+}
+
+/// The two numbers and the writes of the record at the start of `bytes`, if it is intact.
+fn decode(bytes: &[u8]) -> Option<(u64, u64, &[u8])> {
+    let (checksum, checked) = bytes.get(8..)?.split_first_chunk()?;
+    let (number, rest) = checked.split_first_chunk()?;
+    let (durable, rest) = rest.split_first_chunk()?;
+    let (length, rest) = rest.split_first_chunk()?;
+    let (writes, rest) = rest.split_at_checked(u32::from_le_bytes(*length) as usize)?;
+    (crc32fast::hash(&checked[..checked.len() - rest.len()]) == u32::from_le_bytes(*checksum))
+        .then_some((u64::from_le_bytes(*number), u64::from_le_bytes(*durable), writes))
+}
+
+/// An upper bound for the size of the record with these writes.
+pub fn record_bytes_max(writes: &[Write]) -> usize {
+    let bytes = |write: &Write| match write {
+        Write::Put(_, one, other) | Write::DeleteRange(_, one, other) => one.len() + other.len(),
+        Write::Delete(_, key) => key.len(),
+    };
+    writes.iter().map(|it| bytes(it) + CHANGE_OVERHEAD_BYTES).sum::<usize>() + RECORD_HEADER_BYTES
+}
+
+/// The open log.
+#[derive(Debug)]
+pub struct Wal {
+    file: File,
+    nonce: u64,
+    segment_bytes: usize,
+    /// The present segment, 0 or 1.
+    segment: usize,
+    /// The bytes of that segment that are in use.
+    used: usize,
+    /// The transactions in that segment.
+    records: Records,
+    /// The number of the last durable transaction.
+    durable: u64,
+}
+
+impl Wal {
+    /// Durably makes the file an empty log with this stamp. The database must contain all
+    /// transactions, `commits` in number.
+    pub fn start(file: File, stamp: Stamp, segment_bytes: usize, commits: u64) -> io::Result<Self> {
+        let size = HEADER_BYTES + 2 * segment_bytes;
+        if file.len()? != size as u64 {
+            file.set_len(size as u64)?;
+        }
+        // The zeros make the file system allocate the space now.
+        let mut bytes = stamp.seal([size as u64, 0]);
+        bytes.resize(size, 0);
+        file.write(0, &bytes)?;
+        file.sync_data()?;
+        let (nonce, records) = (stamp.nonce, Records::default());
+        Ok(Self { file, nonce, segment_bytes, segment: 0, used: 0, records, durable: commits })
+    }
+
+    /// Whether the present segment takes a record of this size.
+    pub const fn has_room(&self, bytes: usize) -> bool {
+        self.used + bytes <= self.segment_bytes
+    }
+
+    /// Whether only an empty segment takes a record of this size.
+    pub const fn needs_next_segment(&self, bytes: usize) -> bool {
+        !self.has_room(bytes) && bytes <= self.segment_bytes
+    }
+
+    /// Appends a transaction for which the segment has room. Does not wait for the disk.
+    pub fn append(&mut self, number: u64, writes: &[Write]) -> io::Result<()> {
+        let (mut record, mut end) = (vec![0; record_bytes_max(writes)], RECORD_HEADER_BYTES);
+        for write in writes {
+            let change = Change::from(write);
+            end += postcard::to_slice(&change, &mut record[end..]).map_err(invalid)?.len();
+        }
+        record.truncate(end);
+        let length = u32::try_from(end - RECORD_HEADER_BYTES).map_err(invalid)?;
+        record[..8].copy_from_slice(&self.nonce.to_le_bytes());
+        record[12..20].copy_from_slice(&number.to_le_bytes());
+        record[20..28].copy_from_slice(&self.durable.to_le_bytes());
+        record[28..RECORD_HEADER_BYTES].copy_from_slice(&length.to_le_bytes());
+        let checksum = crc32fast::hash(&record[12..]);
+        record[8..12].copy_from_slice(&checksum.to_le_bytes());
+        let offset = HEADER_BYTES + self.segment * self.segment_bytes + self.used;
+        self.file.write(offset as u64, &record)?;
+        self.used += end;
+        self.records.0.extend_from_slice(&record[RECORD_HEADER_BYTES..]);
+        Ok(())
+    }
+
+    /// Makes all records durable. The last one has this number.
+    pub fn sync(&mut self, number: u64) -> io::Result<()> {
+        self.file.sync_data()?;
+        self.durable = number;
+        Ok(())
+    }
+
+    /// Whether the present segment has no record.
     pub const fn is_empty(&self) -> bool {
-        self.end == 0
+        self.used == 0
     }
 
     /// Whether the records take enough space that an idle node makes a checkpoint.
     pub const fn is_worth_a_checkpoint(&self) -> bool {
-        self.end >= BYTES / 16
+        self.used >= self.segment_bytes / 16
     }
 
-    /// Empties the log, after the checkpoint with this number has become durable.
-    pub const fn restart(&mut self, checkpoint: u64) {
-        (self.end, self.checkpoint) = (0, checkpoint);
+    /// Continues in the other segment, whose transactions must be durable in the database. Returns
+    /// the transactions of the segment that was in use.
+    pub fn next_segment(&mut self) -> Records {
+        (self.segment, self.used) = (1 - self.segment, 0);
+        mem::take(&mut self.records)
     }
-}
-
-/// Durably sets the size of the file to `to`, and writes zeros after `from`. The zeros make the file
-/// system allocate the space now.
-fn fill(file: &dyn StorageBackend, from: usize, to: usize) -> io::Result<()> {
-    file.set_len(to as u64)?;
-    file.write(from as u64, &vec![0; to - from])?;
-    file.sync_data()
-}
-
-/// Encodes a record at the start of `room`. Returns `None` if it does not fit.
-fn encode<'a>(writes: &[Write], checkpoint: u64, room: &'a mut [u8]) -> Option<&'a [u8]> {
-    let mut end = HEADER_BYTES;
-    for write in writes {
-        end += postcard::to_slice(&Change::from(write), room.get_mut(end..)?).ok()?.len();
-    }
-    let record = room.get_mut(..end)?;
-    let length = u32::try_from(end - HEADER_BYTES).ok()?;
-    record[4..12].copy_from_slice(&checkpoint.to_le_bytes());
-    record[12..HEADER_BYTES].copy_from_slice(&length.to_le_bytes());
-    let checksum = crc32fast::hash(&record[4..]);
-    record[..4].copy_from_slice(&checksum.to_le_bytes());
-    Some(record)
-}
-
-/// The encoded writes of each record of the log.
-fn records(mut bytes: &[u8], checkpoint: u64) -> impl Iterator<Item = &[u8]> {
-    std::iter::from_fn(move || {
-        let (checksum, checked) = bytes.split_first_chunk()?;
-        let (length, rest) =
-            checked.strip_prefix(&checkpoint.to_le_bytes())?.split_first_chunk()?;
-        let (writes, rest) = rest.split_at_checked(u32::from_le_bytes(*length) as usize)?;
-        bytes = rest;
-        let found = crc32fast::hash(&checked[..checked.len() - rest.len()]);
-        (found == u32::from_le_bytes(*checksum)).then_some(writes)
-    })
 }

@@ -44,6 +44,14 @@ pub fn decode(bytes: &[u8]) -> Result<(String, Encoding), &'static str> {
     Ok((utf8(bytes)?, Encoding::Utf8))
 }
 
+/// Decodes a PEM file, and returns its lines without blanks around them. Files that were joined may
+/// have a byte order mark in the middle.
+pub fn decode_pem(bytes: &[u8]) -> Result<String, String> {
+    let (text, _) = decode(bytes).map_err(|why| format!("the file {why}; it must be PEM"))?;
+    let lines = text.split(['\n', '\r', '\u{feff}']).map(str::trim).filter(|it| !it.is_empty());
+    Ok(lines.flat_map(|line| [line, "\n"]).collect())
+}
+
 /// Encodes a text in this encoding, with the byte order mark if the encoding has one.
 pub fn encode(text: &str, encoding: Encoding) -> Vec<u8> {
     let utf16 = |mark: [u8; 2], bytes: fn(u16) -> [u8; 2]| {

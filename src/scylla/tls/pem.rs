@@ -1,7 +1,7 @@
 //! Reads certificates and keys from PEM files as people save them: with a byte order mark, as
 //! UTF-16, or with a passphrase.
 
-use group0_types::text::decode;
+use group0_types::text::decode_pem;
 use pkcs8::{EncryptedPrivateKeyInfoRef, SecretDocument};
 use tokio_rustls::rustls::{
     crypto::ring::sign::any_supported_type,
@@ -15,17 +15,8 @@ const ENCRYPTED: [&str; 2] =
 /// The header of a key in OpenSSL's former encrypted format.
 const FORMER_ENCRYPTION: &str = "Proc-Type: 4,ENCRYPTED";
 
-/// Returns the lines of a file without blanks around them. Files that were joined may have a byte
-/// order mark in the middle.
-fn lines(file: &[u8]) -> Result<String, String> {
-    let (text, _) = decode(file).map_err(|why| format!("the file {why}; it must be PEM"))?;
-    let text = text.replace('\u{feff}', "\n");
-    let lines = text.split(['\n', '\r']).map(str::trim).filter(|line| !line.is_empty());
-    Ok(lines.flat_map(|line| [line, "\n"]).collect())
-}
-
 pub(super) fn certificates(file: &[u8]) -> Result<Vec<CertificateDer<'static>>, String> {
-    let all: Vec<_> = CertificateDer::pem_slice_iter(lines(file)?.as_bytes())
+    let all: Vec<_> = CertificateDer::pem_slice_iter(decode_pem(file)?.as_bytes())
         .collect::<Result<_, _>>()
         .map_err(|error| format!("the PEM text is damaged: {error}"))?;
     if all.is_empty() { Err("the text contains no PEM certificate".into()) } else { Ok(all) }
@@ -53,7 +44,7 @@ pub(super) fn identity(
 }
 
 fn private_key(file: &[u8], passphrase: Option<&str>) -> Result<PrivateKeyDer<'static>, String> {
-    let text = lines(file)?;
+    let text = decode_pem(file)?;
     if text.contains(FORMER_ENCRYPTION) {
         return Err(
             "it is encrypted in OpenSSL's former format. Convert it, with its passphrase: \

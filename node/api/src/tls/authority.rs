@@ -41,6 +41,13 @@ impl Authority {
         self.sign(&CertificateParams::new([name.to_owned()]).expect("a DNS name"))
     }
 
+    /// Issues a certificate as the chart does: the name is its common name, too.
+    pub fn issue_as_chart(&self, name: &str) -> Issued {
+        let mut params = CertificateParams::new([name.to_owned()]).expect("a DNS name");
+        params.distinguished_name.push(DnType::CommonName, name);
+        self.sign(&params)
+    }
+
     /// Issues a certificate that expired in 2001.
     pub fn issue_expired(&self, name: &str) -> Issued {
         let mut params = CertificateParams::new([name.to_owned()]).expect("a DNS name");

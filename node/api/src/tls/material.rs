@@ -1,9 +1,13 @@
 //! Creates the TLS configurations for clients and servers from PEM files.
 
-use super::error::{Part, TlsError};
+use super::{
+    SERVER_NAME,
+    error::{Part, TlsError},
+};
+use group0_types::text::decode_pem;
 use std::sync::Arc;
 use tokio_rustls::rustls::{
-    ClientConfig, RootCertStore, ServerConfig, SupportedProtocolVersion,
+    ClientConfig, Error, RootCertStore, ServerConfig, SupportedProtocolVersion,
     client::Resumption,
     crypto::{CryptoProvider, ring},
     pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject},
@@ -11,6 +15,7 @@ use tokio_rustls::rustls::{
     sign::{CertifiedKey, SingleCertAndKey},
     version::{TLS12, TLS13},
 };
+use x509_parser::{parse_x509_certificate, x509::X509Version};
 
 /// The protocol that both sides agree on during the TLS handshake. gRPC uses HTTP/2.
 const ALPN: &[u8] = b"h2";
@@ -52,29 +57,68 @@ impl Material {
     }
 }
 
+/// Whether this is a certificate as the chart issues it to nodes: its common name is
+/// [`SERVER_NAME`]. A certificate that cannot be parsed counts as one.
+pub fn is_of_nodes(der: &[u8]) -> bool {
+    let Ok((_, certificate)) = parse_x509_certificate(der) else { return true };
+    certificate.subject().iter_common_name().any(|name| name.as_str() == Ok(SERVER_NAME))
+}
+
 fn certified_key(pem: &Pem<'_>, provider: &CryptoProvider) -> Result<CertifiedKey, TlsError> {
     let chain = certificates(Part::Certificate, pem.certificate)?;
-    let key = PrivateKeyDer::from_pem_slice(pem.keyfile)
-        .map_err(|error| TlsError::new(Part::Keyfile, error))?;
-    let wrong =
-        |error| TlsError::new(Part::Keyfile, format!("does not fit the certificate: {error}"));
-    CertifiedKey::from_der(chain, key, provider).map_err(wrong)
+    let own = chain.first().and_then(|own| parse_x509_certificate(own).ok());
+    let fault = match own.map(|(_, own)| own.version()) {
+        None => Some("is no X.509 certificate"),
+        Some(X509Version::V3) => None,
+        Some(_) => Some("is not of X.509 version 3. Issue it again, with a subjectAltName"),
+    };
+    if let Some(fault) = fault {
+        return Err(TlsError::new(Part::Certificate, fault));
+    }
+    let key = provider.key_provider.load_private_key(private_key(pem.keyfile)?).map_err(|_| {
+        let why = "has a kind of key that is not supported. Use RSA from 2048 bits, P-256, P-384 or \
+                   Ed25519";
+        TlsError::new(Part::Keyfile, why)
+    })?;
+    let certified = CertifiedKey::new(chain, key);
+    match certified.keys_match() {
+        Ok(()) => Ok(certified),
+        Err(Error::InconsistentKeys(_)) => {
+            Err(TlsError::new(Part::Keyfile, "does not fit the certificate"))
+        }
+        Err(error) => Err(TlsError::new(Part::Certificate, format!("is not accepted: {error}"))),
+    }
+}
+
+fn private_key(pem: &[u8]) -> Result<PrivateKeyDer<'static>, TlsError> {
+    let text = decode_pem(pem).map_err(|why| TlsError::new(Part::Keyfile, why))?;
+    PrivateKeyDer::from_pem_slice(text.as_bytes()).map_err(|_| {
+        let is_encrypted = ["BEGIN ENCRYPTED", "4,ENCRYPTED"].iter().any(|it| text.contains(it));
+        let why = if is_encrypted {
+            "is encrypted with a passphrase. Decrypt it: openssl pkey -in FILE -out NEW_FILE"
+        } else {
+            "contains no PEM private key"
+        };
+        TlsError::new(Part::Keyfile, why)
+    })
 }
 
 fn authorities(pem: &[u8]) -> Result<RootCertStore, TlsError> {
     let mut store = RootCertStore::empty();
     for certificate in certificates(Part::Truststore, pem)? {
-        store.add(certificate).map_err(|error| TlsError::new(Part::Truststore, error))?;
+        let damaged = |_| TlsError::new(Part::Truststore, "contains a damaged certificate");
+        store.add(certificate).map_err(damaged)?;
     }
     Ok(store)
 }
 
 fn certificates(part: Part, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, TlsError> {
-    let all: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
+    let text = decode_pem(pem).map_err(|why| TlsError::new(part, why))?;
+    let all: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(text.as_bytes()).collect();
     match all {
         Ok(none) if none.is_empty() => Err(TlsError::new(part, "contains no certificate")),
         Ok(some) => Ok(some),
-        Err(error) => Err(TlsError::new(part, error)),
+        Err(_) => Err(TlsError::new(part, "has damaged PEM text")),
     }
 }
 

@@ -23,7 +23,7 @@ mod server;
 pub use client::{Client, Connector};
 pub use error::{Part, TlsError};
 pub use identity::{Files, Identity};
-pub use material::Pem;
+pub use material::{Pem, is_of_nodes};
 pub use server::Server;
 pub use tokio_rustls::rustls::pki_types::ServerName;
 

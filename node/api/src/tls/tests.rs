@@ -78,6 +78,15 @@ fn invalid_certificates_do_not_replace_valid_ones() {
 }
 
 #[test]
+fn files_with_a_byte_order_mark_are_read() {
+    let saved = |text: &str| format!("\u{feff}{}", text.replace('\n', "\r\n"));
+    let Issued { certificate, keyfile, truststore } = node(&Authority::new("one"));
+    let [certificate, keyfile, truststore] =
+        [certificate, keyfile, truststore].map(|it| saved(&it));
+    Identity::parse(&Issued { certificate, keyfile, truststore }.pem()).expect("as OpenSSL does");
+}
+
+#[test]
 fn certificate_errors_name_the_part_and_the_file() {
     let folder = tempfile::tempdir().expect("a folder");
     let (authority, other) = (Authority::new("one"), Authority::new("two"));
@@ -89,12 +98,19 @@ fn certificate_errors_name_the_part_and_the_file() {
         ),
         (
             Issued { keyfile: String::new(), ..good.clone() },
-            "keyfile FOLDER/tls.key: no items found",
+            "keyfile FOLDER/tls.key: contains no PEM private key",
+        ),
+        (
+            Issued {
+                keyfile: good.keyfile.replace("PRIVATE", "ENCRYPTED PRIVATE"),
+                ..good.clone()
+            },
+            "keyfile FOLDER/tls.key: is encrypted with a passphrase. Decrypt it: openssl pkey -in \
+             FILE -out NEW_FILE",
         ),
         (
             Issued { keyfile: node(&other).keyfile, ..good.clone() },
-            "keyfile FOLDER/tls.key: does not fit the certificate: keys may not be \
-             consistent: KeyMismatch",
+            "keyfile FOLDER/tls.key: does not fit the certificate",
         ),
         (
             Issued { truststore: good.keyfile.clone(), ..good },

@@ -159,6 +159,26 @@ async fn claim(channel: Channel) -> Result<(), Status> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_certificate_of_the_nodes_gives_no_orders_unless_that_is_allowed() {
+    let (folder, authority) = (tempfile::tempdir().expect("a folder"), Authority::new("one"));
+    let options = options(&authority.issue_as_chart(SERVER_NAME).write(folder.path()));
+    for (address, is_allowed) in [("127.23.7.1", false), ("127.23.7.2", true)] {
+        let keys = format!(
+            "{ANY_CQL_PORT}, admin_encryption_options: {{enabled: true, {options}, \
+             allow_node_certificate: {is_allowed}}}"
+        );
+        let node = Toy::start_with(address, &keys, &folder.path().join(address), answer).await;
+        let order = async |name| {
+            let issued = authority.issue_as_chart(name);
+            claim(with(&issued.pem(), node.running.addresses.admin).await.expect("trusted")).await
+        };
+        order("someone-else").await.expect("any other certificate gives orders");
+        let refusal = order(SERVER_NAME).await.err().map(|status| status.code());
+        assert_eq!(refusal, (!is_allowed).then_some(tonic::Code::PermissionDenied));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn admin_takes_those_only_who_have_a_certificate() {
     let log = log::watch();
     let (folder, authority) = (tempfile::tempdir().expect("a folder"), Authority::new("one"));
