@@ -35,6 +35,12 @@ impl Store {
         Self { redb: Some(Redb::default()), ..Self::default() }
     }
 
+    /// A store with these rows.
+    pub fn with(image: Image) -> Self {
+        let rows = image.into_iter().map(|(table, key, value)| ((table, key), value)).collect();
+        Self { rows, ..Self::default() }
+    }
+
     /// All rows, for a process that starts. Fails if redb has other rows than it should.
     pub fn open(&mut self) -> Result<Image, String> {
         if let Some(redb) = &mut self.redb {

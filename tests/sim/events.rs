@@ -2,6 +2,7 @@
 //! simulation really reaches these situations. When many random seeds are run, each required event
 //! must occur at least once.
 
+use crate::world::{CATCHES_UP, STOPS};
 use group0_core::io::Point;
 use std::collections::BTreeMap;
 
@@ -9,18 +10,9 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug, Default)]
 pub struct Events(BTreeMap<String, u64>);
 
-/// With at least this many random seeds, all events in [`required`] must have occurred.
+/// With at least this many random seeds, all events in [`REQUIRED`] must have occurred, in a seed or
+/// in a story.
 const SEEDS_THAT_REACH_ALL: u64 = 800;
-/// With at least this many random seeds, even the events in [`RARE`] must have occurred. Each of
-/// these events occurs only once in 500 to 2,000 seeds.
-const SEEDS_THAT_REACH_THE_RARE: u64 = 15_000;
-const RARE: [&str; 5] = [
-    "stall NodeLost",
-    "a survivor has an entry that only lost nodes knew to be committed",
-    "another loss during a recovery",
-    "planned LiftFence",
-    "survivors at different log positions",
-];
 
 impl Events {
     /// Counts an event.
@@ -38,6 +30,11 @@ impl Events {
         }
     }
 
+    /// Counts each event of another run once.
+    pub fn add_once(&mut self, other: &Self) {
+        other.0.keys().for_each(|name| self.count(name));
+    }
+
     /// The number of times that an event occurred.
     pub fn of(&self, name: &str) -> u64 {
         self.0.get(name).copied().unwrap_or_default()
@@ -50,10 +47,8 @@ impl Events {
 
     /// The events that this many random seeds should have reached and have not.
     pub fn missing(&self, seeds: u64) -> Vec<String> {
-        let required = (seeds >= SEEDS_THAT_REACH_ALL).then(required).unwrap_or_default();
-        let rare =
-            RARE.into_iter().filter(|_| seeds >= SEEDS_THAT_REACH_THE_RARE).map(str::to_owned);
-        required.into_iter().chain(rare).filter(|name| !self.0.contains_key(name)).collect()
+        let required = if seeds >= SEEDS_THAT_REACH_ALL { REQUIRED } else { &[] };
+        required.iter().filter(|name| self.of(name) == 0).map(|name| (*name).to_owned()).collect()
     }
 }
 
@@ -62,106 +57,103 @@ pub fn crash_at(point: Point, after: bool) -> String {
     format!("crash {} {}", if after { "after" } else { "before" }, point.name())
 }
 
-/// The events that a run of many random seeds must reach.
-fn required() -> Vec<String> {
-    let named = [
-        "a wrong hash approved",
-        "action of an operator",
-        "address changed",
-        "deferred transaction lost",
-        "address of another host taken",
-        "read answered after a failed transaction",
-        "call aborted",
-        "call reset",
-        "call timed out",
-        "clients judged after a disaster",
-        "clock jumped back",
-        "clock jumped forward",
-        "commit failed",
-        "crash",
-        "crash during a commit, durable",
-        "crash during a commit, lost",
-        "disaster",
-        "drain held back by the budget",
-        "early finish",
-        "eviction held back by the budget",
-        "final by comparison",
-        "graceful restart",
-        "group forgotten by a plan",
-        "histories of several groups judged",
-        "history judged",
-        "node joins during the upgrade",
-        "lease taken over",
-        "reconcile failed",
-        "message cut",
-        "message dropped",
-        "message duplicated",
-        "message overtaken",
-        "node decommissioned",
-        "node paused",
-        "node replaced",
-        "status older than an earlier decision",
-        "operator deposed",
-        "operator dies during a reconcile",
-        "people: bad-template",
-        "people: cancel",
-        "people: delete-pod",
-        "people: drain",
-        "people: halt",
-        "people: pace",
-        "people: recreate",
-        "phase Cancelled",
-        "phase Complete",
-        "phase Paused",
-        "planned ClaimEpoch",
-        "planned Disown",
-        "planned Replace",
-        "planned ResetGroup0",
-        "planned TouchPod",
-        "planned TouchSet",
-        "planned UnsetFlag",
-        "pod with a bad template",
-        "point of no return",
-        "point of no return recorded again",
-        "recovered by hand",
-        "recovered by the operator",
-        "schema change in recovery",
-        "concurrent change",
-        "concurrent change with nothing to do",
-        "concurrent read",
-        "concurrent change refused",
-        "schema change refused in synchronize",
-        "schema change by gossip",
-        "schema change through group 0",
-        "schema change with unknown outcome",
-        "several steps in one turn",
-        "stall QuorumLost",
-        "rows missing from group 0 merged",
-        "survivor data checked at the end",
-        "lost node returned",
-        "upgrade completed",
-        "waits for AwaitingApproval",
-        "waits for CanaryFailed",
-        "waits for CancelRefused",
-        "waits for ClockOff",
-        "waits for FlagNotTaken",
-        "waits for IntentOpen",
-        "waits for Pacing",
-        "waits for PeerKnowsEarlierStart",
-        "waits for PeerSeesNodeDown",
-        "waits for PodBroken",
-        "waits for SchemaNotExchanged",
-        "waits for TemplateChanged",
-        "watch broken",
-        "writes lost and torn",
-    ];
-    let named = named.into_iter().map(str::to_owned);
-    // Random runs rarely crash a node at these steps. The tests of the core crash one at every
-    // step.
-    let is_rare = |point: &&Point| {
-        matches!(point, Point::Founded | Point::HostRemoved | Point::Left | Point::GroupForgotten)
-    };
-    let points = Point::ALL.iter().filter(|point| !is_rare(point));
-    let crashes = points.flat_map(|point| [crash_at(*point, false), crash_at(*point, true)]);
-    named.chain(crashes).collect()
-}
+/// The events that a run of many random seeds must reach. One that fewer than 20 of 1,000 seeds reach
+/// needs a story, in [`crate::scenarios`] or [`crate::rare`].
+const REQUIRED: &[&str] = &[
+    "a survivor has an entry that only lost nodes knew to be committed",
+    "another loss during a recovery",
+    "planned LiftFence",
+    "stall NodeLost",
+    "survivors at different log positions",
+    "a wrong hash approved",
+    "action of an operator",
+    "address changed",
+    "deferred transaction lost",
+    "address of another host taken",
+    "read answered after a failed transaction",
+    "call aborted",
+    "call reset",
+    "call timed out",
+    "clients judged after a disaster",
+    "clock jumped back",
+    "clock jumped forward",
+    "commit failed",
+    "crash",
+    "crash during a commit, durable",
+    "crash during a commit, lost",
+    "disaster",
+    "drain held back by the budget",
+    "early finish",
+    "eviction held back by the budget",
+    "final by comparison",
+    "graceful restart",
+    "group forgotten by a plan",
+    "histories of several groups judged",
+    "history judged",
+    "node joins during the upgrade",
+    "lease taken over",
+    "reconcile failed",
+    "message cut",
+    "message dropped",
+    "message duplicated",
+    "message overtaken",
+    "node decommissioned",
+    "node paused",
+    "node replaced",
+    "status older than an earlier decision",
+    "operator deposed",
+    "operator dies during a reconcile",
+    "people: bad-template",
+    "people: cancel",
+    "people: delete-pod",
+    "people: drain",
+    "people: halt",
+    "people: pace",
+    "people: recreate",
+    "phase Cancelled",
+    "phase Complete",
+    "phase Paused",
+    "planned ClaimEpoch",
+    "planned Disown",
+    "planned Replace",
+    "planned ResetGroup0",
+    "planned TouchPod",
+    "planned TouchSet",
+    "planned UnsetFlag",
+    "pod with a bad template",
+    "point of no return",
+    "point of no return recorded again",
+    "recovered by hand",
+    "recovered by the operator",
+    "schema change in recovery",
+    "concurrent change",
+    "concurrent change with nothing to do",
+    "concurrent read",
+    "concurrent change refused",
+    "schema change refused in synchronize",
+    "schema change by gossip",
+    "schema change through group 0",
+    "schema change with unknown outcome",
+    "several steps in one turn",
+    "stall QuorumLost",
+    "rows missing from group 0 merged",
+    "survivor data checked at the end",
+    "lost node returned",
+    "upgrade completed",
+    "waits for AwaitingApproval",
+    "waits for CanaryFailed",
+    "waits for CancelRefused",
+    "waits for ClockOff",
+    "waits for FlagNotTaken",
+    "waits for IntentOpen",
+    "waits for Pacing",
+    "waits for PeerKnowsEarlierStart",
+    "waits for PeerSeesNodeDown",
+    "waits for PodBroken",
+    "waits for SchemaNotExchanged",
+    "waits for TemplateChanged",
+    "watch broken",
+    CATCHES_UP,
+    STOPS,
+    "writes lost and torn",
+];

@@ -24,6 +24,7 @@
 //! - [`replay`] runs scripts that are also run on a real API server
 //! - [`scenarios`] simulates failures that other Kubernetes operators have had; `STORY=n` runs one
 //!   of them
+//! - [`rare`] reaches the events that random seeds may miss
 //! - [`kills`] kills the operator at one of its actions, or a survivor at one of the steps of a
 //!   recovery; `KILL=…` selects one kill
 
@@ -52,6 +53,7 @@ mod people;
 mod possible_schemas;
 mod process;
 mod queue;
+mod rare;
 mod replay;
 mod report;
 mod runner;
@@ -59,6 +61,7 @@ mod scenarios;
 #[path = "../harness/script.rs"]
 mod script;
 mod setup;
+mod standing;
 mod storage;
 mod world;
 

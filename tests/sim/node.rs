@@ -11,6 +11,8 @@ use crate::{
     kubernetes,
     process::{Answer, Arrival, Ask, End, ExchangeId, Moment, Note, Outbox, Parcel, Pid, Process},
     setup::{Fault, Setup},
+    standing::standing,
+    world::STOPS,
 };
 use group0_core::{
     ids::HostId,
@@ -19,7 +21,6 @@ use group0_core::{
         Reply, RequestId, Send, Settings, Table, Write,
     },
     node::{Node, StartError},
-    status::{Procedure, Status},
     upgrade::{UpgradeState, UpgradeStep},
 };
 use std::{
@@ -85,6 +86,9 @@ pub struct NodeProcess {
     life: Option<Life>,
     /// Whether it has left the cluster and does not start any more.
     is_gone: bool,
+    /// Whether it runs on an older copy of its disk. It then breaks the promises of a node, so the
+    /// invariants no longer see its transactions.
+    is_restored: bool,
     /// The host that was here before it was permanently lost.
     former: Option<HostId>,
     /// The last host here.
@@ -93,6 +97,8 @@ pub struct NodeProcess {
     /// already durable. The node crashes only once for each such pair, because a second crash at
     /// the same point would test little that is new.
     crashed_at: BTreeSet<(Point, bool)>,
+    /// The crash that a story has ordered, until it has happened.
+    crash_at: Option<(Point, bool)>,
     /// Until this time, the node reports the release [`NEWER`].
     pub newer_until: Duration,
     /// Set only in fixed scenarios with a planned loss of nodes. The first value is the write at
@@ -154,9 +160,11 @@ impl NodeProcess {
             lives: 0,
             life: None,
             is_gone: false,
+            is_restored: false,
             former: None,
             last: None,
             crashed_at: BTreeSet::new(),
+            crash_at: setup.crash_at,
             newer_until: Duration::ZERO,
             kill_plan: setup
                 .planned_loss
@@ -192,6 +200,11 @@ impl NodeProcess {
     pub fn renew(&mut self) {
         self.store = if self.store.is_torn() { Store::redb() } else { Store::default() };
         self.former = self.last;
+    }
+
+    /// Replaces the content of the disk, while no process runs.
+    pub fn restore(&mut self, image: Image) {
+        (self.store, self.is_restored) = (Store::with(image), true);
     }
 
     /// Whether it has left the cluster.
@@ -335,8 +348,10 @@ impl NodeProcess {
         };
         let UnderWay { mut effects, changes, .. } = under_way;
         let persist = std::mem::take(&mut effects.persist);
-        let crash =
-            self.planned_crash(&persist, out).or_else(|| self.random_crash(moment, &persist));
+        let ordered = self.crash_at.take_if(|(point, _)| persist.points.contains(point));
+        let crash = ordered
+            .or_else(|| self.planned_crash(&persist, out))
+            .or_else(|| self.random_crash(moment, &persist));
         let fails = !persist.writes.is_empty()
             && moment.faults_occur
             && self.dice.chance(self.fault_rates.failed_commit);
@@ -348,7 +363,11 @@ impl NodeProcess {
             self.half_commit(moment, &persist, changes, out);
             self.fail(moment, out);
         } else {
+            let has_writes = !persist.writes.is_empty();
             self.commit(moment, persist, changes, out);
+            if let Some(life) = self.life.as_mut().filter(|_| has_writes) {
+                life.node.note_stored();
+            }
             if let Some((point, true)) = crash {
                 out.event(events::crash_at(point, true));
                 out.end = Some(End::Crash(format!("after {} is durable", point.name())));
@@ -365,6 +384,7 @@ impl NodeProcess {
             self.dice.time(FAILED),
         );
         let Some(life) = &mut self.life else { return };
+        life.node.forget_unstored();
         life.failed = Some((why, moment.now + until));
         life.wake_at = Some(moment.now + until);
         out.send.extend(std::mem::take(&mut life.asked).into_keys().map(Parcel::Break));
@@ -457,7 +477,9 @@ impl NodeProcess {
     fn report_durable(&mut self, count: usize, out: &mut Outbox) {
         for turn in self.deferred.drain(..count) {
             self.last = Some(turn.host);
-            out.notes.push(Note::Turn(Box::new(turn)));
+            if !self.is_restored {
+                out.notes.push(Note::Turn(Box::new(turn)));
+            }
         }
     }
 
@@ -488,6 +510,10 @@ impl NodeProcess {
                         generation,
                     }));
                     out.end = Some(End::Exit);
+                }
+                Apply::Fatal(text) if self.is_restored && text.contains("copy") => {
+                    out.event(STOPS);
+                    out.end = Some(End::Crash(text));
                 }
                 Apply::Fatal(text) => {
                     out.notes.push(Note::Violation("fatal", format!("{}: {text}", self.name)));
@@ -706,43 +732,4 @@ fn writes_schema_itself(persist: &Persist) -> bool {
         *table == Table::Schema
     };
     persist.writes.iter().any(of_schema) && !persist.points.contains(&Point::Command)
-}
-
-/// The state of a node, and what it waits for. Host ids are shortened.
-fn standing(status: &Status) -> String {
-    let short = |host: &HostId| host.to_string().split('-').next().unwrap_or_default().to_owned();
-    let waits = match &status.procedure {
-        Procedure::Running { step, waiting, .. } => {
-            let waiting: Vec<_> = waiting.iter().map(ToString::to_string).collect();
-            format!("{} waits for {}", step.name(), waiting.join("; "))
-        }
-        other => format!("{other:?}"),
-    };
-    let peers: Vec<_> = status
-        .peers
-        .iter()
-        .map(|(host, peer)| {
-            format!("{} {} {}", short(host), peer.status, if peer.up { "up" } else { "down" })
-        })
-        .collect();
-    let group = status.group.as_ref().map(|group| {
-        let voters: Vec<_> = group.voters.iter().map(short).collect();
-        let leader = group.leader.as_ref().map(short);
-        format!(
-            "{} of voters {} led by {leader:?} in {}",
-            group.group,
-            voters.join(" "),
-            group.term
-        )
-    });
-    format!(
-        "{}, {}, flag {:?} held {} enabled {}, boot {:?}: {waits}; group {group:?}; peers {}",
-        short(&status.host),
-        status.upgrade_state,
-        status.flag,
-        status.held,
-        status.feature_enabled,
-        status.boot,
-        peers.join(", ")
-    )
 }

@@ -72,7 +72,7 @@ fn replay(seed: u64, limits: &Limits) -> String {
 /// Prints the result of all random seeds.
 pub fn many(total: &Total, missing: &[String], took: Duration) {
     for (name, count) in total.events.all() {
-        println!("{count:>9} {name}");
+        println!("{count:>9} in {:>5} seeds: {name}", total.reached.of(name));
     }
     for name in missing {
         println!("never reached: {name}");

@@ -3,7 +3,7 @@
 
 use crate::{
     events::Events,
-    kills, replay, report, scenarios,
+    kills, rare, replay, report, scenarios,
     setup::{Fault, Limits, Setup},
     world::{Outcome, Violation, World},
 };
@@ -94,6 +94,8 @@ pub struct Total {
     pub failed: Vec<(u64, Violation)>,
     /// The events that occurred.
     pub events: Events,
+    /// The number of random seeds in which each event occurred.
+    pub reached: Events,
     /// The virtual time of all runs.
     pub time: Duration,
     /// The number of transactions of all nodes.
@@ -112,7 +114,14 @@ pub fn run(request: &Request) -> ExitCode {
         (None, Some(scenario), _) => scenarios::run_one(scenario, request.prints),
         (None, None, Some(seed)) => run_one(seed, request),
         (None, None, None) => {
-            let results = [replay::run(), scenarios::run(), kills::run(), run_many(request)];
+            let mut told = Events::default();
+            let results = [
+                replay::run(),
+                scenarios::run(&mut told),
+                rare::run(&mut told),
+                kills::run(),
+                run_many(request, told),
+            ];
             if results.contains(&ExitCode::FAILURE) { ExitCode::FAILURE } else { ExitCode::SUCCESS }
         }
     }
@@ -133,16 +142,15 @@ fn run_one(seed: u64, request: &Request) -> ExitCode {
     ExitCode::SUCCESS
 }
 
-fn run_many(request: &Request) -> ExitCode {
+/// `told` has the events of the stories.
+fn run_many(request: &Request, mut told: Events) -> ExitCode {
     let begin = Instant::now();
     let total = Mutex::new(Total::default());
     on_all_cores(request.seeds, |number| take(request.first + number, request, &total));
     let total = total.into_inner().unwrap_or_else(PoisonError::into_inner);
-    let missing = if request.limits == Limits::default() {
-        total.events.missing(total.seeds)
-    } else {
-        Vec::new()
-    };
+    told.add(&total.events);
+    let missing =
+        if request.limits == Limits::default() { told.missing(total.seeds) } else { Vec::new() };
     report::many(&total, &missing, begin.elapsed());
     if total.failed.is_empty() && missing.is_empty() {
         ExitCode::SUCCESS
@@ -192,6 +200,7 @@ fn take(seed: u64, request: &Request, total: &Mutex<Total>) {
     let mut total = total.lock().unwrap_or_else(PoisonError::into_inner);
     total.seeds += 1;
     total.events.add(&run.events);
+    total.reached.add_once(&run.events);
     total.time += run.time;
     total.turns += run.turns;
     total.steps += run.steps;

@@ -2,6 +2,7 @@
 //! random faults, in which something goes wrong at a certain moment.
 
 use crate::{
+    events::Events,
     injector::Injection,
     kubernetes::api::ManualChange,
     maintenance::ENTER,
@@ -102,6 +103,19 @@ fn of_operators() -> Vec<Scenario> {
         },
     );
     supervised.setup.between = 30;
+    // The flag goes between two restarts. A pod that is made at that moment must restart twice.
+    let mut unflagged = upgrade(
+        "helm upgrade removes the flag from the template, during the rolling restart and after \
+         the upgrade: no pod restarts twice",
+        1,
+        &[],
+        vec![
+            person(After::Taken(1), seconds(3), ManualChange::Unflag),
+            person(first("phase Complete"), seconds(1), ManualChange::Unflag),
+        ],
+        each_once,
+    );
+    unflagged.setup.between = 5;
     vec![
         timed,
         supervised,
@@ -174,17 +188,7 @@ fn of_operators() -> Vec<Scenario> {
                 came(outcome, "stall UnknownNodeState")
             },
         ),
-        upgrade(
-            "helm upgrade removes the flag from the template, during the rolling restart and after \
-             the upgrade: no pod restarts twice",
-            1,
-            &[],
-            vec![
-                person(After::Taken(1), seconds(1), ManualChange::Unflag),
-                person(first("phase Complete"), seconds(1), ManualChange::Unflag),
-            ],
-            each_once,
-        ),
+        unflagged,
     ]
 }
 
@@ -487,14 +491,14 @@ fn nobody_is_given_up(outcome: &Outcome) -> Result<(), String> {
         .try_for_each(|act| never(outcome, act))
 }
 
-/// Runs all scenarios.
-pub fn run() -> ExitCode {
+/// Runs all scenarios, and adds their events to `events`.
+pub fn run(events: &mut Events) -> ExitCode {
     let mut failed = 0;
     let scenarios = scenarios();
     let count = scenarios.len();
     for (number, scenario) in scenarios.into_iter().enumerate() {
         let name = scenario.name;
-        if let Err((why, last)) = scenario.run(false) {
+        if let Err((why, last)) = scenario.run(false, events) {
             failed += 1;
             println!("story {}: {name}: {why}", number + 1);
             for line in last {
@@ -517,7 +521,7 @@ pub fn run_one(number: usize, prints: bool) -> ExitCode {
         return ExitCode::FAILURE;
     };
     println!("{}", scenario.name);
-    match scenario.run(prints) {
+    match scenario.run(prints, &mut Events::default()) {
         Ok(()) => ExitCode::SUCCESS,
         Err((why, _)) => {
             println!("{why}");
@@ -533,7 +537,7 @@ fn scenarios() -> Vec<Scenario> {
 impl Scenario {
     /// Runs the scenario once with each delay. Fails if any run violates an invariant. Also fails
     /// if no run satisfies `judge`. The error contains the reason and the last lines of the log.
-    fn run(self, prints: bool) -> Result<(), (String, Vec<String>)> {
+    fn run(self, prints: bool, events: &mut Events) -> Result<(), (String, Vec<String>)> {
         let mut judged = None;
         for later in &self.later {
             let script = self
@@ -546,6 +550,7 @@ impl Scenario {
             if let Some(violation) = &outcome.violation {
                 return Err((format!("{}: {}", violation.what, violation.detail), outcome.last));
             }
+            events.add(&outcome.events);
             let verdict = (self.judge)(&outcome).map_err(|why| (why, outcome.last));
             judged = Some(judged.filter(Result::is_ok).unwrap_or(verdict));
         }

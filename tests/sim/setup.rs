@@ -5,6 +5,7 @@
 //! because a cluster in which everything breaks never reaches an interesting state.
 
 use crate::{dice::Dice, node::NodeKill, operator::OperatorKill};
+use group0_core::io::Point;
 use std::{collections::BTreeMap, fmt, time::Duration};
 
 macro_rules! faults {
@@ -104,6 +105,8 @@ faults! {
     /// Nodes are permanently lost with their disks: one in the middle of the upgrade, or a majority
     /// after it.
     Disaster = "disaster",
+    /// At the end, a node starts from an older copy of its disk.
+    Restore = "restore",
 }
 
 impl Fault {
@@ -113,7 +116,9 @@ impl Fault {
         if matches!(self, Self::Haste | Self::Unheld | Self::Leave | Self::Lose | Self::Marker) {
             operators == 0
         } else {
-            operators > 0 || self < Self::OperatorCrash || self == Self::Sites
+            operators > 0
+                || self < Self::OperatorCrash
+                || matches!(self, Self::Sites | Self::Restore)
         }
     }
 }
@@ -138,6 +143,8 @@ pub struct Setup {
     pub operator_kill: Option<OperatorKill>,
     /// The write at which a node is killed, if any.
     pub node_kill: Option<NodeKill>,
+    /// The point at which each node crashes once, and whether it is durable by then.
+    pub crash_at: Option<(Point, bool)>,
     /// The planned loss of nodes of a fixed scenario. It replaces a random one.
     pub planned_loss: Option<Disaster>,
     /// The time between the restarts of two nodes that people request at first, in seconds.
@@ -193,6 +200,7 @@ impl Setup {
             operators,
             operator_kill,
             node_kill,
+            crash_at: None,
             planned_loss,
             between: 0,
             faults,
@@ -240,6 +248,7 @@ impl Setup {
             operators,
             operator_kill: None,
             node_kill: None,
+            crash_at: None,
             planned_loss: None,
             between: 0,
             faults,
@@ -249,6 +258,11 @@ impl Setup {
     /// Whether this fault occurs.
     pub fn has(&self, fault: Fault) -> bool {
         self.faults.contains_key(&fault)
+    }
+
+    /// Whether this fault occurs, and is not weak.
+    pub fn is_strong(&self, fault: Fault) -> bool {
+        self.up_to(fault, 100) >= NOT_WEAK
     }
 
     /// Returns the node that people decommission in this run, if any. It is always the last node of

@@ -26,7 +26,7 @@ struct History {
 }
 
 /// The description of the rows that an early finish adds to the history.
-const MISSING_ROWS: &[u8] = b"schema rows that were missing from group 0";
+pub const MISSING_ROWS: &str = "schema rows that were missing from group 0";
 
 impl AppliedOnce {
     fn append(
@@ -47,7 +47,7 @@ impl AppliedOnce {
             Some(known) if known == row => Ok(()),
             Some(_) => Err(format!("row {at} of its history is not that of another node")),
             None if history.known.insert(row.to_vec()) => {
-                let was_missing = row.windows(MISSING_ROWS.len()).any(|part| part == MISSING_ROWS);
+                let was_missing = String::from_utf8_lossy(row).contains(MISSING_ROWS);
                 events.count(if was_missing {
                     "rows missing from group 0 merged"
                 } else {

@@ -1,7 +1,7 @@
 //! Checks that schema changes through group 0 are linearizable: the replies to clients must agree
 //! with the order of the changes in the log.
 
-use super::{Invariant, Turn, Verdict};
+use super::{Invariant, Turn, Verdict, applied_once::MISSING_ROWS};
 use crate::{
     events::Events,
     history::{self, Operation, OperationKind, Reply, Row},
@@ -51,7 +51,8 @@ impl Linear {
 
     /// Checks the replies to clients against the history of one group. A group that was founded by
     /// a recovery inherits a schema, and its history does not show how this schema was created. For
-    /// such a group, replies that depend on the inherited schema are not checked.
+    /// such a group, replies that depend on the inherited schema are not checked. The same holds if
+    /// a node in recovery mode took a change, which reached the group later as rows without a tag.
     fn judge(&self, group: GroupId, begins_with_nothing: bool) -> Verdict {
         let rows = self
             .orders
@@ -62,7 +63,13 @@ impl Linear {
         let history = History::load(rows).ok_or("a row of the history cannot be read")?;
         let order: Vec<_> = history.rows().map(Row::of).collect();
         let mut operations = self.of(group, &order);
-        if !begins_with_nothing {
+        let is_bypassing = |(_, operation): &(_, Operation)| {
+            matches!(operation.kind, OperationKind::Change(_, Reply::Changed | Reply::Unknown))
+                && !operation.was_final
+                && !order.iter().any(|row| row.is(operation))
+        };
+        let has_merged = history.rows().any(|row| row.description.contains(MISSING_ROWS));
+        if !begins_with_nothing || has_merged && self.operations.iter().any(is_bypassing) {
             operations.retain(|operation| !matches!(operation.kind, OperationKind::Columns(_)));
             for operation in &mut operations {
                 if let OperationKind::Change(_, reply) = operation.kind {

@@ -1,9 +1,10 @@
 //! Runs the simulated cluster of one random seed: its processes ([`lifecycle`]), the network
 //! between them, the faults ([`faults`]), and the checks. [`survivor_data`] computes which data
-//! must survive a loss of nodes.
+//! must survive a loss of nodes. [`restore`] may follow the end of a run.
 
 mod faults;
 mod lifecycle;
+mod restore;
 mod script;
 mod survivor_data;
 
@@ -30,6 +31,8 @@ use group0_core::{
     io::{Point, Settings},
     schema::Rows,
 };
+use restore::Restore;
+pub use restore::{CATCHES_UP, STOPS};
 use script::Script;
 pub use script::{After, Step, StepAction};
 use std::{
@@ -123,6 +126,7 @@ pub struct World {
     log: Log,
     violation: Option<Violation>,
     script: Script,
+    restore: Option<Restore>,
     evictions: Vec<(Duration, Pid)>,
     restarts: Vec<Pid>,
     acts_before_plan: Option<u64>,
@@ -240,6 +244,7 @@ impl World {
             log: Log::new(prints),
             violation: None,
             script: Script::default(),
+            restore: Restore::draw(&setup),
             evictions: Vec::new(),
             restarts: Vec::new(),
             acts_before_plan: None,
@@ -271,13 +276,13 @@ impl World {
         if self.violation.is_none() {
             self.events.count("upgrade completed");
             self.end_faults();
-            let end = self.now + QUIET;
-            while self.violation.is_none() && self.now < end {
-                self.next(end);
-            }
+            self.pass(QUIET);
         }
         if self.violation.is_none() {
             self.judge();
+        }
+        if self.violation.is_none() {
+            self.restore_disk();
         }
         Outcome {
             violation: self.violation,
@@ -294,6 +299,14 @@ impl World {
         }
     }
 
+    /// Runs for this time, or until a violation.
+    fn pass(&mut self, time: Duration) {
+        let end = self.now + time;
+        while self.violation.is_none() && self.now < end {
+            self.next(end);
+        }
+    }
+
     fn run_until_done(&mut self) {
         let patience = if self.operators.is_empty() { PATIENCE } else { PATIENCE_WITH_OPERATOR };
         let limit = self.setup.fault_period + patience;
@@ -302,6 +315,7 @@ impl World {
             self.next(check_at);
             if self.now >= check_at {
                 check_at = self.now + CHECK_EVERY;
+                self.copy_disk();
                 match self.is_done() {
                     Ok(()) => return,
                     Err(why) if self.now > limit => self.violated("liveness", why),
