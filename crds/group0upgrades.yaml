@@ -598,8 +598,8 @@ spec:
                     approvedBy:
                       default: ""
                       description: |-
-                        The field manager that set the approval, such as kubectl-patch. Empty if no approval was
-                        needed.
+                        The user who approved with the kubectl plugin, or unknown after a plain patch. Empty if no
+                        approval was needed.
                       maxLength: 253
                       type: string
                     endedAt:

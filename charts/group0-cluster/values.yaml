@@ -1,3 +1,7 @@
+# Stands for the name of the release in all names and labels. Two dependencies of one chart need it.
+# Set it only when you create the cluster: another name means other volumes.
+fullnameOverride: ""
+
 # The number of nodes. Not used if the cluster has racks.
 replicas: 3
 
@@ -10,6 +14,8 @@ image:
   repository: group0-node
   # Default: the chart's appVersion.
   tag: ""
+  # Pins the image, such as sha256:0123…. The container runtime then ignores the tag.
+  digest: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
@@ -36,6 +42,8 @@ tls:
   # DNS name group0-node. You must then also provide the operator's Secret. Default: the chart
   # creates the Secrets RELEASE-tls and RELEASE-operator-tls.
   existingSecret: ""
+  # Whether the certificate of the nodes may give orders to the Admin service. Every node has its key.
+  allowNodeCertificate: false
   certManager:
     # Whether cert-manager issues and renews the certificates. null: yes, if cert-manager is
     # installed and the chart has not created certificates for this cluster before.
@@ -95,7 +103,7 @@ networkPolicy:
   # can change the schema and write the recovery state.
   clients:
     - podSelector: {}
-  # Readers of metrics, port 9180. Default: all pods. This port also serves the REST API, but a node
-  # accepts changes through it only from its own pod.
+  # Readers of metrics, port 9180. Default: all pods. This port also answers the GET requests of
+  # the REST API.
   metrics:
     - namespaceSelector: {}

@@ -1,3 +1,6 @@
+# Stands for the name of the release in all names and labels.
+fullnameOverride: ""
+
 # The number of operator pods. One of them is the leader, the others take over if it fails.
 replicas: 2
 
@@ -5,12 +8,20 @@ image:
   repository: group0-operator
   # Default: the chart's appVersion.
   tag: ""
+  # Pins the image, such as sha256:0123…. The container runtime then ignores the tag.
+  digest: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
 # The namespaces whose Group0Upgrades the operator handles. Default: all, which requires permissions
 # in all namespaces.
 watchNamespaces: []
+
+# Whether the API server demands that the author of a Group0Upgrade has the rights that it uses
+# (docs/install.md, "Who may upgrade"). Needs Kubernetes 1.30. Without it, whoever may write a
+# Group0Upgrade acts with the operator's rights in that namespace.
+admissionPolicy:
+  enabled: true
 
 # Whether this release installs the CRD. Only one release in a Kubernetes cluster may do that; set
 # it to false for all others.

@@ -1,37 +1,40 @@
-//! Finds the approver of a run or a recovery plan, as far as the API server records it.
+//! Records who has approved a run or a recovery plan.
+//!
+//! The API server stores no user with a field. So the plugin writes an annotation `APPROVAL by USER`
+//! beside the approval, and the chart's admission policy refuses any user but the requester. The
+//! annotation repeats the approval, so that it cannot pass for a later one.
 
 use super::Group0Upgrade;
+use kube::ResourceExt as _;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// The paths of the two approval fields in `metadata.managedFields`.
-const RUN: [&str; 2] = ["f:spec", "f:approvedRunID"];
-const PLAN: [&str; 3] = ["f:spec", "f:recovery", "f:approvedPlanHash"];
+const RUN: &str = "group0.dev/run-approval";
+const PLAN: &str = "group0.dev/plan-approval";
+/// The approver of an approval without an annotation.
+const UNKNOWN: &str = "unknown";
 
 impl Group0Upgrade {
-    /// Maps each approval (a run id or the hash of a recovery plan) to the field manager that set
-    /// it. The API server records only the manager of a field, not the user. If the API server
-    /// keeps an audit log, you can find the user there by the manager's name and the time of the
-    /// write.
+    /// Maps each approval (a run id or the hash of a recovery plan) to the user who gave it, or to
+    /// `unknown`.
     pub fn approvals(&self) -> BTreeMap<String, String> {
-        let run = self
-            .spec
-            .approved_run_id
-            .clone()
-            .map(|run| (run, self.manager_of(&RUN, "spec.approvedRunID")));
-        let plan = self.spec.recovery.approved_plan_hash.clone();
-        let plan =
-            plan.map(|hash| (hash, self.manager_of(&PLAN, "spec.recovery.approvedPlanHash")));
-        run.into_iter().chain(plan).collect()
+        let given =
+            [(RUN, &self.spec.approved_run_id), (PLAN, &self.spec.recovery.approved_plan_hash)];
+        let with_user = |(key, approval): (&str, &Option<String>)| {
+            let approval = approval.clone()?;
+            let text = self.annotations().get(key);
+            let user = text.and_then(|text| text.strip_prefix(&approval)?.strip_prefix(" by "));
+            Some((approval, user.unwrap_or(UNKNOWN).to_owned()))
+        };
+        given.into_iter().filter_map(with_user).collect()
     }
 
-    fn manager_of(&self, path: &[&str], field: &str) -> String {
-        let entries = self.metadata.managed_fields.iter().flatten();
-        let sets = |fields: &Value| path.iter().try_fold(fields, |at, name| at.get(name)).is_some();
-        let mut setting =
-            entries.filter(|entry| entry.fields_v1.as_ref().is_some_and(|fields| sets(&fields.0)));
-        let manager = setting.find_map(|entry| entry.manager.clone());
-        manager.unwrap_or_else(|| format!("unknown (set in {field})"))
+    /// If this merge patch for `spec` approves something, returns the key of its annotation, and the
+    /// text to which the user's name must be appended.
+    pub(crate) fn approval_in(patch: &Value) -> Option<(&'static str, String)> {
+        [(RUN, "/approvedRunID"), (PLAN, "/recovery/approvedPlanHash")]
+            .into_iter()
+            .find_map(|(key, path)| Some((key, format!("{} by ", patch.pointer(path)?.as_str()?))))
     }
 }
 
@@ -41,26 +44,16 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn an_approval_names_the_field_manager_that_set_it() {
-        let entry = |manager: &str, fields: Value| json!({"manager": manager, "operation": "Update", "fieldsV1": fields});
-        let mut object = json!({
+    fn an_annotation_names_the_user_of_its_own_approval_only() {
+        let (key, text) = Group0Upgrade::approval_in(&json!({"approvedRunID": "run"})).unwrap();
+        let object: Group0Upgrade = serde_json::from_value(json!({
             "apiVersion": super::super::API_VERSION, "kind": super::super::KIND,
-            "metadata": {"name": "demo", "managedFields": [
-                entry("helm", json!({"f:spec": {"f:mode": {}, "f:recovery": {"f:mode": {}}}})),
-                entry("kubectl-patch", json!({"f:spec": {"f:recovery": {"f:approvedPlanHash": {}}}})),
-            ]},
-            "spec": {"clusterRef": {"statefulSets": ["db"]}, "recovery": {"approvedPlanHash": "abc"}},
-        });
-        let approvals = |object: &Value| {
-            serde_json::from_value::<Group0Upgrade>(object.clone()).unwrap().approvals()
-        };
-        assert_eq!(
-            approvals(&object),
-            BTreeMap::from([("abc".to_owned(), "kubectl-patch".to_owned())])
-        );
-        // Without an API server nobody records the manager.
-        object["metadata"] = json!({"name": "demo"});
-        object["spec"]["approvedRunID"] = json!("run");
-        assert_eq!(approvals(&object)["run"], "unknown (set in spec.approvedRunID)");
+            "metadata": {"name": "demo", "annotations": {key: text + "alice", PLAN: "abcd by bob"}},
+            "spec": {"clusterRef": {"statefulSets": ["db"]}, "approvedRunID": "run",
+                "recovery": {"approvedPlanHash": "abc"}},
+        }))
+        .unwrap();
+        let expected = [("run".into(), "alice".into()), ("abc".into(), "unknown".into())];
+        assert_eq!(object.approvals(), expected.into());
     }
 }

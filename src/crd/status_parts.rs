@@ -332,8 +332,8 @@ pub struct Run {
     /// Complete or Cancelled for a run, Recovered or Withdrawn for a recovery.
     #[schemars(length(max = 64))]
     pub result: String,
-    /// The field manager that set the approval, such as kubectl-patch. Empty if no approval was
-    /// needed.
+    /// The user who approved with the kubectl plugin, or unknown after a plain patch. Empty if no
+    /// approval was needed.
     #[serde(default)]
     #[schemars(length(max = 253))]
     pub approved_by: String,

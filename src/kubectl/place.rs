@@ -10,7 +10,11 @@ use crate::{
         kubeconfig::{self, Choice},
     },
 };
-use kube::{Api, Client, ResourceExt, api::ListParams};
+use k8s_openapi::api::authentication::v1::SelfSubjectReview;
+use kube::{
+    Api, Client, ResourceExt,
+    api::{ListParams, PostParams},
+};
 use std::time::Duration;
 
 /// How long a connection to the API server may take.
@@ -43,6 +47,14 @@ impl Cluster {
     /// The upgrades of the namespace.
     pub fn upgrades(&self) -> Api<Group0Upgrade> {
         Api::namespaced(self.client.clone(), &self.namespace)
+    }
+
+    /// The name by which the API server knows the user. `None` if it does not tell, as before
+    /// Kubernetes 1.28.
+    pub async fn user(&self) -> Option<String> {
+        let reviews = Api::<SelfSubjectReview>::all(self.client.clone());
+        let review = reviews.create(&PostParams::default(), &SelfSubjectReview::default()).await;
+        review.ok()?.status?.user_info?.username
     }
 
     /// Returns the upgrade with this name. Without a name, returns the only upgrade of the

@@ -187,6 +187,11 @@ async fn patch(
     if let Some(version) = version {
         patch["metadata"] = json!({"resourceVersion": version});
     }
+    if let Some((key, text)) = Group0Upgrade::approval_in(spec)
+        && let Some(user) = cluster.user().await
+    {
+        patch["metadata"]["annotations"] = json!({key: text + &user});
+    }
     let parameters = PatchParams { field_manager: Some(PROGRAM.into()), ..PatchParams::default() };
     cluster.upgrades().patch(&object.name_any(), &parameters, &Patch::Merge(patch)).await
 }

@@ -59,6 +59,21 @@ pub fn program() -> Option<PathBuf> {
     None
 }
 
+/// Helm, from the `PATH` or from `tests/cluster/tools helm`.
+pub fn helm() -> Option<PathBuf> {
+    let path = env::var_os("PATH").unwrap_or_default();
+    let folders = env::split_paths(&path).chain(program()?.parent().map(Path::to_owned));
+    let helm = folders.map(|folder| folder.join("helm")).find(|helm| helm.exists());
+    if helm.is_none() {
+        writeln!(
+            io::stderr(),
+            "operator: skipped: the policy, helm is missing (tests/cluster/tools helm)"
+        )
+        .expect("standard error takes text");
+    }
+    helm
+}
+
 fn start(program: &Path) -> Running {
     let dir = folder();
     let mut command = Command::new(program);

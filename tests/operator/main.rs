@@ -6,6 +6,7 @@
 
 #![expect(clippy::unwrap_used, clippy::panic, reason = "a panic reports the failure of a test")]
 
+mod authors;
 #[path = "../harness/binary.rs"]
 mod binary;
 mod control_plane;

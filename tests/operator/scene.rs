@@ -153,7 +153,8 @@ impl Scene {
         Some(scene)
     }
 
-    async fn empty() -> Option<Self> {
+    /// Creates a namespace without a cluster.
+    pub async fn empty() -> Option<Self> {
         static NUMBER: AtomicU32 = AtomicU32::new(0);
         let client = control_plane::client().await?;
         // The program may have to be built first.

@@ -1,12 +1,20 @@
+{{- define "cluster.instance" -}}
+{{ .Values.fullnameOverride | default .Release.Name }}
+{{- end }}
+
+{{- define "cluster.image" -}}
+{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}{{ with .Values.image.digest }}@{{ . }}{{ end }}
+{{- end }}
+
 {{/* The name of the StatefulSet. With racks, the prefix of their names. */}}
 {{- define "cluster.name" -}}
-{{ .Release.Name | trunc 40 | trimSuffix "-" }}
+{{ include "cluster.instance" . | trunc 40 | trimSuffix "-" }}
 {{- end }}
 
 {{/* Labels that select exactly the pods of this cluster. They must never change with a new version of the chart. */}}
 {{- define "cluster.selector" -}}
 app.kubernetes.io/name: group0-node
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ include "cluster.instance" . }}
 {{- end }}
 
 {{- define "cluster.labels" -}}

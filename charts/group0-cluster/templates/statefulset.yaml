@@ -62,7 +62,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: node
-          image: {{ $.Values.image.repository }}:{{ $.Values.image.tag | default $.Chart.AppVersion }}
+          image: {{ include "cluster.image" $ }}
           imagePullPolicy: {{ $.Values.image.pullPolicy }}
           securityContext:
             allowPrivilegeEscalation: false
@@ -81,7 +81,7 @@ spec:
             - name: GROUP0_API_ADDRESS
               value: {{ $.Values.config.api_address | default "0.0.0.0" | quote }}
             - name: GROUP0_CLUSTER_NAME
-              value: {{ $.Values.clusterName | default $.Release.Name | quote }}
+              value: {{ $.Values.clusterName | default (include "cluster.instance" $) | quote }}
             # The first seed founds the cluster. The second name resolves to the current addresses
             # of all pods. Neither depends on the number of replicas, so scaling does not change
             # this template.
@@ -91,8 +91,9 @@ spec:
             {{- $files := include "cluster.tls.files" $ | fromJson }}
             - name: GROUP0_SERVER_ENCRYPTION_OPTIONS
               value: {{ merge (dict "internode_encryption" "all") $files | toJson | quote }}
+            {{- $admin := $.Values.tls.allowNodeCertificate | default false | ternary (dict "allow_node_certificate" true) dict }}
             - name: GROUP0_ADMIN_ENCRYPTION_OPTIONS
-              value: {{ merge (dict "enabled" true) $files | toJson | quote }}
+              value: {{ merge (dict "enabled" true) $admin $files | toJson | quote }}
             {{- end }}
             {{- if $cql.enabled }}
             - name: GROUP0_CLIENT_ENCRYPTION_OPTIONS

@@ -1,10 +1,31 @@
+{{- define "operator.instance" -}}
+{{ .Values.fullnameOverride | default .Release.Name }}
+{{- end }}
+
 {{- define "operator.name" -}}
-{{ .Release.Name | trunc 50 | trimSuffix "-" }}
+{{ include "operator.instance" . | trunc 50 | trimSuffix "-" }}
+{{- end }}
+
+{{/* The name for kinds that group0-cluster has, too. Both charts may be dependencies of one release. */}}
+{{- define "operator.distinctName" -}}
+{{ include "operator.name" . }}{{ if not (or .Chart.IsRoot .Values.fullnameOverride) }}-operator{{ end }}
+{{- end }}
+
+{{- define "operator.image" -}}
+{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}{{ with .Values.image.digest }}@{{ . }}{{ end }}
+{{- end }}
+
+{{/* "on", "off" or "unsupported". The policy is on also if `helm upgrade --reuse-values` lacks the value. */}}
+{{- define "operator.policy" -}}
+{{- if eq (toString (.Values.admissionPolicy).enabled) "false" }}off
+{{- else if semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version }}on
+{{- else }}unsupported
+{{- end }}
 {{- end }}
 
 {{- define "operator.selector" -}}
 app.kubernetes.io/name: group0-operator
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ include "operator.instance" . }}
 {{- end }}
 
 {{- define "operator.labels" -}}

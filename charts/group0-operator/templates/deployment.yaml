@@ -32,7 +32,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+          image: {{ include "operator.image" . }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
             - run

@@ -2,7 +2,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
-  name: {{ include "operator.name" . }}
+  name: {{ include "operator.distinctName" . }}
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "operator.labels" . | nindent 4 }}
