@@ -79,7 +79,7 @@ pub enum PluginCommand {
     Check(CheckTarget),
     /// Explain a reason, a guard or a class of stalls with the pages of the manual.
     Explain(ExplainArguments),
-    /// Write an archive for a bug report, without secrets and addresses.
+    /// Write an archive for a bug report: the cluster's objects and logs, filtered.
     Report(ReportArguments),
     /// Print the script that completes commands and names in a shell.
     Completion(CompletionArguments),

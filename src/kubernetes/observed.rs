@@ -240,7 +240,7 @@ impl Reader {
 
 /// Returns the container in which the node runs. The default of spec is that of `group0-node`, so a
 /// ScyllaDB pod without it is taken to be named as by scylla-operator.
-fn container_of(pod: &ApiPod, cluster: &ClusterRef) -> String {
+pub fn container_of(pod: &ApiPod, cluster: &ClusterRef) -> String {
     let mut containers = pod.spec.iter().flat_map(|spec| &spec.containers);
     if cluster.moves_on_request() && !containers.any(|it| it.name == cluster.container) {
         return scylla_operator::CONTAINER.into();

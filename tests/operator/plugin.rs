@@ -8,8 +8,11 @@ use crate::{
 };
 use flate2::read::GzDecoder;
 use group0_operator::crd::{Group0Upgrade, Group0UpgradeStatus, Phase};
-use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use kube::api::{Patch, PatchParams};
+use k8s_openapi::{
+    api::core::v1::{PersistentVolumeClaim, Pod},
+    jiff::{SignedDuration, Timestamp},
+};
+use kube::api::{Patch, PatchParams, PostParams};
 use serde_json::{Value, json};
 use std::{
     env,
@@ -131,7 +134,7 @@ async fn a_person_steers_an_upgrade_with_the_plugin() {
     person.does("approve --confirm upgrade");
     let approved = scene.object().await.unwrap();
     assert_eq!(approved.spec.approved_run_id.as_ref(), Some(&second.run_id));
-    assert!(approved.approvals().values().any(|by| by == "kubectl-group0"), "{approved:?}");
+    assert!(approved.approvals().values().any(|by| by == "admin"), "{approved:?}");
     scene.complete().await;
 
     let text = person.does("status");
@@ -146,8 +149,15 @@ async fn a_person_steers_an_upgrade_with_the_plugin() {
     operator.terminate().await;
 }
 
-/// Writes a report and checks that it says nothing about the network.
+/// Writes a report and checks that it says nothing about the network, about another application, or
+/// about fields that it does not know.
 async fn report(scene: &Scene, person: &Person) {
+    let other = json!({"metadata": {"name": "leak"}, "spec": {"accessModes": ["ReadWriteOnce"],
+        "resources": {"requests": {"storage": "1Gi"}}}});
+    let other = serde_json::from_value(other).unwrap();
+    scene.api::<PersistentVolumeClaim>().create(&PostParams::default(), &other).await.unwrap();
+    let note = Patch::Merge(json!({"metadata": {"annotations": {"url": "leak"}}}));
+    scene.api::<Pod>().patch("db-0", &PatchParams::default(), &note).await.unwrap();
     let said = person.does("report --file r.tar.gz");
     assert!(said.contains("group0upgrade.yaml") && said.contains("Written: r.tar.gz"), "{said}");
     let path = person.folder.join("r.tar.gz");
@@ -165,7 +175,7 @@ async fn report(scene: &Scene, person: &Person) {
     assert!(text.contains("GROUP0_SEEDS") && text.contains("address-1"), "{text}");
     let machines = scene.pods().await;
     let machines = machines.iter().filter_map(|pod| pod.spec.as_ref()?.node_name.clone());
-    for secret in machines.chain([scene.pod.to_string()]) {
+    for secret in machines.chain([scene.pod.to_string(), "leak".into()]) {
         assert!(!text.contains(&secret), "{secret} is in the report");
     }
     let again = person.group0("report --file r.tar.gz");
@@ -203,7 +213,7 @@ async fn a_person_recovers_a_lost_majority_with_the_plugin() {
     let is_over =
         |status: &Group0UpgradeStatus| status.history.iter().any(|run| run.result == "Recovered");
     let status = scene.until("recovered", is_over).await;
-    assert_eq!(status.history.last().unwrap().approved_by, "kubectl-group0");
+    assert_eq!(status.history.last().unwrap().approved_by, "admin");
     person.does("status");
     operator.terminate().await;
 }

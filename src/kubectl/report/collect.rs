@@ -1,32 +1,32 @@
 //! Reads what a report contains. What cannot be read is named in the report and stops nothing.
 
-use super::redact::Redactor;
+use super::{
+    fields::{self, Fields},
+    objects::{Listed, Objects},
+    redact::Redactor,
+};
 use crate::{
     crd::Group0Upgrade,
     kubectl::{place::Cluster, screen, screen::Look, view::View},
-    kubernetes::api_error_text,
+    kubernetes::{api_error_text, observed::container_of},
     scylla::{rest::Connection, route::Route},
     terminal::{Colours, WIDTH},
 };
 use futures::{StreamExt as _, stream};
 use k8s_openapi::{
-    NamespaceResourceScope,
-    api::{
-        apps::v1::StatefulSet,
-        core::v1::{Node, PersistentVolumeClaim, Pod},
-        events::v1::Event,
-        policy::v1::PodDisruptionBudget,
-    },
+    api::core::v1::{Node, Pod},
     jiff::Timestamp,
 };
 use kube::{
-    Api, Resource, ResourceExt as _,
+    Api, ResourceExt as _,
     api::{ListParams, LogParams},
 };
-use serde::{Serialize, de::DeserializeOwned};
+use serde::Serialize;
 use serde_json::Value;
-use std::{collections::BTreeSet, fmt::Debug, time::Duration};
+use std::{collections::BTreeSet, time::Duration};
 
+/// The operator's container, as the chart names it.
+const OPERATOR_CONTAINER: &str = "operator";
 /// The label of the operator's pods, which the chart sets.
 const OPERATOR: &str = "app.kubernetes.io/name=group0-operator";
 /// The most lines of a log. The last ones matter.
@@ -40,35 +40,37 @@ const ANSWER_MAX: Duration = Duration::from_secs(5);
 /// The port of the REST API of `group0-node`.
 const API_PORT: u16 = 10_000;
 
-/// The content of a report.
+/// The content of a report. Every text has passed the redactor.
 #[derive(Debug, Default)]
 pub struct Collected {
     /// Name and text of each file.
     pub files: Vec<(String, String)>,
     /// The parts that could not be read, each with the reason.
     pub missing: Vec<String>,
+    pub redactor: Redactor,
 }
 
 impl Collected {
-    /// Adds objects as YAML, or why they cannot be read.
-    fn objects<K: Serialize>(
-        &mut self,
-        name: &str,
-        objects: Result<Vec<K>, kube::Error>,
-        redactor: &mut Redactor,
-    ) {
-        let text = objects.map_err(|error| api_error_text(&error)).and_then(|objects| {
+    /// Adds these fields of objects as YAML, or why the objects cannot be read.
+    fn objects<K: Serialize>(&mut self, name: &str, objects: &Listed<K>, listed: Fields) {
+        let text = objects.as_ref().map_err(String::clone).and_then(|objects| {
             let mut value = serde_json::to_value(objects).map_err(|error| error.to_string())?;
-            redactor.object(&mut value);
+            fields::retain(&mut value, listed);
+            self.redactor.strings(&mut value);
             serde_saphyr::to_string(&value).map_err(|error| error.to_string())
         });
+        self.add(name, text);
+    }
+
+    fn text(&mut self, name: &str, text: Result<String, String>) {
+        let text = text.map(|text| self.redactor.text(&text));
         self.add(name, text);
     }
 
     fn add(&mut self, name: &str, text: Result<String, String>) {
         match text {
             Ok(text) => self.files.push((name.to_owned(), text)),
-            Err(why) => self.missing.push(format!("{name}: {why}")),
+            Err(why) => self.missing.push(format!("{name}: {}", self.redactor.text(&why))),
         }
     }
 }
@@ -78,105 +80,77 @@ pub async fn collect(
     cluster: &Cluster,
     object: &Group0Upgrade,
     operator_namespace: Option<&str>,
-    redactor: &mut Redactor,
 ) -> Collected {
     let mut found = Collected::default();
-    let now = Timestamp::now();
-    let look = Look { width: WIDTH, colours: Colours::Off };
-    found.add("status.txt", Ok(screen::text(&View::new(object, now), now, look)));
-    found.objects("group0upgrade.yaml", Ok(vec![object]), redactor);
-    let pods = list::<Pod>(cluster).await;
+    let own = Objects::read(cluster, object).await;
     let operators = match operator_namespace {
         Some(name) => Api::<Pod>::namespaced(cluster.client.clone(), name),
         None => Api::all(cluster.client.clone()),
     };
     let operators = operators.list(&ListParams::default().labels(OPERATOR)).await;
-    let operators = operators.map(|list| list.items);
-    let known: Vec<_> = pods.iter().chain(&operators).flatten().cloned().collect();
-    hide_machines(cluster, &known, &mut found, redactor).await;
+    let operators = operators.map(|list| list.items).map_err(|error| api_error_text(&error));
+    let pods = own.pods.as_deref().unwrap_or_default();
+    let operating = operators.as_deref().unwrap_or_default();
+    let machines = hide_machines(cluster, pods, operating, &mut found.redactor).await;
 
-    let ours = pods.as_ref().map(|pods| of_cluster(object, pods)).unwrap_or_default();
-    let operating = operators.as_ref().cloned().unwrap_or_default();
-    found.objects("pods.yaml", pods, redactor);
-    found.objects("operator-pods.yaml", operators, redactor);
-    found.objects("statefulsets.yaml", list::<StatefulSet>(cluster).await, redactor);
-    let budgets = list::<PodDisruptionBudget>(cluster).await;
-    found.objects("poddisruptionbudgets.yaml", budgets, redactor);
-    let claims = list::<PersistentVolumeClaim>(cluster).await;
-    found.objects("persistentvolumeclaims.yaml", claims, redactor);
-    found.objects("events.yaml", list::<Event>(cluster).await, redactor);
+    let (now, look) = (Timestamp::now(), Look { width: WIDTH, colours: Colours::Off });
+    found.text("status.txt", Ok(screen::text(&View::new(object, now), now, look)));
+    found.objects("group0upgrade.yaml", &Ok(vec![object]), fields::UPGRADE);
+    found.objects("kubernetes-nodes.yaml", &machines, fields::NODE);
+    found.objects("pods.yaml", &own.pods, fields::POD);
+    found.objects("operator-pods.yaml", &operators, fields::POD);
+    found.objects("statefulsets.yaml", &own.sets, fields::STATEFUL_SET);
+    found.objects("poddisruptionbudgets.yaml", &own.budgets, fields::BUDGET);
+    found.objects("persistentvolumeclaims.yaml", &own.claims, fields::CLAIM);
+    found.objects("events.yaml", &own.events, fields::EVENT);
 
-    for (name, text) in logs(cluster, &ours, "logs").await {
-        found.add(&name, text);
-    }
-    for (name, text) in logs(cluster, &operating, "operator-logs").await {
-        found.add(&name, text);
-    }
-    let nodes = ours.iter().map(|pod| node_status(cluster, object, pod.name_any()));
-    let nodes: Vec<_> = stream::iter(nodes).buffered(AT_ONCE).collect().await;
-    for (name, text) in nodes {
-        found.add(&name, text);
+    let mut texts =
+        logs(cluster, pods, "logs", |pod| container_of(pod, &object.spec.cluster_ref)).await;
+    texts.extend(logs(cluster, operating, "operator-logs", |_| OPERATOR_CONTAINER.into()).await);
+    let nodes = pods.iter().map(|pod| node_status(cluster, object, pod.name_any()));
+    texts.extend(stream::iter(nodes).buffered(AT_ONCE).collect::<Vec<_>>().await);
+    for (name, text) in texts {
+        found.text(&name, text);
     }
     found
 }
 
-async fn list<K>(cluster: &Cluster) -> Result<Vec<K>, kube::Error>
-where
-    K: Resource<Scope = NamespaceResourceScope, DynamicType = ()>
-        + Clone
-        + Debug
-        + DeserializeOwned,
-{
-    let api = Api::<K>::namespaced(cluster.client.clone(), &cluster.namespace);
-    api.list(&ListParams::default()).await.map(|list| list.items)
-}
-
-/// Collects the names of the Kubernetes nodes on which these pods run.
+/// Teaches the redactor the names of all Kubernetes nodes. Returns those that run the cluster's pods.
 async fn hide_machines(
     cluster: &Cluster,
     pods: &[Pod],
-    found: &mut Collected,
+    operators: &[Pod],
     redactor: &mut Redactor,
-) {
-    let names = pods.iter().filter_map(|pod| pod.spec.as_ref()?.node_name.clone());
-    let names: BTreeSet<String> = names.collect();
-    for name in &names {
-        redactor.hide(name);
+) -> Listed<Node> {
+    let machine = |pod: &Pod| pod.spec.as_ref()?.node_name.clone();
+    let used: BTreeSet<_> = pods.iter().filter_map(machine).collect();
+    for name in used.iter().cloned().chain(operators.iter().filter_map(machine)) {
+        redactor.hide(&name);
     }
     let nodes = Api::<Node>::all(cluster.client.clone()).list(&ListParams::default()).await;
-    let mut nodes = nodes.map(|list| list.items);
-    for node in nodes.iter().flatten() {
+    let mut nodes = nodes.map_err(|error| api_error_text(&error))?.items;
+    for node in &nodes {
         redactor.hide(&node.name_any());
         let addresses = node.status.iter().flat_map(|status| status.addresses.iter().flatten());
         addresses.for_each(|address| redactor.hide(&address.address));
         node.labels().get("kubernetes.io/hostname").into_iter().for_each(|it| redactor.hide(it));
     }
-    if let Ok(nodes) = &mut nodes {
-        nodes.retain(|node| names.contains(&node.name_any()));
-    }
-    found.objects("kubernetes-nodes.yaml", nodes, redactor);
+    nodes.retain(|node| used.contains(&node.name_any()));
+    Ok(nodes)
 }
 
-/// The pods of the upgrade's StatefulSets.
-fn of_cluster(object: &Group0Upgrade, pods: &[Pod]) -> Vec<Pod> {
-    let sets = &object.spec.cluster_ref.stateful_sets;
-    let is_ours = |pod: &&Pod| {
-        let mut owners = pod.owner_references().iter();
-        owners.any(|owner| owner.kind == "StatefulSet" && sets.contains(&owner.name))
-    };
-    pods.iter().filter(is_ours).cloned().collect()
-}
-
-/// Reads the log of each container. If a container has restarted, also reads the log before that.
+/// Reads the log of one container of each pod, and none of a sidecar. If the container has restarted,
+/// also reads the log before that.
 async fn logs(
     cluster: &Cluster,
     pods: &[Pod],
     folder: &str,
+    container_of: impl Fn(&Pod) -> String,
 ) -> Vec<(String, Result<String, String>)> {
     let mut wanted = Vec::new();
     for pod in pods {
         let statuses = pod.status.iter().flat_map(|it| it.container_statuses.iter().flatten());
-        for container in statuses {
+        for container in statuses.filter(|status| status.name == container_of(pod)) {
             let restarted = container.restart_count > 0;
             wanted.extend(
                 [false, true].into_iter().filter(|former| !former || restarted).map(|former| {

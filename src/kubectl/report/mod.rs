@@ -1,8 +1,12 @@
-//! `kubectl group0 report`: writes one archive for a bug report. It contains objects, events, logs and
-//! the status of each node, but no secrets and no addresses.
+//! `kubectl group0 report`: writes one archive for a bug report. It contains the cluster's own
+//! [`objects`] with the listed [`fields`], logs, and the status of each node. Free text passes a filter
+//! ([`redact`]), which finds only what it knows.
 
 mod collect;
+mod fields;
+mod objects;
 mod redact;
+mod secrets;
 
 use super::{args::ReportArguments, place::Cluster};
 use crate::{
@@ -25,13 +29,9 @@ pub async fn run(cluster: &Cluster, arguments: &ReportArguments) -> Result<u8, E
     if path.exists() {
         return Err(exists(&path));
     }
-    let mut redactor = Redactor::default();
     let namespace = arguments.operator_namespace.as_deref();
-    let Collected { files, mut missing } =
-        collect::collect(cluster, &object, namespace, &mut redactor).await;
-    let mut files: Vec<_> =
-        files.into_iter().map(|(name, text)| (name, redactor.text(&text))).collect();
-    missing = missing.iter().map(|line| redactor.text(line)).collect();
+    let Collected { mut files, missing, redactor } =
+        collect::collect(cluster, &object, namespace).await;
     let version = env!("CARGO_PKG_VERSION");
     let lacks = if missing.is_empty() { "nothing".into() } else { missing.join("\n") };
     let about = format!("plugin {version}\n{}\n\nmissing:\n{lacks}\n", redactor.summary());
@@ -44,7 +44,8 @@ pub async fn run(cluster: &Cluster, arguments: &ReportArguments) -> Result<u8, E
     }
     write(&path, &folder, &files)?;
     terminal::write(&format!(
-        "Written: {}\nRead it before you publish it: logs may contain names of your tables.\n",
+        "Written: {}\nRead it before you publish it. Logs and messages may still contain names of \
+         tables, hosts and users, and secrets that the filter does not recognise.\n",
         path.display()
     ));
     Ok(0)

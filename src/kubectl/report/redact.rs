@@ -1,14 +1,15 @@
-//! Leaves secrets out of a report, and replaces addresses and machine names with placeholders. The
+//! Replaces addresses and machine names in a report with placeholders, and applies [`secrets`]. The
 //! same address always gets the same placeholder, so that readers can still tell nodes apart.
 
-use serde_json::{Map, Value};
+use super::secrets;
+use regex::Regex;
+use serde_json::Value;
 use std::{
     collections::BTreeMap,
     net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
+    sync::LazyLock,
 };
 
-/// Stands for a value that was left out.
-const LEFT_OUT: &str = "(left out)";
 /// Addresses that say nothing about a network.
 const KEPT: [IpAddr; 4] = [
     IpAddr::V4(Ipv4Addr::LOCALHOST),
@@ -16,10 +17,10 @@ const KEPT: [IpAddr; 4] = [
     IpAddr::V6(Ipv6Addr::LOCALHOST),
     IpAddr::V6(Ipv6Addr::UNSPECIFIED),
 ];
-/// In a log, the value after one of these words is a secret.
-const SECRETS: [&str; 5] = ["password", "passwd", "secret", "token", "authorization"];
-/// The annotation in which kubectl stores a copy of the whole object.
-const COPY: &str = "kubectl.kubernetes.io/last-applied-configuration";
+/// An IPv4 address inside a host name, such as `ip-192-0-2-16`.
+#[expect(clippy::expect_used, reason = "the pattern is constant, and a test uses it")]
+static DASHED: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"\b[0-9]{1,3}(-[0-9]{1,3}){3}\b").expect("the pattern is valid"));
 
 /// Replaces addresses and names, and counts what it has replaced.
 #[derive(Debug, Default)]
@@ -41,55 +42,34 @@ impl Redactor {
     /// Returns what was replaced or left out, for people.
     pub fn summary(&self) -> String {
         format!(
-            "replaced by placeholders: {} addresses and {} names of machines; left out: {} values \
-             that may be secret, such as environment variables and passwords",
+            "replaced by placeholders: {} addresses and {} names of machines; left out: {} texts \
+             that look like passwords or keys",
             self.addresses.len(),
             self.machines.len(),
             self.left_out
         )
     }
 
-    /// Leaves out the parts of a Kubernetes object that may contain secrets. These include
-    /// environment variable values, command lines, and the annotation that holds a copy of the
-    /// object.
-    pub fn object(&mut self, value: &mut Value) {
+    /// Applies [`Self::text`] to each string of a value.
+    pub fn strings(&mut self, value: &mut Value) {
         match value {
-            Value::Object(fields) => {
-                fields.remove("managedFields");
-                self.leave_out(fields);
-                fields.values_mut().for_each(|field| self.object(field));
-            }
-            Value::Array(items) => items.iter_mut().for_each(|item| self.object(item)),
+            Value::Object(fields) => fields.values_mut().for_each(|field| self.strings(field)),
+            Value::Array(items) => items.iter_mut().for_each(|item| self.strings(item)),
+            Value::String(text) => *text = self.text(text),
             _ => {}
         }
     }
 
-    fn leave_out(&mut self, fields: &mut Map<String, Value>) {
-        if let Some(Value::Object(annotations)) = fields.get_mut("annotations") {
-            self.left_out += usize::from(annotations.remove(COPY).is_some());
-        }
-        for name in ["args", "command", "data", "stringData", "binaryData"] {
-            if let Some(value) = fields.get_mut(name).filter(|value| !value.is_null()) {
-                *value = LEFT_OUT.into();
-                self.left_out += 1;
-            }
-        }
-        let variables = fields.get_mut("env").and_then(Value::as_array_mut).into_iter().flatten();
-        for value in variables.filter_map(|variable| variable.get_mut("value")) {
-            *value = LEFT_OUT.into();
-            self.left_out += 1;
-        }
-    }
-
-    /// Returns the text without addresses, names of machines and passwords.
+    /// Returns the text without IP addresses, names of machines, and secrets that have a sign.
     pub fn text(&mut self, text: &str) -> String {
-        let text = self.without_machines(text);
-        let mut redacted = String::with_capacity(text.len());
-        for line in text.split_inclusive('\n') {
-            let line = self.without_secrets(line);
-            redacted += &self.without_addresses(&line);
-        }
-        redacted
+        let (text, left_out) = secrets::leave_out(&self.without_machines(text));
+        self.left_out += left_out;
+        let text = self.without_addresses(&text);
+        let replace = |found: &regex::Captures<'_>| match found[0].replace('-', ".").parse() {
+            Ok(address) => self.placeholder(address),
+            Err(_) => found[0].to_owned(),
+        };
+        DASHED.replace_all(&text, replace).into_owned()
     }
 
     /// Replaces whole names only. The domain after a name belongs to it.
@@ -113,22 +93,6 @@ impl Redactor {
         text
     }
 
-    fn without_secrets(&mut self, line: &str) -> String {
-        let mut line = line.to_owned();
-        for word in SECRETS {
-            let mut from = 0;
-            // Lower case of ASCII letters only, so that positions stay the same.
-            while let Some(at) = line.to_ascii_lowercase()[from..].find(word) {
-                from += at + word.len();
-                let Some((start, end)) = value_at(&line[from..]) else { continue };
-                line.replace_range(from + start..from + end, LEFT_OUT);
-                from += start + LEFT_OUT.len();
-                self.left_out += 1;
-            }
-        }
-        line
-    }
-
     fn without_addresses(&mut self, line: &str) -> String {
         let is_of_address = |c: char| c.is_ascii_alphanumeric() || c == '.' || c == ':';
         let mut kept = String::with_capacity(line.len());
@@ -143,19 +107,35 @@ impl Redactor {
         kept + rest
     }
 
-    /// Returns the word, or a placeholder if it is an address. A port stays.
+    /// Returns the word with a placeholder for each address in it, as in `key:10.0.0.1`.
     fn word(&mut self, word: &str) -> String {
+        if let Some(replaced) = self.address(word) {
+            return replaced;
+        }
+        if let Some((key, value)) = word.split_once(':')
+            && let Some(replaced) = self.address(value)
+        {
+            return format!("{key}:{replaced}");
+        }
+        let parts = word.split(':').map(|part| {
+            let end = part.match_indices('.').nth(3).map_or(part.len(), |(at, _)| at);
+            let address = part[..end].parse().map(|address| self.placeholder(address));
+            address.map_or_else(|_| part.to_owned(), |address| address + &part[end..])
+        });
+        parts.collect::<Vec<_>>().join(":")
+    }
+
+    /// Returns a placeholder if the word is an address. A port stays.
+    fn address(&mut self, word: &str) -> Option<String> {
         let bare = word.trim_end_matches(['.', ':']);
         let end = &word[bare.len()..];
         if let Ok(address) = word.parse().or_else(|_| bare.parse()) {
             // An IPv6 address may end with colons.
             let end = if word.parse::<IpAddr>().is_ok() { "" } else { end };
-            return self.placeholder(address) + end;
+            return Some(self.placeholder(address) + end);
         }
-        match bare.parse::<SocketAddr>() {
-            Ok(socket) => format!("{}:{}{end}", self.placeholder(socket.ip()), socket.port()),
-            Err(_) => word.to_owned(),
-        }
+        let socket: SocketAddr = bare.parse().ok()?;
+        Some(format!("{}:{}{end}", self.placeholder(socket.ip()), socket.port()))
     }
 
     fn placeholder(&mut self, address: IpAddr) -> String {
@@ -180,27 +160,9 @@ fn domain(text: &str) -> usize {
     text[..length].trim_end_matches(['.', '-']).len()
 }
 
-/// Returns the place of the value in a text such as ` = 'value'` or `": "value"`. `None` if no value
-/// follows.
-fn value_at(text: &str) -> Option<(usize, usize)> {
-    let sign = text.find(|c: char| !c.is_whitespace() && c != '"' && c != '\'')?;
-    let after = text[sign..].strip_prefix([':', '='])?;
-    let value = after.trim_start_matches([' ', '\t']);
-    let quote = value.chars().next().filter(|c| ['"', '\''].contains(c));
-    let value = quote.map_or(value, |quote| value.trim_start_matches(quote));
-    let ends = |c: char| match quote {
-        Some(quote) => c == quote || c == '\n',
-        None => c == '\n' || c == ',' || c == ';' || c == '}',
-    };
-    let length = value.find(ends).unwrap_or(value.len());
-    let start = text.len() - value.len();
-    (length > 0).then_some((start, start + length))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
 
     #[test]
     fn an_address_always_gets_the_same_placeholder() {
@@ -228,31 +190,13 @@ mod tests {
     }
 
     #[test]
-    fn passwords_are_left_out_of_logs() {
-        let mut redactor = Redactor::default();
+    fn addresses_inside_longer_words_are_replaced() {
+        let text = "listen_address:192.0.2.11 peer:fd00::7 ip-192-0-2-11.internal 192.0.2.12.nip.io \
+                    at 2026-12-26-11";
         assert_eq!(
-            redactor.text("CREATE ROLE a WITH PASSWORD = 'x y' AND LOGIN\n{\"token\":\"abc\", \"n\":1}\nsecretName: b\n"),
-            "CREATE ROLE a WITH PASSWORD = '(left out)' AND LOGIN\n{\"token\":\"(left out)\", \"n\":1}\nsecretName: b\n"
+            Redactor::default().text(text),
+            "listen_address:address-1 peer:address-2 ip-address-1.internal address-3.nip.io \
+             at 2026-12-26-11"
         );
-    }
-
-    #[test]
-    fn objects_lose_what_may_be_secret() {
-        let mut object = json!({
-            "metadata": {"name": "x", "managedFields": [1], "annotations": {COPY: "{}", "kept": "a"}},
-            "spec": {"containers": [{"args": ["--key=1"], "env": [{"name": "A", "value": "b"},
-                {"name": "C", "valueFrom": {"secretKeyRef": {"name": "s", "key": "k"}}}]}]},
-        });
-        let mut redactor = Redactor::default();
-        redactor.object(&mut object);
-        assert_eq!(
-            object,
-            json!({
-                "metadata": {"name": "x", "annotations": {"kept": "a"}},
-                "spec": {"containers": [{"args": LEFT_OUT, "env": [{"name": "A", "value": LEFT_OUT},
-                    {"name": "C", "valueFrom": {"secretKeyRef": {"name": "s", "key": "k"}}}]}]},
-            })
-        );
-        assert_eq!(redactor.left_out, 3);
     }
 }
