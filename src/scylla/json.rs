@@ -47,7 +47,12 @@ impl Splitter {
     }
 
     fn in_string(&mut self, byte: u8, length: usize) {
-        let is_continuation = byte & 0xC0 == 0x80;
+        // A character is not cut in two, in UTF-8 or as a pair of escapes.
+        let follows_half = matches!(
+            self.value[..],
+            [.., b'\\', b'u', b'd' | b'D', b'8' | b'9' | b'a' | b'b' | b'A' | b'B', _, _]
+        );
+        let is_continuation = byte & 0xC0 == 0x80 || follows_half;
         self.is_cutting |= length >= STRING_BYTES_MAX && self.escape == 0 && !is_continuation;
         self.string = Some(length + 1);
         match (self.escape, byte) {
@@ -130,6 +135,14 @@ mod tests {
                 prop_assert!(text.starts_with(kept) && kept.len() < STRING_BYTES_MAX + 4);
                 prop_assert!(kept == text || kept.len() >= STRING_BYTES_MAX / 6);
             }
+        }
+    }
+
+    #[test]
+    fn a_pair_of_escapes_is_not_cut_in_two() {
+        for length in STRING_BYTES_MAX - 12..=STRING_BYTES_MAX {
+            let text = format!(r#"["{}\ud83d\ude00\ud83d\ude00"]"#, "x".repeat(length));
+            assert_eq!(items(text.as_bytes(), 7).map(|items| items.len()), Ok(1), "{length}");
         }
     }
 
