@@ -7,7 +7,7 @@ use crate::{
     report,
     schema::{self, Statement, create},
     setup::Setup,
-    turns::{self, ALTER, Changes, Targets, Turns},
+    turns::{self, Changes, Targets, Turns},
 };
 use std::time::Duration;
 
@@ -25,9 +25,15 @@ pub async fn measure(options: &Options, setup: &mut Setup) -> Result<(), Why> {
     let on_all = setup.targets().await?;
     let on_leader = on_all.leaders();
     schema::prepare(&on_leader.nodes, MANY).await?;
+    let rows = schema::created_rows()?;
+    let bytes: usize = rows.iter().map(|(key, value)| key.len() + value.len()).sum();
+    report::note(&format!(
+        "an etcd txn writes the rows of one CREATE TABLE: {} new keys, {bytes} bytes",
+        rows.len()
+    ))?;
     if options.has(Part::One) {
         report::title("one client, on the leader")?;
-        let (turns, work) = run(&on_leader, 1, ALTER, options, setup).await?;
+        let (turns, work) = run(&on_leader, 1, Changes::Alter, options, setup).await?;
         report::times("ALTER TABLE", &turns.changes, turns.puts())?;
         let (change, write) = (turns.changes.percentile(50), percentile(&turns.writes, 50));
         report::time("ALTER TABLE, p50, beside the disk", change, Some(("fdatasync", write)))?;
@@ -35,9 +41,12 @@ pub async fn measure(options: &Options, setup: &mut Setup) -> Result<(), Why> {
         report::time("ALTER TABLE, p50, beside bare replication", change, Some(("bare", bare)))?;
         report::time(WORK, work, None)?;
         agreement::measure(&on_all.nodes).await?;
-        let creating: Changes = (|_, change| create(2 * MANY, change), TABLES_MAX);
+        let creating = Changes::Create(|_, change| create(2 * MANY, change), TABLES_MAX);
         let (turns, work) = run(&on_leader, 1, creating, options, setup).await?;
         report::times("CREATE TABLE", &turns.changes, turns.puts())?;
+        if turns.transactions().is_some() {
+            report::times("CREATE TABLE", &turns.changes, turns.transactions())?;
+        }
         report::time(WORK, work, None)?;
     }
     if options.has(Part::Many) {
@@ -58,9 +67,13 @@ async fn many(
     options: &Options,
     setup: &Setup,
 ) -> Result<(), Why> {
-    for (what, changes) in [("ALTER TABLE", ALTER), ("CREATE TABLE", (create, TABLES_MAX / MANY))] {
+    let creating = Changes::Create(create, TABLES_MAX / MANY);
+    for (what, changes) in [("ALTER TABLE", Changes::Alter), ("CREATE TABLE", creating)] {
         let (turns, work) = run(targets, MANY, changes, options, setup).await?;
         report::rate(what, &turns.changes, turns.puts())?;
+        if turns.transactions().is_some() {
+            report::rate(what, &turns.changes, turns.transactions())?;
+        }
         report::time(WORK, work, None)?;
     }
     Ok(())

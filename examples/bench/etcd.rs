@@ -1,13 +1,14 @@
-//! Runs a three-member etcd cluster with default settings. Also provides a client that writes one
-//! key over gRPC, as etcd's own clients do.
+//! Runs a three-member etcd cluster with default settings. Also provides clients that write over
+//! gRPC, as etcd's own clients do.
 
-use crate::{Why, load::Client};
+use crate::{Why, load::Client, schema::Row};
 use std::{
     env,
     fs::{self, File},
     net::IpAddr,
     path::{Path, PathBuf},
     process::Stdio,
+    sync::atomic::{AtomicU64, Ordering},
     time::Duration,
 };
 use tokio::{
@@ -181,9 +182,45 @@ impl Client for Putting {
     }
 }
 
+/// A client that writes the same rows under new keys, in one transaction each time.
+pub struct Transacting {
+    member: Member,
+    rows: Vec<Row>,
+}
+
+impl Transacting {
+    /// Connects `count` clients, which take the members in turn.
+    pub async fn clients(
+        addresses: &[IpAddr],
+        count: usize,
+        rows: &[Row],
+    ) -> Result<Vec<Self>, Why> {
+        let mut clients = Vec::new();
+        for address in addresses.iter().cycle().take(count) {
+            let member = Member::connect(*address).await?;
+            clients.push(Self { member, rows: rows.to_vec() });
+        }
+        Ok(clients)
+    }
+}
+
+impl Client for Transacting {
+    async fn act(&mut self) -> Result<(), Why> {
+        /// Makes the keys differ from those of all other transactions.
+        static NUMBER: AtomicU64 = AtomicU64::new(0);
+        let number = NUMBER.fetch_add(1, Ordering::Relaxed).to_be_bytes();
+        let put = |(key, value): &Row| RequestOp {
+            put: Some(PutRequest { key: [key, &number[..]].concat(), value: value.clone() }),
+        };
+        let request = TxnRequest { success: self.rows.iter().map(put).collect() };
+        self.member.call::<_, PutResponse>(TXN, request).await.map(drop)
+    }
+}
+
 // The parts of etcd's `rpc.proto` that this program needs. The numbers are those of the fields.
 
 const PUT: &str = "/etcdserverpb.KV/Put";
+const TXN: &str = "/etcdserverpb.KV/Txn";
 const STATUS: &str = "/etcdserverpb.Maintenance/Status";
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -194,6 +231,19 @@ struct PutRequest {
     value: Vec<u8>,
 }
 
+#[derive(Clone, PartialEq, prost::Message)]
+struct TxnRequest {
+    #[prost(message, repeated, tag = "2")]
+    success: Vec<RequestOp>,
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+struct RequestOp {
+    #[prost(message, optional, tag = "2")]
+    put: Option<PutRequest>,
+}
+
+/// The answer to a put or to a transaction. None of its fields is needed.
 #[derive(Clone, PartialEq, prost::Message)]
 struct PutResponse {}
 

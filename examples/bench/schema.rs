@@ -1,13 +1,26 @@
 //! Clients that change the schema.
 
 use crate::{Why, cql::Session, load::Client};
+use group0_core::{
+    cql::parse::parse,
+    ids::Micros,
+    io::Write,
+    schema::{
+        Schema,
+        ddl::{self, DdlContext},
+    },
+};
 use std::net::SocketAddr;
+use uuid::Uuid;
 
 /// The keyspace of all tables.
 const KEYSPACE: &str = "bench";
 /// The columns of each table.
 const COLUMNS: &str = "k int, c text, v1 text, v2 int, v3 map<text, text>, v4 timestamp, v5 uuid, \
                        v6 list<int>, PRIMARY KEY (k, c)";
+
+/// The key and the value of a row, as a node stores them.
+pub type Row = (Vec<u8>, Vec<u8>);
 
 /// Makes a client's statement from the number of the client and the number of its change.
 pub type Statement = fn(usize, usize) -> String;
@@ -53,6 +66,30 @@ pub fn create(client: usize, change: usize) -> String {
     format!("CREATE TABLE {KEYSPACE}.c{client}_{change} ({COLUMNS})")
 }
 
+/// The rows that a node stores for one [`create`].
+pub fn created_rows() -> Result<Vec<Row>, Why> {
+    let (mut schema, mut writes) = (Schema::default(), Vec::new());
+    let (id, at) = (Uuid::max(), Micros(1 << 50));
+    let context =
+        DdlContext { keyspace: None, at, table_id: id, version: Some(id), data_centers: &[] };
+    for text in [create_keyspace(), create(10, 10)] {
+        let statement = parse(&text).map_err(|error| error.to_string())?;
+        let change = ddl::prepare(&schema, &statement, &context).map_err(|why| why.to_string())?;
+        let merged = schema.merge(&change.ok_or("the statement changes nothing")?.rows);
+        writes = schema.writes(&merged);
+    }
+    let rows = writes.into_iter().filter_map(|write| match write {
+        Write::Put(_, key, value) => Some((key, value)),
+        Write::Delete(..) | Write::DeleteRange(..) => None,
+    });
+    Ok(rows.collect())
+}
+
+fn create_keyspace() -> String {
+    let replication = "{'class': 'SimpleStrategy', 'replication_factor': 3}";
+    format!("CREATE KEYSPACE {KEYSPACE} WITH replication = {replication}")
+}
+
 /// Creates a table with one change, and drops it with the next.
 pub fn create_or_drop(client: usize, change: usize) -> String {
     if change % 2 == 1 {
@@ -65,8 +102,7 @@ pub fn create_or_drop(client: usize, change: usize) -> String {
 /// Creates the keyspace, and a table for each of `clients` that use [`alter`].
 pub async fn prepare(nodes: &[SocketAddr], clients: usize) -> Result<(), Why> {
     let mut session = Session::open(*nodes.first().ok_or("there is no node")?).await?;
-    let replication = "{'class': 'SimpleStrategy', 'replication_factor': 3}";
-    session.run(&format!("CREATE KEYSPACE {KEYSPACE} WITH replication = {replication}")).await?;
+    session.run(&create_keyspace()).await?;
     for client in 0..clients {
         session.run(&format!("CREATE TABLE {KEYSPACE}.t{client} ({COLUMNS})")).await?;
     }

@@ -71,7 +71,8 @@ impl Size<'_> {
         self.fill(&addresses, tables).await?;
         self.upgrade(nodes, &addresses).await?;
         let leaders = setup.targets().await?.leaders();
-        let turns = turns::measure(&leaders, 1, turns::ALTER, time, setup.folder()).await?;
+        let turns =
+            turns::measure(&leaders, 1, turns::Changes::Alter, time, setup.folder()).await?;
         report::times("ALTER TABLE, one client", &turns.changes, turns.puts())?;
         let create_more = |_, change| create(FILLING, change);
         let mut creating = Load::new(Changing::clients(&leaders.nodes, 1, create_more).await?);

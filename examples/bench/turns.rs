@@ -3,11 +3,11 @@
 
 use crate::{
     Why, bare,
-    etcd::Putting,
+    etcd::{Putting, Transacting},
     floor,
     load::{Load, Outcome},
     report::Beside,
-    schema::{Changing, Statement, alter},
+    schema::{self, Changing, Statement, alter},
 };
 use std::{
     net::{IpAddr, SocketAddr},
@@ -20,11 +20,15 @@ const TURNS: u32 = 4;
 /// The maximum number of changes of a client in one turn. It bounds the size of the logs.
 const CHANGES_MAX: usize = 20_000;
 
-/// The statement of the clients, and the maximum number of its runs by one client in one turn.
-pub type Changes = (Statement, usize);
-
-/// `ALTER TABLE`, which does not make the schema grow.
-pub const ALTER: Changes = (alter, CHANGES_MAX);
+/// The work of the clients.
+#[derive(Clone, Copy)]
+pub enum Changes {
+    /// `ALTER TABLE`, which does not make the schema grow.
+    Alter,
+    /// This `CREATE TABLE`, at most this often by one client in one turn. etcd also gets as many
+    /// transactions with the same rows.
+    Create(Statement, usize),
+}
 
 /// The servers to which the clients connect. The clients of each system take its servers in turn.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -52,6 +56,8 @@ pub struct Turns {
     pub changes: Outcome,
     /// Writes to etcd.
     puts: Option<Outcome>,
+    /// Transactions of etcd with the rows of a table.
+    transactions: Option<Outcome>,
     /// Writes to disk.
     pub writes: Vec<Duration>,
     /// Writes with bare replication.
@@ -63,6 +69,11 @@ impl Turns {
     pub fn puts(&self) -> Beside<'static, &Outcome> {
         self.puts.as_ref().map(|puts| ("etcd put", puts))
     }
+
+    /// The transactions of etcd, likewise.
+    pub fn transactions(&self) -> Beside<'static, &Outcome> {
+        self.transactions.as_ref().map(|transactions| ("etcd txn", transactions))
+    }
 }
 
 /// Runs the given number of clients against each system: group 0 gets schema changes, and etcd gets
@@ -70,10 +81,17 @@ impl Turns {
 pub async fn measure(
     targets: &Targets,
     clients: usize,
-    (statement, changes_max): Changes,
+    changes: Changes,
     time: Duration,
     folder: &Path,
 ) -> Result<Turns, Why> {
+    let (statement, changes_max, transacting): (Statement, _, _) = match changes {
+        Changes::Alter => (alter, CHANGES_MAX, 0),
+        Changes::Create(statement, most) => (statement, most, clients),
+    };
+    let rows = schema::created_rows()?;
+    let transacting = Transacting::clients(&targets.members, transacting, &rows).await?;
+    let (has_transactions, mut transacting) = (!transacting.is_empty(), Load::new(transacting));
     let mut changing = Load::new(Changing::clients(&targets.nodes, clients, statement).await?);
     let mut putting = Load::new(Putting::clients(&targets.members, clients).await?);
     let (has_etcd, mut writes) = (!targets.members.is_empty(), Vec::new());
@@ -83,12 +101,14 @@ pub async fn measure(
         writes.extend(floor::writes(folder).await?);
         changing.run(time / TURNS, changes_max).await?;
         if has_etcd {
+            transacting.run(time / TURNS, changes_max).await?;
             putting.run(time / TURNS, CHANGES_MAX).await?;
         }
     }
     Ok(Turns {
         changes: changing.outcome,
         puts: has_etcd.then_some(putting.outcome),
+        transactions: has_transactions.then_some(transacting.outcome),
         writes,
         replicated,
     })
