@@ -238,6 +238,10 @@ impl Node {
         self.boot_begin();
         self.procedure_begin();
         self.try_enable_commit_log();
+        // No gossip will make a host without peers look at its flag.
+        if self.cluster.hosts().is_empty() {
+            self.try_enable_feature();
+        }
         self.check_purge();
         self.settle();
     }

@@ -116,11 +116,12 @@ fn a_copy_of_a_lone_host_stops_although_it_has_founded_a_group_of_its_own() {
     assert!(world.run_until(WAIT, is_final));
     world.crash(0);
     world.cut(0, &[1, 2]);
+    world.run(Duration::from_secs(1));
     world.hosts[0].store = copy;
     (world.hosts[0].may_stop, world.hosts[0].settings.hold) = (true, false);
     world.start(0);
     world.run(Duration::from_secs(10));
-    assert_eq!(world.node(0).upgrade_state(), UpgradeState::PostRaft);
+    assert_eq!(world.node(0).upgrade_state(), UpgradeState::PostRaft, "{}", report(&world));
     world.cuts.clear();
     world.run(Duration::from_secs(10));
     assert!(world.hosts[0].stopped.as_ref().is_some_and(|said| said.contains("has no record")));
