@@ -23,7 +23,8 @@ const DEAD_AFTER: Duration = Duration::from_secs(20);
 /// Puts a node into recovery at its next start.
 pub const ENTER: &str =
     "UPDATE system.scylla_local SET value = 'recovery' WHERE key = 'group0_upgrade_state'";
-const LEAVE: &str = "DELETE value FROM system.scylla_local WHERE key = 'group0_upgrade_state'";
+/// Takes it out again.
+pub const LEAVE: &str = "DELETE value FROM system.scylla_local WHERE key = 'group0_upgrade_state'";
 
 /// The last status of each node, and when it arrived.
 pub type Statuses = BTreeMap<Pid, (Duration, Box<Status>)>;

@@ -11,16 +11,14 @@ use group0_core::io::Point;
 use std::{
     process::ExitCode,
     sync::{Mutex, PoisonError},
+    time::Duration,
 };
 
 /// Events that fewer than 20 of 1,000 random seeds reach, each with the faults that make it likely.
-const SOUGHT: [(&str, &[Fault]); 6] = [
-    ("another loss during a recovery", &[Fault::Disaster]),
-    ("stall NodeLost", &[Fault::Disaster, Fault::Sites]),
+const SOUGHT: [(&str, &[Fault]); 3] = [
     ("survivors at different log positions", &[Fault::Disaster, Fault::Sites]),
     ("eviction held back by the budget", &[Fault::Stale, Fault::DeletePod, Fault::Crash]),
     ("point of no return recorded again", &[Fault::Recreate, Fault::OperatorCrash, Fault::Aimed]),
-    ("rows missing from group 0 merged", &[Fault::Marker]),
 ];
 /// The most worlds with these faults that are tried for one event.
 const TRIES: u64 = 150;
@@ -43,7 +41,18 @@ fn stories() -> Vec<Story> {
         }
         (events::crash_at(crash.0, crash.1), worlds)
     });
-    sought.chain(crashes).collect()
+    let second_loss = |seconds| {
+        let mut world = Setup::with_loss(1, 5, vec![0, 2, 4], false);
+        if let Some(loss) = &mut world.planned_loss {
+            loss.another = Some((Duration::from_secs(seconds), 1));
+        }
+        world
+    };
+    let losses = [
+        ("another loss during a recovery".into(), (5..40).map(second_loss).collect()),
+        ("stall NodeLost".into(), vec![Setup::with_loss(1, 3, vec![1], true)]),
+    ];
+    sought.chain(losses).chain(crashes).collect()
 }
 
 /// Runs the stories whose event `told` lacks, and adds their events to it.

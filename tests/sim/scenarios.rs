@@ -5,7 +5,7 @@ use crate::{
     events::Events,
     injector::Injection,
     kubernetes::api::ManualChange,
-    maintenance::ENTER,
+    maintenance::{ENTER, LEAVE},
     network::REFUSED,
     report, runner,
     setup::{Fault, Setup},
@@ -19,6 +19,10 @@ const OPERATOR: usize = 7;
 const TOLERANCE: Duration = Duration::from_secs(5);
 /// The name under which the simulator counts the recoveries that a `Group0Upgrade` reports.
 const RECOVERED: &str = "recovered by the operator";
+
+/// A change that no simulated client makes.
+const ANOTHER_KEYSPACE: &str = "CREATE KEYSPACE apart WITH replication = {'class': \
+                                'NetworkTopologyStrategy', 'datacenter1': 3}";
 
 struct Scenario {
     name: &'static str,
@@ -284,11 +288,7 @@ fn of_networks() -> Vec<Scenario> {
     let late_change = |node| Step {
         after: first("phase Forming"),
         delay: Duration::from_millis(400),
-        action: StepAction::Cql(
-            node,
-            "CREATE KEYSPACE apart WITH replication = {'class': 'NetworkTopologyStrategy', \
-             'datacenter1': 3}",
-        ),
+        action: StepAction::Cql(node, ANOTHER_KEYSPACE),
     };
     let mut disagreeing = upgrade(
         "schemas reach no other node, so they stay different: nodes restart at most once each, and \
@@ -341,6 +341,31 @@ fn of_networks() -> Vec<Scenario> {
         disagreeing,
         parted,
     ]
+}
+
+/// A scenario in which people change the schema on a node in recovery mode.
+fn of_recovery_mode() -> Scenario {
+    let upgraded = first("final by comparison");
+    let cql = |delay, text| Step {
+        after: upgraded,
+        delay: seconds(delay),
+        action: StepAction::Cql(1, text),
+    };
+    let restart = |delay| fault(upgraded, seconds(delay), Injection::Restart(1));
+    let mut script =
+        vec![cql(2, ENTER), restart(3), cql(8, ANOTHER_KEYSPACE), cql(13, LEAVE), restart(14)];
+    script.extend(
+        [(0, 1), (1, 0), (1, 2), (2, 1)]
+            .map(|(from, to)| fault(upgraded, seconds(3), Injection::Cut(from, to, seconds(15)))),
+    );
+    upgrade(
+        "a node takes a change in recovery mode, while it is cut off: it submits the rows to \
+         group 0 afterwards",
+        0,
+        &[],
+        script,
+        |outcome| came(outcome, "rows missing from group 0 merged"),
+    )
 }
 
 /// Scenarios with lost nodes.
@@ -531,7 +556,10 @@ pub fn run_one(number: usize, prints: bool) -> ExitCode {
 }
 
 fn scenarios() -> Vec<Scenario> {
-    [of_operators(), of_nodes(), of_networks(), of_losses()].into_iter().flatten().collect()
+    [of_operators(), of_nodes(), of_networks(), of_losses(), vec![of_recovery_mode()]]
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
 impl Scenario {

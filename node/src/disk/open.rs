@@ -44,12 +44,11 @@ pub fn folder(
     let log = |meta: &Meta| {
         read_log(log_file.as_ref(), meta).map_err(|it| io_error(&workdir.join(wal::FILE), &it))
     };
-    let file = match file {
-        Some(file) => file,
-        None => {
-            check::new(&log(&Meta::default())?, &count).map_err(|it| refusal(&path, it))?;
-            create(folder, &path)?
-        }
+    let file = if let Some(file) = file {
+        file
+    } else {
+        check::new(&log(&Meta::default())?, &count).map_err(|it| refusal(&path, it))?;
+        create(folder, &path)?
     };
     let verified = Verified::of(file, &path, FORMAT)?;
     if verified.meta.format == 0 {

@@ -1,8 +1,6 @@
 //! Tests the store on files in memory. [`memory`] records each call, so that [`power_loss`] can cut
 //! the power at each sync. [`files`] mixes, removes and damages files.
 
-#![expect(clippy::unwrap_used, clippy::panic, reason = "a test fails by a panic")]
-
 mod files;
 mod memory;
 mod power_loss;

@@ -103,7 +103,7 @@ fn after() -> World {
 }
 
 fn with_joining_hosts(mut base: World) -> World {
-    base.hosts.extend([Host::new(HOSTS + 1), Host::new(HOSTS + 2)]);
+    base.hosts.extend((HOSTS + 1..=HOSTS + 2).map(Host::new));
     base
 }
 
