@@ -18,7 +18,7 @@ imagePullSecrets: []
 watchNamespaces: []
 
 # Whether the API server demands that the author of a Group0Upgrade has the rights that it uses
-# (docs/install.md, "Who may upgrade"). Needs Kubernetes 1.30. Without it, whoever may write a
+# (docs/install.md, "Who may upgrade"). Needs Kubernetes 1.30. Without it, every author of a
 # Group0Upgrade acts with the operator's rights in that namespace.
 admissionPolicy:
   enabled: true

@@ -57,7 +57,7 @@ pub fn crash_at(point: Point, after: bool) -> String {
     format!("crash {} {}", if after { "after" } else { "before" }, point.name())
 }
 
-/// The events that a run of many random seeds must reach. One that fewer than 20 of 1,000 seeds reach
+/// The events that a run of many random seeds must reach. One that fewer than 15 of 1,000 seeds reach
 /// needs a story, in [`crate::scenarios`] or [`crate::rare`].
 const REQUIRED: &[&str] = &[
     "a survivor has an entry that only lost nodes knew to be committed",

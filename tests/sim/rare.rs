@@ -14,7 +14,7 @@ use std::{
     time::Duration,
 };
 
-/// Events that fewer than 20 of 1,000 random seeds reach, each with the faults that make it likely.
+/// Events that fewer than 15 of 1,000 random seeds reach, each with the faults that make it likely.
 const SOUGHT: [(&str, &[Fault]); 3] = [
     ("survivors at different log positions", &[Fault::Disaster, Fault::Sites]),
     ("eviction held back by the budget", &[Fault::Stale, Fault::DeletePod, Fault::Crash]),

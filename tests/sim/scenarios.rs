@@ -11,6 +11,7 @@ use crate::{
     setup::{Fault, Setup},
     world::{After, COMMIT_KNOWN_TO_LOST, Outcome, Step, StepAction, World},
 };
+use group0_operator::crd::{ClusterRef, Group0UpgradeSpec};
 use std::{collections::BTreeSet, process::ExitCode, time::Duration};
 
 /// The first operator in a world with three nodes. The nodes and their clients have lower numbers.
@@ -368,6 +369,21 @@ fn of_recovery_mode() -> Scenario {
     )
 }
 
+/// A scenario in which people cancel too late. Slow links keep the upgrade from ending first.
+fn of_late_cancel() -> Scenario {
+    let spec = Group0UpgradeSpec::new_for(ClusterRef::new(vec!["rack0".into()]));
+    let cancel = ManualChange::Edit(Box::new(Group0UpgradeSpec { cancel: true, ..spec }));
+    let mut scenario = upgrade(
+        "people cancel after the point of no return: the operator says so, and continues",
+        1,
+        &[Fault::Sites],
+        vec![person(first("point of no return"), Duration::ZERO, cancel)],
+        |outcome| each_once(outcome).and_then(|()| came(outcome, "waits for CancelRefused")),
+    );
+    scenario.later = (0..4).map(|count| Duration::from_millis(300) * count).collect();
+    scenario
+}
+
 /// Scenarios with lost nodes.
 fn of_losses() -> Vec<Scenario> {
     let destroy = |after, delay, machines: &[usize], with_disks| {
@@ -556,10 +572,16 @@ pub fn run_one(number: usize, prints: bool) -> ExitCode {
 }
 
 fn scenarios() -> Vec<Scenario> {
-    [of_operators(), of_nodes(), of_networks(), of_losses(), vec![of_recovery_mode()]]
-        .into_iter()
-        .flatten()
-        .collect()
+    [
+        of_operators(),
+        of_nodes(),
+        of_networks(),
+        of_losses(),
+        vec![of_recovery_mode(), of_late_cancel()],
+    ]
+    .into_iter()
+    .flatten()
+    .collect()
 }
 
 impl Scenario {

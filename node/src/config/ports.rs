@@ -10,7 +10,7 @@ const TLS: &str = "native_transport_port_ssl";
 /// The default port for CQL clients.
 const DEFAULT: u16 = 9042;
 
-/// Returns the port that peers and drivers are told, and the value of `native_transport_port_ssl`.
+/// Returns the port that the node advertises, and the value of `native_transport_port_ssl`.
 /// If TLS is enabled and the two differ, the first has no TLS.
 pub fn cql(keys: &mut Keys, tls: Option<&Cql>) -> Result<(u16, Option<u16>), ConfigError> {
     let is_blank = keys.is_blank(PLAIN);

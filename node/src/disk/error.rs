@@ -27,7 +27,7 @@ pub enum DiskError {
     Mismatch {
         /// The file.
         path: PathBuf,
-        /// What is wrong with it, as the rest of a sentence.
+        /// Its fault, as the rest of a sentence.
         cause: String,
     },
     /// Another process has the database open.
