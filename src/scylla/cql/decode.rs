@@ -121,16 +121,26 @@ fn garbled(why: &str) -> Failure {
 /// Returns the server's error, if this frame is one.
 pub(super) fn refusal(frame: &Frame) -> Option<Failure> {
     let read = || {
-        let whole = body(frame)?;
-        let mut bytes = whole;
+        let mut bytes = body(frame)?;
         let (code, message) = (bytes.int()?, shortened(bytes.string()?, MESSAGE_CHARS_MAX));
-        // The library allocates by the counts in other errors, and lacks those of ScyllaDB.
-        let is_plain = matches!(code, 0x000A | 0x0100 | 0x1000..=0x1300 | 0x2000..=0x2300);
-        let parse = || ErrorBody::from_cursor(&mut Cursor::new(whole.0), Version::V4).ok();
-        let code = is_plain.then(parse).flatten().map_or(ErrorType::Server, |error| error.ty);
+        let code = error_type(code, bytes).unwrap_or(ErrorType::Server);
         Ok(Failure::Refused { code, message })
     };
     (frame.opcode == ERROR).then(|| read().unwrap_or_else(garbled))
+}
+
+/// Reads the details of an error. The library allocates by the counts in some errors, lacks those of
+/// ScyllaDB, and panics at a string that is cut off or longer than 32 KiB. So it gets no message, and
+/// only details that are known to be safe.
+fn error_type(code: i32, details: Bytes<'_>) -> Option<ErrorType> {
+    const WRITE_TIMEOUT: i32 = 0x1100;
+    let mut rest = details;
+    let is_safe = match code {
+        WRITE_TIMEOUT => rest.take(10).and(rest.string()).is_ok_and(|kind| kind.len() < 100),
+        _ => matches!(code, 0x000A | 0x0100 | 0x1000..=0x1300 | 0x2000..=0x2300),
+    };
+    let body = is_safe.then(|| [&code.to_be_bytes()[..], &[0, 0], details.0].concat())?;
+    ErrorBody::from_cursor(&mut Cursor::new(&body[..]), Version::V4).ok().map(|error| error.ty)
 }
 
 /// One page of a result.

@@ -143,6 +143,17 @@ async fn pages_are_followed_to_their_end_or_their_limit() {
 }
 
 #[tokio::test]
+async fn an_error_with_a_long_or_unfinished_string_is_reported() {
+    let long = select(error(0x2200, &"x".repeat(40_000))).await;
+    assert!(matches!(long, Err(Failure::Refused { code: ErrorType::Invalid, .. })));
+    for length in [[0, 9], [0xff, 0xff]] {
+        let (opcode, body) = error(0x1100, "late");
+        let cut = select((opcode, [&body[..], &[0, 1], &int(0), &int(1), &length].concat())).await;
+        assert!(matches!(cut, Err(Failure::Refused { message, .. }) if message == "late"));
+    }
+}
+
+#[tokio::test]
 async fn an_answer_beyond_a_limit_is_refused() {
     let nested = [[0, 0x20].repeat(500_000), TEXT.to_vec()].concat();
     let many = [int(1_000_000), cell(b"6").repeat(1_000_000)].concat();
