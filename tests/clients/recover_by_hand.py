@@ -144,6 +144,9 @@ def see_down(live, lost):
 
 
 def remove(live, hosts):
+    # A node is ready a moment before its peers see it up, and a removal needs every survivor.
+    up = lambda: {node.address for node in live} <= set(json.loads(live[0].rest("/gossiper/endpoint/live")))
+    wait(f"{live[0].address} to see the survivors up", up)
     for host in hosts:
         ignore = ",".join(other for other in hosts if other != host)
         query = urllib.parse.urlencode({"host_id": host, "ignore_nodes": ignore})
