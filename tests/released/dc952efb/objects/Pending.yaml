@@ -1,0 +1,239 @@
+# Written by `group0-operator local` on real nodes.
+# remembered: run 1c88517d-ef11-80e1-2270-b09e366af5dc
+# remembered: epoch 3
+# remembered: started at 2026-12-26T15:16:17.177444964Z
+# remembered: host fbb5ad99-e82e-4fa2-a145-9dc972fd7306 in db-0, copied false, restarted 0
+# remembered: host 51b226b9-1d9a-41be-ad0b-c28adb17ee4e in db-1, copied false, restarted 0
+# remembered: host 6fa335df-2d87-4872-b6c3-26b3ba7134a8 in db-2, copied false, restarted 0
+# remembered: ended 9769c1ba-35df-2ccd-7dc1-56687e6153f1 Cancelled at 2026-12-26T15:16:17Z
+apiVersion: group0.dev/v1alpha1
+kind: Group0Upgrade
+metadata:
+  generation: 4
+  name: released
+  resourceVersion: "67"
+  uid: db4f4a60-2f1c-6e7a-9c4a-ad460919ba09
+spec:
+  clusterRef:
+    statefulSets:
+    - db
+    dialect: Group0
+    container: node
+    adminPort: 7001
+  mode: Supervised
+  paused: false
+  dryRun: false
+  cancel: false
+  pacing:
+    minSecondsBetweenNodes: 0
+    bakeSeconds: 0
+  deadlines:
+    podReady: 300s
+    noProgress: 3s
+    rpc: 5s
+  backup:
+    enabled: true
+  recovery:
+    mode: Approve
+    deadAfter: 3s
+    replaceLostNodes: true
+    carryOut: false
+status:
+  phase: Pending
+  progress: 0/3
+  step: ""
+  blockedBy: ""
+  message: ""
+  runID: 1c88517d-ef11-80e1-2270-b09e366af5dc
+  epoch: 3
+  observedGeneration: 4
+  startedAt: "2026-12-26T15:16:17Z"
+  nodes:
+  - podName: db-0
+    hostID: fbb5ad99-e82e-4fa2-a145-9dc972fd7306
+    podUID: 28576 2761716
+    bootID: "1798298177"
+    upgradeState: use_pre_raft_procedures
+    flag: false
+    schemaVersion: 03669c42-b4e6-30bb-ae6e-802f06db7104
+    step: serving
+    attempts: 0
+    restarts: 0
+    backedUp: false
+    blockedBy: ""
+    message: ""
+  - podName: db-1
+    hostID: 51b226b9-1d9a-41be-ad0b-c28adb17ee4e
+    podUID: 28569 2761705
+    bootID: "1798298177"
+    upgradeState: use_pre_raft_procedures
+    flag: false
+    schemaVersion: 03669c42-b4e6-30bb-ae6e-802f06db7104
+    step: serving
+    attempts: 0
+    restarts: 0
+    backedUp: false
+    blockedBy: ""
+    message: ""
+  - podName: db-2
+    hostID: 6fa335df-2d87-4872-b6c3-26b3ba7134a8
+    podUID: 28563 2761694
+    bootID: "1798298177"
+    upgradeState: use_pre_raft_procedures
+    flag: false
+    schemaVersion: 03669c42-b4e6-30bb-ae6e-802f06db7104
+    step: serving
+    attempts: 0
+    restarts: 0
+    backedUp: false
+    blockedBy: ""
+    message: ""
+  plan:
+  - >-
+    set consistent_cluster_management and consistent_cluster_management_hold in the
+    pod template of db
+  - >-
+    recreate pod db-2, then wait until all nodes see each other up and have
+    compared schemas
+  - >-
+    recreate pod db-1, then wait until all nodes see each other up and have
+    compared schemas
+  - >-
+    recreate pod db-0, then wait until all nodes see each other up and have
+    compared schemas
+  - "wait for approval: spec.approvedRunID must be 9769c1ba-35df-2ccd-7dc1-56687e6153f1"
+  - back up the schema of every node
+  - "pass the point of no return: allow every node to begin the upgrade (Proceed)"
+  - >-
+    wait until every node has completed the upgrade and is a voter of the same
+    group 0
+  history:
+  - runID: 9769c1ba-35df-2ccd-7dc1-56687e6153f1
+    startedAt: "2026-12-26T15:15:44Z"
+    endedAt: "2026-12-26T15:16:17Z"
+    result: Cancelled
+    approvedBy: ""
+    overridden: []
+    planHash: ""
+  conditions:
+  - lastTransitionTime: "2026-12-26T15:15:44Z"
+    message: ""
+    observedGeneration: 4
+    reason: Pending
+    status: "False"
+    type: Ready
+  - lastTransitionTime: "2026-12-26T15:16:17Z"
+    message: ""
+    observedGeneration: 4
+    reason: Pending
+    status: "True"
+    type: Reconciling
+  - lastTransitionTime: "2026-12-26T15:15:44Z"
+    message: ""
+    observedGeneration: 4
+    reason: Pending
+    status: "False"
+    type: Stalled
+  - lastTransitionTime: "2026-12-26T15:16:17Z"
+    message: ""
+    observedGeneration: 4
+    reason: Pending
+    status: "False"
+    type: PreflightPassed
+  - lastTransitionTime: "2026-12-26T15:16:16Z"
+    message: ""
+    observedGeneration: 4
+    reason: Pending
+    status: "False"
+    type: FlagRolledOut
+  - lastTransitionTime: "2026-12-26T15:16:17Z"
+    message: ""
+    observedGeneration: 4
+    reason: Pending
+    status: "False"
+    type: Group0Formed
+  - lastTransitionTime: "2026-12-26T15:16:17Z"
+    message: ""
+    observedGeneration: 4
+    reason: Pending
+    status: "False"
+    type: SchemaSynchronized
+  - lastTransitionTime: "2026-12-26T15:15:44Z"
+    message: ""
+    observedGeneration: 4
+    reason: Pending
+    status: "False"
+    type: Complete
+  - lastTransitionTime: "2026-12-26T15:16:16Z"
+    message: ""
+    observedGeneration: 4
+    reason: Pending
+    status: "False"
+    type: AwaitingApproval
+  - lastTransitionTime: "2026-12-26T15:15:57Z"
+    message: ""
+    observedGeneration: 4
+    reason: Pending
+    status: "False"
+    type: Paused
+  - lastTransitionTime: "2026-12-26T15:15:44Z"
+    message: ""
+    observedGeneration: 4
+    reason: Pending
+    status: Unknown
+    type: QuorumHealthy
+  - lastTransitionTime: "2026-12-26T15:15:44Z"
+    message: ""
+    observedGeneration: 4
+    reason: Pending
+    status: "False"
+    type: RecoveryRequired
+  - lastTransitionTime: "2026-12-26T15:15:44Z"
+    message: ""
+    observedGeneration: 4
+    reason: Pending
+    status: "False"
+    type: RecoveryBlocked
+  - lastTransitionTime: "2026-12-26T15:15:44Z"
+    message: ""
+    observedGeneration: 4
+    reason: Pending
+    status: "False"
+    type: Recovering
+  - lastTransitionTime: "2026-12-26T15:16:17Z"
+    message: ""
+    observedGeneration: 4
+    reason: Pending
+    status: "False"
+    type: Degraded
+  journal:
+    runID: 1c88517d-ef11-80e1-2270-b09e366af5dc
+    epoch: 3
+    startedAt: "2026-12-26T15:16:17.177444964Z"
+    nodes:
+      0/db-0:
+        host: fbb5ad99-e82e-4fa2-a145-9dc972fd7306
+        podVersion: 1798298144163
+        sequence: 7723631858671419396
+        hostPodUID: 28576 2761716
+        backedUp: false
+        retries: 0
+        restarts: 0
+      0/db-1:
+        host: 51b226b9-1d9a-41be-ad0b-c28adb17ee4e
+        podVersion: 1798298144186
+        sequence: 7723631858671419402
+        hostPodUID: 28569 2761705
+        backedUp: false
+        retries: 0
+        restarts: 0
+      0/db-2:
+        host: 6fa335df-2d87-4872-b6c3-26b3ba7134a8
+        podVersion: 1798298144230
+        sequence: 7723631858671419406
+        hostPodUID: 28563 2761694
+        backedUp: false
+        retries: 0
+        restarts: 0
+    sets:
+      db: 5
