@@ -12,6 +12,8 @@ endif
 # release gives the figures of a fully optimised node, and takes longer to build.
 PROFILE ?= dev
 CARGO ?= cargo
+BUILT = $(or $(CARGO_TARGET_DIR),target)/$(FOLDER)
+FOLDER = $(if $(filter dev test,$(PROFILE)),debug,$(PROFILE))
 
 .PHONY: help
 help: ## say what there is
@@ -23,17 +25,17 @@ build: ## build both programs and the demo
 
 .PHONY: demo
 demo: build ## three nodes are upgraded to group 0 under a client that changes the schema
-	$(or $(CARGO_TARGET_DIR),target)/$(PROFILE:dev=debug)/examples/demo
+	$(BUILT)/examples/demo
 
 .PHONY: demo-recovery
 demo-recovery: build ## five nodes lose one in the middle of the upgrade, then a majority, and are brought back
-	$(or $(CARGO_TARGET_DIR),target)/$(PROFILE:dev=debug)/examples/demo-recovery
+	$(BUILT)/examples/demo-recovery
 
 .PHONY: bench
 bench: PROFILE = release
 bench: ## how fast schema changes and reads are, beside etcd on the same disk; ONLY='floor one many tables cycles', TABLES='300 3000', SECONDS=5, DIR=…
 	$(CARGO) build --profile $(PROFILE) --workspace --bins --example bench
-	$(or $(CARGO_TARGET_DIR),target)/$(PROFILE:dev=debug)/examples/bench $(if $(ONLY),--only $(ONLY)) \
+	$(BUILT)/examples/bench $(if $(ONLY),--only $(ONLY)) \
 	$(if $(TABLES),--tables $(TABLES)) $(if $(SECONDS),--seconds $(SECONDS)) $(if $(DIR),--dir '$(DIR)')
 
 .PHONY: test
@@ -67,12 +69,11 @@ fix: ## format, and apply what clippy can correct by itself
 	$(CARGO) clippy --workspace --all-targets --quiet --fix --allow-dirty --allow-staged
 	$(CARGO) fmt --all
 
-# Without optimisation, our own packages build several times faster. Tests of whole nodes would take a minute: `make unit` has them.
-UNOPTIMISED = $(foreach package,types api core node operator,--config profile.dev.package.group0-$(package).opt-level=0)
+# The profile dev leaves our packages unoptimised. Tests of whole nodes would take a minute: `make unit` has them.
 .PHONY: quick
 quick: format ## the inner loop: format, check, and the suites that take seconds
-	$(CARGO) check $(UNOPTIMISED) --quiet --workspace --all-targets
-	$(CARGO) test $(UNOPTIMISED) --quiet --workspace --lib --test plan --test tidy -- --skip node::tests
+	$(CARGO) check --quiet --workspace --all-targets
+	$(CARGO) test --profile dev --quiet --workspace --lib --test plan --test tidy -- --skip node::tests
 
 MANUAL = $(abspath $(or $(CARGO_TARGET_DIR),target)/manual)
 .PHONY: docs
@@ -82,7 +83,7 @@ docs: ## build the manual as a book
 
 .PHONY: generate
 generate: build ## write the generated files anew: the CRD, and tables of the manual
-	$(or $(CARGO_TARGET_DIR),target)/$(PROFILE:dev=debug)/group0-operator crd --dir crds
+	$(BUILT)/group0-operator crd --dir crds
 	UPDATE=1 $(CARGO) test --quiet --workspace --test plan the_manual
 
 .PHONY: clients
@@ -127,7 +128,7 @@ images: PROFILE = release
 images: build ## both images as archives, as the Dockerfile makes them, without Docker
 	@mkdir -p $(IMAGES)
 	@for program in group0-node group0-operator; do \
-	images/archive $(or $(CARGO_TARGET_DIR),target)/$(PROFILE:dev=debug)/$$program $$program:$(VERSION) $(IMAGES)/$$program.tar; done
+	images/archive $(BUILT)/$$program $$program:$(VERSION) $(IMAGES)/$$program.tar; done
 
 PACKAGES = $(abspath $(or $(CARGO_TARGET_DIR),target)/packages)
 .PHONY: package package-test
@@ -146,7 +147,7 @@ kind-down: ## remove it; nothing but the cache is left
 .PHONY: e2e e2e-all
 e2e: images ## a cluster of pods in kind is upgraded by the charts, under a client; STORIES=… for other stories than the plain one
 	CARGO_TARGET_DIR=$(abspath $(IMAGES)/..)/e2e-client $(CARGO) build --profile $(PROFILE) --manifest-path tests/e2e/client/Cargo.toml
-	images/archive $(IMAGES)/../e2e-client/$(PROFILE:dev=debug)/group0-e2e-client group0-e2e-client:$(VERSION) $(IMAGES)/group0-e2e-client.tar
+	images/archive $(IMAGES)/../e2e-client/$(FOLDER)/group0-e2e-client group0-e2e-client:$(VERSION) $(IMAGES)/group0-e2e-client.tar
 	IMAGES=$(IMAGES) tests/e2e/run $(STORIES)
 e2e-all: STORIES = all
 e2e-all: e2e ## the same with everything in between that tests/e2e/stories has

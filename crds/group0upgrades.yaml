@@ -50,6 +50,10 @@ spec:
       name: RUN
       priority: 1
       type: string
+    - jsonPath: .status.findings[0].code
+      name: FINDING
+      priority: 1
+      type: string
     name: v1alpha1
     schema:
       openAPIV3Schema:
@@ -557,6 +561,31 @@ spec:
                 format: date-time
                 nullable: true
                 type: string
+              findings:
+                description: |-
+                  The problems of a ScyllaDB cluster, the most important first. If blockedBy is
+                  ClusterNotReady or RecoveryRefused, it stands for the first of them.
+                items:
+                  description: A problem of a ScyllaDB cluster, or a reason against its recovery.
+                  properties:
+                    code:
+                      description: Its code, which `kubectl group0 explain` explains.
+                      maxLength: 64
+                      type: string
+                    message:
+                      description: The problem and its remedy, after the nodes that have it.
+                      maxLength: 1024
+                      type: string
+                    transient:
+                      default: false
+                      description: Whether the problem usually ends by itself.
+                      type: boolean
+                  required:
+                  - code
+                  - message
+                  type: object
+                maxItems: 16
+                type: array
               gateHeldSince:
                 description: |-
                   The time since which the cluster has been continuously healthy. The operator checks this
@@ -873,9 +902,16 @@ spec:
                         the upgrade. The value "final" means that it has completed the upgrade.
                       maxLength: 128
                       type: string
+                    topologyState:
+                      description: |-
+                        How far the topology of a ScyllaDB node has moved to Raft: not_upgraded, done, or the
+                        server's name for a state between both.
+                      maxLength: 64
+                      nullable: true
+                      type: string
                     upgradeState:
                       description: |-
-                        The upgrade state: recovery, use_pre_raft_procedures, synchronize or
+                        How far the schema has moved to Raft: recovery, use_pre_raft_procedures, synchronize or
                         use_post_raft_procedures.
                       maxLength: 64
                       nullable: true
@@ -1215,7 +1251,7 @@ spec:
                 nullable: true
                 properties:
                   class:
-                    description: The class of the stall. The manual has a page for each class.
+                    description: The class of the stall. The manual explains each class.
                     maxLength: 64
                     type: string
                   evidence:

@@ -3,11 +3,19 @@
 use clap::{CommandFactory as _, Parser as _};
 use clap_complete::CompleteEnv;
 use group0_operator::{
-    args::{Arguments, Command, CrdArguments, LocalCommand, LocalOther, RunArguments},
-    check, crd,
-    error::Error,
-    kubectl::{self, CalledAs, args::Plugin, complete::VARIABLE},
-    kubernetes, local, manual,
+    cli::{
+        args::{Arguments, Command, CrdArguments},
+        check,
+        kubectl::{
+            self, CalledAs,
+            args::Plugin,
+            complete::{VARIABLE, with_candidates},
+        },
+        local,
+        local::args::{LocalCommand, LocalOther},
+    },
+    model::{crd, error::Error, manual},
+    platform::kubernetes::{self, RunArguments},
 };
 use std::{
     fs,
@@ -20,7 +28,9 @@ use tracing_subscriber::{EnvFilter, filter::LevelFilter};
 fn main() -> ExitCode {
     match kubectl::called_as() {
         CalledAs::Plugin => {
-            CompleteEnv::with_factory(Plugin::command).var(VARIABLE).complete();
+            CompleteEnv::with_factory(|| with_candidates(Plugin::command()))
+                .var(VARIABLE)
+                .complete();
             return end(kubectl::NAME, run_plugin(&kubectl::parse()));
         }
         CalledAs::Completer => {
@@ -28,7 +38,8 @@ fn main() -> ExitCode {
             return ExitCode::SUCCESS;
         }
         CalledAs::Operator => {
-            CompleteEnv::with_factory(Arguments::command).var(VARIABLE).complete();
+            let command = || Arguments::command().mut_subcommand("kubectl", with_candidates);
+            CompleteEnv::with_factory(command).var(VARIABLE).complete();
         }
     }
     let done = |()| ExitCode::SUCCESS;

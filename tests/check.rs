@@ -1,9 +1,10 @@
 //! Tests `group0-operator check` against `group0-node` processes that imitate ScyllaDB, and against
 //! servers that are not databases.
 
-mod harness;
-
-use harness::{Cluster, Start, subnet::Subnet};
+use group0_testkit::{
+    cluster::{Cluster, Start},
+    subnet::Subnet,
+};
 use serde_json::Value;
 use std::time::{Duration, Instant};
 use tokio::{io::AsyncWriteExt as _, net::TcpListener, process::Command};
@@ -59,7 +60,7 @@ async fn a_cluster_is_followed_from_gossip_to_raft() {
     let path = next.split_once(":10000").expect("it names the port").1;
     assert_eq!(cluster.nodes()[0].post(path).await.0, 200);
 
-    let until = Instant::now() + harness::WAIT_MAX;
+    let until = Instant::now() + group0_testkit::cluster::WAIT_MAX;
     let (mut code, mut report) = check(&["--hosts", &host]).await;
     while code != READY && Instant::now() < until {
         (code, report) = check(&["--hosts", &host]).await;

@@ -2,10 +2,8 @@
 //! services. Clients change the schema meanwhile, and all certificates are replaced during the
 //! rolling restart.
 
-mod harness;
-
-use group0_operator::admin::Admin;
-use harness::{Cluster, Start, workload::Workload};
+use group0_operator::dialect::group0::client::admin::Admin;
+use group0_testkit::cluster::{Cluster, Start, workload::Workload};
 use std::net::SocketAddr;
 
 const NODES: usize = 3;
@@ -45,10 +43,14 @@ async fn an_operator_needs_a_certificate() {
     cluster.node(0).start(&Start::default());
     cluster.settled().await;
     let address = SocketAddr::from((cluster.nodes()[0].address(), 7001));
-    let admin =
-        Admin::connect(address, harness::WAIT_MAX, Some(cluster.encryption().client())).await;
+    let admin = Admin::connect(
+        address,
+        group0_testkit::cluster::WAIT_MAX,
+        Some(cluster.encryption().client()),
+    )
+    .await;
     admin.expect("it is trusted").claim_epoch(1).await.expect("and may order");
-    if let Ok(admin) = Admin::connect(address, harness::WAIT_MAX, None).await {
+    if let Ok(admin) = Admin::connect(address, group0_testkit::cluster::WAIT_MAX, None).await {
         admin.status().await.expect_err("nothing without a certificate");
     }
 }

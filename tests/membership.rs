@@ -1,10 +1,8 @@
 //! Tests membership changes in a cluster of real nodes: decommissioning, removing, replacing and
 //! adding nodes. Clients change the schema meanwhile, and no acknowledged change may be lost.
 
-mod harness;
-
 use group0_node::cql::client::{ClientError, CqlClient};
-use harness::{
+use group0_testkit::cluster::{
     Cluster, Start,
     members::{CHANGES_MIN, host, is_down, ring_is, upgraded},
     workload::Workload,
@@ -187,7 +185,7 @@ async fn a_node_that_has_left_does_not_start_again() {
     assert!(
         !status.ready && status.not_ready_reason.contains("has permanently left the cluster"),
         "{}",
-        harness::brief(&status)
+        group0_testkit::cluster::brief(&status)
     );
     cluster.node(2).stop().await;
     cluster.node(2).start(&Start { flag_and_hold: true, ..Start::default() });

@@ -1,10 +1,8 @@
 //! Tests `group0-operator recovery-plan` with `group0-node` processes that imitate ScyllaDB. The
 //! test carries out the printed plan, and runs the command again before each step.
 
-mod harness;
-
 use group0_node::cql::client::{Answer, CqlClient};
-use harness::{Cluster, Start};
+use group0_testkit::cluster::{Cluster, Start};
 use serde_json::Value;
 use std::time::{Duration, Instant};
 use tokio::process::Command;
@@ -85,7 +83,7 @@ async fn a_cluster_that_lost_its_majority_is_recovered_by_the_printed_plan() {
     assert!(codes(&report).contains(&"NotDeclaredLost"), "{report}");
     let lost = format!("{},{}", hosts[1].host_id, hosts[2].host_id);
 
-    let until = Instant::now() + harness::WAIT_MAX;
+    let until = Instant::now() + group0_testkit::cluster::WAIT_MAX;
     let mut steps = Vec::new();
     loop {
         assert!(Instant::now() < until, "the recovery does not end: {steps:?}");
@@ -117,7 +115,9 @@ async fn a_cluster_that_lost_its_majority_is_recovered_by_the_printed_plan() {
     steps.dedup();
     assert_eq!(steps, [2, 3, 4, 5, 7, 8], "each step was shown as done after it was carried out");
     let status = cluster.nodes()[SURVIVOR]
-        .until("to be in a new group 0", |status| status.upgrade_state == harness::FINAL)
+        .until("to be in a new group 0", |status| {
+            status.upgrade_state == group0_testkit::cluster::FINAL
+        })
         .await;
     assert_ne!(status.group.expect("it has one").id, group);
 }

@@ -1,15 +1,13 @@
 //! Tests that an operator can restart a real node in place, without a new pod. The process id,
 //! arguments, environment and ports must stay the same. The gossip generation must grow.
 
-mod harness;
-
 use group0_api::v1::Status;
 use group0_node::cql::client::CqlClient;
 use group0_operator::{
-    act::{Failure, Order},
-    admin::Admin,
+    dialect::group0::client::admin::Admin,
+    model::act::{Failure, Order},
 };
-use harness::{Cluster, Node, Start};
+use group0_testkit::cluster::{Cluster, Node, Start};
 use std::{fs, net::SocketAddr};
 
 /// The maximum number of attempts. On a busy machine an answer may get lost, but not this often in
@@ -45,7 +43,12 @@ impl Same {
 }
 
 async fn connect(node: &Node) -> Result<Admin, String> {
-    Admin::connect(SocketAddr::from((node.address(), 7001)), harness::WAIT_MAX, None).await
+    Admin::connect(
+        SocketAddr::from((node.address(), 7001)),
+        group0_testkit::cluster::WAIT_MAX,
+        None,
+    )
+    .await
 }
 
 async fn claim(node: &Node, epoch: u64) -> Result<(), Failure> {

@@ -4,11 +4,9 @@
 
 #![expect(clippy::unwrap_used, reason = "in tests a panic reports a failure")]
 
-#[path = "harness/binary.rs"]
-mod binary;
-
 use group0_core::random::Random;
-use group0_operator::crd::{Group0Upgrade, Group0UpgradeStatus, Phase};
+use group0_operator::model::crd::{Group0Upgrade, Group0UpgradeStatus, Phase};
+use group0_testkit::binary;
 use std::{
     fs,
     path::PathBuf,

@@ -1,7 +1,10 @@
 //! Three nodes, which `group0-operator local` starts, upgrades and leaves running.
 
 use crate::{Why, setup::program};
-use group0_operator::{act::Order, admin::Admin, crd::Group0Upgrade};
+use group0_operator::{
+    dialect::group0::client::admin::Admin,
+    model::{act::Order, crd::Group0Upgrade},
+};
 use rustix::process::{Pid, Signal, kill_process};
 use std::{
     fs::{self, File},
@@ -53,7 +56,10 @@ pub struct Memory {
 impl Nodes {
     /// Prepares a cluster in this folder, which must not exist yet. Starts nothing.
     pub fn new(folder: &Path) -> Result<Self, Why> {
-        let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/upgrade.yaml");
+        let example = Path::new(env!("CARGO_MANIFEST_DIR"))
+            .parent()
+            .unwrap_or(Path::new("."))
+            .join("examples/upgrade.yaml");
         fs::create_dir(folder)
             .and_then(|()| fs::copy(example, folder.join(FILE)))
             .map_err(|error| format!("{}: {error}", folder.display()))?;

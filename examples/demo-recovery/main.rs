@@ -8,24 +8,16 @@
 //! passes. All processes are stopped at the end. The folder with data and logs remains only after a
 //! failure.
 
-#[path = "../demo/cluster.rs"]
-mod cluster;
 mod loss;
-#[path = "../demo/stage.rs"]
-mod stage;
 mod story;
 mod verdict;
-#[path = "../demo/workload.rs"]
-mod workload;
 
 use cluster::Cluster;
+use group0_examples::{Why, cluster, stage, workload};
 use stage::Demo;
 use std::{process::ExitCode, time::Duration};
 use verdict::Verdict;
 use workload::Workload;
-
-/// Why the demo failed.
-type Why = String;
 
 /// The number of nodes.
 const NODES: u8 = 5;

@@ -5,7 +5,7 @@ use crate::{
     cluster::{Cluster, program},
     loss::{self, Lost},
 };
-use group0_operator::crd::{Group0UpgradeStatus, Phase};
+use group0_operator::model::crd::{Group0UpgradeStatus, Phase};
 use std::time::Duration;
 use tokio::{process::Command, time::sleep};
 

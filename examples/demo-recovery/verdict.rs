@@ -5,7 +5,7 @@ use crate::{
     cluster::Cluster,
     workload::{Changes, tables},
 };
-use group0_operator::crd::Run;
+use group0_operator::model::crd::Run;
 use std::{collections::BTreeSet, fmt, net::SocketAddr};
 
 /// The expected number of recoveries.

@@ -5,19 +5,14 @@
 //! result. The exit code is 0 only if every check passes. All processes are stopped at the end. The
 //! folder with data and logs remains only after a failure.
 
-mod cluster;
-mod stage;
 mod verdict;
-mod workload;
 
 use cluster::Cluster;
+use group0_examples::{Why, cluster, stage, workload};
 use stage::Demo;
 use std::{process::ExitCode, time::Duration};
 use verdict::Verdict;
 use workload::Workload;
-
-/// Why the demo failed.
-type Why = String;
 
 /// The number of nodes.
 const NODES: u8 = 3;

@@ -21,6 +21,7 @@
 
 pub mod admin;
 pub mod clients;
+mod compat;
 pub mod config;
 pub mod cost;
 pub mod cql;

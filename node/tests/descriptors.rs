@@ -4,11 +4,11 @@
 //!
 //! The tests are skipped with a message if the machine has no `prlimit`.
 
-mod http;
 mod skipped;
 
 use group0_core::cql::frame::{Header, Request, Response, read_response};
 use group0_node::cql::client::CqlClient;
+use group0_testkit::http;
 use std::{
     fs::{self, File},
     net::{Ipv4Addr, SocketAddr},

@@ -8,10 +8,10 @@
 
 #![expect(clippy::panic, reason = "a test fails by a panic that says what it saw")]
 
-mod http;
 mod skipped;
 
 use group0_node::cql::client::{Answer, CqlClient};
+use group0_testkit::http;
 use std::{
     fs::{self, File},
     io::Write as _,

@@ -1,10 +1,10 @@
 //! Tests the program `group0-node`: its exit codes, its last log lines, restarts, log levels, and
 //! its answers to `nodetool`.
 
-mod http;
 mod nodetool;
 
 use group0_api::v1::{GetStatusRequest, RestartRequest, Status, admin_client::AdminClient};
+use group0_testkit::http;
 use std::{
     fs,
     net::{SocketAddr, TcpListener},

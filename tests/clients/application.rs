@@ -17,12 +17,10 @@
 //! When it receives a line on standard input, the application refreshes the driver's schema
 //! metadata, prints `sees` for each table, and exits.
 
-use crate::{
-    drivers::Program,
-    harness::{
-        WAIT_MAX,
-        workload::{Acknowledged, Known},
-    },
+use crate::drivers::Program;
+use group0_testkit::cluster::{
+    WAIT_MAX,
+    workload::{Acknowledged, Known},
 };
 use std::{collections::BTreeSet, process::Stdio};
 use tokio::{

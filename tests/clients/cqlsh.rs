@@ -1,7 +1,8 @@
 //! Runs the cqlsh of Apache and that of ScyllaDB, with one process for each statement, as a script
 //! would.
 
-use crate::{environment::Environments, harness::WAIT_MAX};
+use crate::environment::Environments;
+use group0_testkit::cluster::WAIT_MAX;
 use std::{path::PathBuf, process::Output};
 use tokio::{process::Command, time::timeout};
 

@@ -4,9 +4,9 @@
 use crate::{
     environment,
     go::Go,
-    harness::binary,
     install::{self, run},
 };
+use group0_testkit::binary;
 use std::{fs, path::Path, process::Command, thread};
 
 /// An application: its name and the command that starts it, without the addresses of the nodes.

@@ -10,8 +10,6 @@ mod cqlsh;
 mod drivers;
 mod environment;
 mod go;
-#[path = "../harness/mod.rs"]
-mod harness;
 mod install;
 mod python;
 
@@ -19,7 +17,11 @@ use application::Application;
 use cqlsh::Cqlsh;
 use futures::future::join_all;
 use go::Go;
-use harness::{Cluster, Start, binary::group0_node, subnet::Subnet, workload};
+use group0_testkit::{
+    binary::group0_node,
+    cluster::{Cluster, Start, workload},
+    subnet::Subnet,
+};
 use python::Driver;
 use std::{io::Write as _, process::Stdio, time::Duration};
 use tokio::{process::Command, time::timeout};

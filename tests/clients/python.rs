@@ -1,6 +1,6 @@
 //! Runs the Python driver: `driver.py` is a child process that receives commands line by line.
 
-use crate::harness::WAIT_MAX;
+use group0_testkit::cluster::WAIT_MAX;
 use std::{path::PathBuf, process::Stdio};
 use tokio::{
     io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader, Lines},

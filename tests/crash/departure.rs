@@ -2,16 +2,14 @@
 //! removed from the cluster. If the crash interrupts a removal, the test sends the request again.
 //! An interrupted decommission must complete without a second request.
 
-use crate::{
-    CrashTime,
-    harness::{
-        Cluster, Start,
-        members::{CHANGES_MIN, host, is_down, ring_is, upgraded},
-        workload::Workload,
-    },
-};
+use crate::CrashTime;
 use group0_api::v1::Status;
 use group0_core::io::Point;
+use group0_testkit::cluster::{
+    Cluster, Start,
+    members::{CHANGES_MIN, host, is_down, ring_is, upgraded},
+    workload::Workload,
+};
 
 pub const TESTED: &[Point] = &[Point::HostRemoved, Point::Left];
 

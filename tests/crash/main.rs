@@ -3,8 +3,6 @@
 //! [`recovery`]. Clients change the schema continuously, and no acknowledged change may be lost.
 
 mod departure;
-#[path = "../harness/mod.rs"]
-mod harness;
 mod recovery;
 mod upgrade;
 

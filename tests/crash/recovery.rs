@@ -2,17 +2,15 @@
 //! recovery mode, leaving it, deleting the node's Raft group, and storing a recovery plan. After
 //! the restart, the change must be in effect if and only if it was durable before the crash.
 
-use crate::{
-    CrashTime,
-    harness::{
-        Cluster, FINAL, Start,
-        members::{host, is_down, upgraded},
-        workload::Workload,
-    },
-};
+use crate::CrashTime;
 use group0_api::v1::{PrepareFenceRequest, RecoveryOrder, RecoveryPlan, admin_client::AdminClient};
 use group0_core::io::Point;
 use group0_node::cql::client::CqlClient;
+use group0_testkit::cluster::{
+    Cluster, FINAL, Start,
+    members::{host, is_down, upgraded},
+    workload::Workload,
+};
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 

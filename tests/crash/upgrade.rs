@@ -3,11 +3,9 @@
 //!
 //! Each test runs `GROUP0_CRASH_ROUNDS` rounds, by default 1. `make crash` uses 5.
 
-use crate::{
-    CrashTime,
-    harness::{Cluster, Start, members::CHANGES_MIN, workload::Workload},
-};
+use crate::CrashTime;
 use group0_core::io::Point;
+use group0_testkit::cluster::{Cluster, Start, members::CHANGES_MIN, workload::Workload};
 use std::{env, time::Instant};
 
 const NODES: usize = 3;

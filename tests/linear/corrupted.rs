@@ -1,6 +1,6 @@
 //! Corrupts correct histories in several ways. The checker must find each error.
 
-use crate::history::{Anomaly, Operation, OperationKind, Reply, Row, check};
+use group0_testkit::history::{Anomaly, Operation, OperationKind, Reply, Row, check};
 use std::collections::{BTreeMap, BTreeSet};
 
 type History = (Vec<Row>, Vec<Operation>);

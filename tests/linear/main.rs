@@ -15,9 +15,6 @@
 )]
 
 mod corrupted;
-#[path = "../harness/mod.rs"]
-mod harness;
-mod history;
 mod processes;
 mod random_histories;
 mod search;

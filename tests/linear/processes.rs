@@ -5,15 +5,15 @@
 //! interval between kills is random. It is measured by the number of answers that clients receive,
 //! not by the clock.
 
-use crate::{
-    corrupted,
-    harness::{Cluster, Node, Start},
-    history::{self, Operation, OperationKind, Reply, Row, Statement},
-};
+use crate::corrupted;
 use group0_core::{
     cql::frame::ErrorBody, group0::HistoryRow, ids::TimeUuid, random::Random, value::Value,
 };
 use group0_node::cql::client::{Answer, ClientError, CqlClient};
+use group0_testkit::{
+    cluster::{Cluster, Node, Start},
+    history::{self, Operation, OperationKind, Reply, Row, Statement},
+};
 use std::{env, net::SocketAddr, ops::Range, time::Duration};
 use tokio::{
     sync::watch,
@@ -181,9 +181,10 @@ impl Clients {
     async fn answered(&self, more: u64) {
         let mut answers = self.answers.clone();
         let goal = *answers.borrow() + more;
-        let reached = timeout(crate::harness::WAIT_MAX, answers.wait_for(|count| *count >= goal))
-            .await
-            .is_ok();
+        let reached =
+            timeout(group0_testkit::cluster::WAIT_MAX, answers.wait_for(|count| *count >= goal))
+                .await
+                .is_ok();
         assert!(reached, "{more} more answers did not arrive");
     }
 

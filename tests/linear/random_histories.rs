@@ -1,13 +1,13 @@
 //! Compares the linearizability checker with an exhaustive search on short random histories. Both
 //! must give the same verdict on each history. Most of the histories are almost correct.
 
-use crate::{
-    history::{Anomaly, Names, Operation, OperationKind, Reply, Row, Statement, check},
-    search::is_linearizable,
-};
+use crate::search::is_linearizable;
 use group0_core::{
     ids::{Micros, TimeUuid},
     random::Random,
+};
+use group0_testkit::history::{
+    Anomaly, Names, Operation, OperationKind, Reply, Row, Statement, check,
 };
 use std::{
     collections::{BTreeMap, BTreeSet},

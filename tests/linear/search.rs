@@ -2,7 +2,7 @@
 //! tries every order of the operations that agrees with real time. The history is linearizable if,
 //! in at least one of these orders, each operation has the result that its client received.
 
-use crate::history::{Names, Operation, OperationKind, Reply, Row};
+use group0_testkit::history::{Names, Operation, OperationKind, Reply, Row};
 
 /// Whether such an order exists. Ignores state ids.
 pub fn is_linearizable(order: &[Row], operations: &[Operation]) -> bool {

@@ -23,8 +23,6 @@ mod first_boot;
 mod gossip_join;
 mod person;
 mod properties;
-#[path = "../harness/reach.rs"]
-mod reach;
 mod search;
 mod statement;
 mod traces;

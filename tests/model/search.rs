@@ -2,10 +2,10 @@
 
 use crate::{
     person, properties,
-    reach::Reach,
     transitions::{self, Transition},
     world::{Setup, World},
 };
+use group0_testkit::reach::Reach;
 use stateright::{Model, Property};
 
 /// The search over one setup.

@@ -5,7 +5,7 @@ use crate::{
     control_plane,
     scene::{LIMIT, Scene, UPGRADE, is_true},
 };
-use group0_operator::crd;
+use group0_operator::model::crd;
 use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use kube::{
     Api, Client, Config,

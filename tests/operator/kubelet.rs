@@ -7,7 +7,7 @@
 //! with local volumes. If this Kubernetes node is lost, the pod cannot run elsewhere. Volumes of
 //! the class [`NETWORK`] can be used on every Kubernetes node, like a disk in a cloud.
 
-use crate::{binary, subnet::Subnet};
+use group0_testkit::{binary, subnet::Subnet};
 use k8s_openapi::{
     api::{
         coordination::v1::{Lease, LeaseSpec},

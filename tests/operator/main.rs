@@ -7,8 +7,6 @@
 #![expect(clippy::unwrap_used, clippy::panic, reason = "a panic reports the failure of a test")]
 
 mod authors;
-#[path = "../harness/binary.rs"]
-mod binary;
 mod control_plane;
 mod dashboard;
 mod hidden;
@@ -26,11 +24,7 @@ mod refused;
 mod replay;
 mod rights;
 mod scene;
-#[path = "../harness/script.rs"]
-mod script;
 mod scylla;
 mod scylla_operator;
 mod scylla_recovery;
-#[path = "../harness/subnet.rs"]
-mod subnet;
 mod upgrade;

@@ -2,14 +2,12 @@
 //! call the functions with which the operator writes objects. The simulated Kubernetes in
 //! `tests/sim` runs the same scripts and must have the same outcomes.
 
-use crate::{
-    scene::{SET, Scene, UPGRADE},
-    script::{Cluster, Deed, State, play, scripts},
-};
+use crate::scene::{SET, Scene, UPGRADE};
 use group0_operator::{
-    crd::{Group0Upgrade, Group0UpgradeStatus},
-    kubernetes::requests,
+    model::crd::{Group0Upgrade, Group0UpgradeStatus},
+    platform::kubernetes::requests,
 };
+use group0_testkit::script::{Cluster, Deed, State, play, scripts};
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
     core::v1::Pod,

@@ -9,7 +9,7 @@ use crate::{
     scene::{LIMIT, Scene, is_true},
 };
 use futures::{StreamExt as _, stream};
-use group0_operator::crd::Phase;
+use group0_operator::model::crd::Phase;
 use k8s_openapi::api::{
     authentication::v1::{TokenRequest, TokenRequestSpec},
     core::v1::ServiceAccount,

@@ -2,13 +2,13 @@
 //! `Group0Upgrade`.
 
 use crate::{
-    binary, control_plane,
+    control_plane,
     kubelet::{Kubelet, Machines, NETWORK, machine_name},
     operator::{self, Operator, Start},
     scylla_operator,
-    subnet::Subnet,
 };
-use group0_operator::crd::{self, Group0Upgrade, Group0UpgradeStatus, Phase};
+use group0_operator::model::crd::{self, Group0Upgrade, Group0UpgradeStatus, Phase};
+use group0_testkit::{binary, subnet::Subnet};
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
     coordination::v1::Lease,

@@ -6,7 +6,7 @@ use crate::{
     scene::{Scene, is_true},
 };
 use group0_node::cql::client::{Answer, CqlClient};
-use group0_operator::crd::{Group0UpgradeStatus, NodeStatus};
+use group0_operator::model::crd::{Group0UpgradeStatus, NodeStatus};
 use serde_json::{Value, json};
 use std::net::{Ipv4Addr, SocketAddr};
 

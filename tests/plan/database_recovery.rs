@@ -3,11 +3,17 @@
 
 use crate::request::seen;
 use group0_operator::{
-    crd::{ClusterRef, ConfirmedDead, Dialect, Group0UpgradeSpec, Phase},
-    observe::{GroupId, Observation},
-    plan::{Action, Blocker, DatabaseRecovery, DatabaseTask, Journal, Plan, audit::audit, plan},
-    quorum_loss::{survivors::Details, writes::Write},
+    dialect::scylla::{Observation, recovery::survivors::Details},
+    engine::{audit::audit, plan::plan},
+    model::{
+        blocker::Blocker,
+        crd::{ClusterRef, ConfirmedDead, Dialect, Group0UpgradeSpec, Phase},
+        journal::{Action, DatabaseRecovery, DatabaseTask, Journal, Write},
+        observe::GroupId,
+        plan::Plan,
+    },
 };
+use group0_testkit::screen;
 use k8s_openapi::jiff::Timestamp;
 
 /// The hosts that were lost in the recorded recoveries.
@@ -39,7 +45,7 @@ fn lost(state: &str) -> Observation {
 /// Returns the group 0 of the first node that answers.
 fn group(observed: &Observation) -> GroupId {
     let mut nodes = observed.nodes.values().filter_map(|view| view.node.known());
-    let facts = nodes.find_map(|node| node.database.as_ref()).map(|database| &database.facts);
+    let facts = nodes.next().map(|node| &node.facts);
     GroupId(facts.and_then(|facts| facts.group).expect("it has a group 0"))
 }
 
@@ -47,19 +53,18 @@ fn hash(plan: &Plan) -> String {
     plan.report.database_recovery.as_ref().expect("there is a recovery plan").hash.clone()
 }
 
-/// Returns the plan for this state after a person has approved the recovery.
-fn approved(state: &str) -> Plan {
+/// Returns the spec and the journal after a person has approved the recovery.
+fn begun() -> (Group0UpgradeSpec, Journal) {
     let mut spec = spec();
     let begun = plan(&spec, &lost("r0-majority-lost"), &journal(), now());
     spec.recovery.approved_plan_hash = Some(hash(&begun));
-    let observed = lost(state);
     let group = group(&lost("r0-majority-lost"));
     let recovery = DatabaseRecovery {
         plan_hash: hash(&begun),
         group,
         lost: LOST
             .iter()
-            .map(|host| group0_operator::observe::HostId(host.parse().unwrap()))
+            .map(|host| group0_operator::model::observe::HostId(host.parse().unwrap()))
             .collect(),
         began_at: now(),
         is_irreversible: false,
@@ -67,7 +72,12 @@ fn approved(state: &str) -> Plan {
         last: None,
         ended_at: None,
     };
-    let journal = Journal { database_recovery: Some(recovery), ..journal() };
+    (spec, Journal { database_recovery: Some(recovery), ..journal() })
+}
+
+/// Returns the plan for this state after that approval.
+fn approved(state: &str) -> Plan {
+    let ((spec, journal), observed) = (begun(), lost(state));
     let plan = plan(&spec, &observed, &journal, now());
     assert_eq!(audit(&spec, &observed, &journal, &plan, now()), [""; 0], "{state}");
     plan
@@ -125,4 +135,22 @@ fn the_audit_refuses_a_recovery_beside_a_majority() {
     refuses(&planned, &healthy, "a majority of its voters answers");
     planned.journal.database_recovery = None;
     refuses(&planned, &lost("r0-majority-lost"), "without a recovery in the journal");
+}
+
+#[test]
+fn a_user_sees_each_step_of_the_recovery() {
+    let (mut by_hand, mut undeclared, (approved, begun)) = (spec(), spec(), begun());
+    by_hand.recovery.carry_out = false;
+    undeclared.recovery.confirm_dead.pop();
+    let before =
+        [("by hand", by_hand), ("one host is not declared", undeclared), ("not approved", spec())];
+    let before = before.map(|(name, spec)| {
+        (name, screen::after(180, &spec, &lost("r0-majority-lost"), &journal()))
+    });
+    let states =
+        ["r0-majority-lost", "r1-recovery-set", "r2-recovery-mode", "r4-cleared", "r5-recovered"];
+    let during = states.map(|state| (state, screen::after(0, &approved, &lost(state), &begun)));
+    let all =
+        before.iter().chain(&during).flat_map(|(name, text)| ["=== ", name, "\n", text, "\n"]);
+    expect_test::expect_file!["scylla_recovery.txt"].assert_eq(&all.collect::<String>());
 }

@@ -7,16 +7,18 @@ mod losses;
 
 use crate::world::{host, known, new_node, new_pod, new_set, peer};
 use group0_operator::{
-    crd::{
-        Backup, ClusterRef, ConfirmedDead, Deadlines, Group0UpgradeSpec, GuardOverride, Mode,
-        Pacing, Window,
+    dialect::group0::{Group, NodeView, Observation, ObservedNode},
+    model::{
+        crd::{
+            Backup, ClusterRef, ConfirmedDead, Deadlines, Group0UpgradeSpec, GuardOverride, Mode,
+            Pacing, Window,
+        },
+        journal::{Action, Halt, Intent, Journal, KnownNode, Progress},
+        observe::{
+            Evidence, GroupId, HostId, KubernetesNode, Micros, Object, Owner, Part, Pod, PodName,
+            PodState, Procedure, Reach, Set, UpgradeState, UpgradeStep, Wait, WaitKind,
+        },
     },
-    observe::{
-        DatabaseCluster, Evidence, Group, GroupId, HostId, KubernetesNode, Micros, NodeView,
-        Object, Observation, ObservedNode, Owner, Part, Pod, PodName, PodState, Procedure, Set,
-        UpgradeState, UpgradeStep, Wait, WaitKind,
-    },
-    plan::{Action, Halt, Intent, Journal, KnownNode, Progress},
 };
 use k8s_openapi::{
     apimachinery::pkg::apis::meta::v1::Time,
@@ -255,7 +257,7 @@ impl Choices {
         let nodes = nodes.collect();
         let budgets = self.or(vec!["db".into()], &[Vec::new(), vec!["db".into(), "other".into()]]);
         Observation {
-            databases: DatabaseCluster::default(),
+            reach: Reach::default(),
             object: Object {
                 uid: "own-uid".into(),
                 generation: 1 + i64::from(self.below(2)),

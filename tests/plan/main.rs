@@ -10,14 +10,15 @@
 mod database_recovery;
 mod fields;
 mod generator;
-#[path = "../harness/observed.rs"]
-mod observed;
 mod property;
 mod reference;
 mod request;
 mod world;
 
-use group0_operator::plan::{StallClass, Step, runbook};
+use group0_operator::model::{
+    journal::{StallClass, Step},
+    plan::runbook,
+};
 use std::{env, fmt::Write as _, fs, path::Path};
 use world::World;
 
@@ -60,7 +61,15 @@ fn run(path: &Path) -> (String, String) {
 /// operator's messages link to these pages.
 #[test]
 fn each_stall_and_each_step_has_its_page() {
-    let classes = StallClass::ALL.iter().map(ToString::to_string);
+    let classes =
+        StallClass::ALL.iter().filter(|it| it.scylla_page().is_none()).map(ToString::to_string);
+    for (class, page) in StallClass::ALL.iter().filter_map(|it| Some((it, it.scylla_page()?))) {
+        let page = format!("{}/docs/{page}.md", env!("CARGO_MANIFEST_DIR"));
+        assert!(
+            fs::read_to_string(&page).unwrap().contains(&format!("`{class}`")),
+            "{page}: {class}"
+        );
+    }
     for name in classes.chain(Step::ALL.iter().copied().chain([Step::Withdraw]).map(Step::name)) {
         let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs").join(runbook(&name) + ".md");
         let text =

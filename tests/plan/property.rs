@@ -2,13 +2,21 @@
 //! observations are random and come from [`crate::generator`].
 
 use crate::generator::{Case, case};
+use group0_operator::engine::audit::audit;
 use group0_operator::{
-    act::Failure,
-    crd::{Group0Upgrade, Group0UpgradeStatus, Phase},
-    observe::{KubernetesNode, NodeView},
-    plan::{Action, Intent, Journal, Plan, audit, plan},
-    reconcile::decision::{self, Start},
-    status,
+    dialect::group0::NodeView,
+    engine::{
+        decision::{self, Start},
+        plan::plan,
+        status,
+    },
+    model::{
+        act::Failure,
+        crd::{Group0Upgrade, Group0UpgradeStatus, Phase},
+        journal::{Action, Intent, Journal},
+        observe::KubernetesNode,
+        plan::Plan,
+    },
 };
 use k8s_openapi::{
     apiextensions_apiserver::pkg::apis::apiextensions::v1::{
@@ -54,7 +62,7 @@ proptest! {
     #[test]
     fn every_plan_passes_the_audit_and_explains_its_waits(case in cases()) {
         let plan = planned(&case);
-        let violations = audit::audit(&case.spec, &case.seen, &case.journal, &plan, case.now);
+        let violations = audit(&case.spec, &case.seen, &case.journal, &plan, case.now);
         prop_assert!(violations.is_empty(), "{violations:?} {plan:?}");
         let is_over = matches!(plan.report.phase, Phase::Complete | Phase::Cancelled);
         let goes_on = !plan.actions.is_empty() || plan.new_run || plan.new_epoch;
@@ -260,11 +268,11 @@ fn the_status_of_a_hundred_nodes_is_small_enough() {
     let set = "s".repeat(59);
     for ordinal in 0..100 {
         let mut view = view.clone();
-        let name = group0_operator::observe::PodName::new(0, &set, ordinal);
+        let name = group0_operator::model::observe::PodName::new(0, &set, ordinal);
         let (pod, node) = (crate::world::value(&mut view.pod), crate::world::value(&mut view.node));
         (pod.uid, pod.flag) = ("u".repeat(36), true);
         node.ready = Err("r".repeat(3000));
-        let host = |number| group0_operator::observe::HostId(uuid::Uuid::from_u128(number));
+        let host = |number| group0_operator::model::observe::HostId(uuid::Uuid::from_u128(number));
         let mut down = crate::world::peer(1);
         down.up = false;
         node.host = host(u128::from(ordinal));
@@ -276,7 +284,7 @@ fn the_status_of_a_hundred_nodes_is_small_enough() {
     }
     let mut plan = planned(&case);
     plan.journal.overridden = vec!["o".repeat(300); 32];
-    let claim = |node: &group0_operator::observe::PodName| Action::Recreate {
+    let claim = |node: &group0_operator::model::observe::PodName| Action::Recreate {
         node: node.clone(),
         uid: "u".repeat(36),
         version: 1 << 40,

@@ -2,9 +2,9 @@
 //! `UPDATE=1 cargo test --workspace --test plan` regenerates them.
 
 use crate::fields;
-use group0_operator::plan::{
-    Blocker, Ends,
-    guard::{Guard, GuardTiming},
+use group0_operator::{
+    dialect::group0::guard::{Guard, GuardTiming},
+    model::blocker::{Blocker, Ends},
 };
 use std::{env, fmt::Write as _, fs, path::Path};
 

@@ -4,24 +4,31 @@
 
 use crate::world::parts::{known, new_pod, new_set};
 use group0_operator::{
-    act::Failure,
-    crd::{ClusterRef, Dialect, Group0Upgrade, Group0UpgradeSpec, Phase},
-    observe::{
-        Database, DatabaseCluster, Heartbeat, HeartbeatPair, Heartbeats, HostId, KubernetesNode,
-        NodeView, Object, Observation, Owner, Part, Pod, PodName, Set,
+    dialect::scylla::{
+        Heartbeat, HeartbeatPair, Heartbeats, NodeView, Observation, ScyllaNode,
+        readiness::{
+            facts::{Answers, Facts, QUESTIONS, Row},
+            verdict::Api,
+        },
     },
-    plan::{Action, Journal, Plan, RecoveryStep, audit::audit, plan},
-    readiness::{
-        facts::{Answers, Facts, QUESTIONS, Row},
-        verdict::Api,
+    engine::{
+        audit::audit,
+        decision::{Start, decide, start},
+        plan::plan,
     },
-    reconcile::decision::{Start, decide, start},
+    model::{
+        act::Failure,
+        crd::{ClusterRef, Dialect, Group0Upgrade, Group0UpgradeSpec, Phase},
+        journal::{Action, Journal, RecoveryStep},
+        observe::{HostId, KubernetesNode, Object, Owner, Part, Pod, PodName, Reach, Set},
+        plan::Plan,
+    },
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
 
 const RUN: &str = "run-1";
-const RECORDED: &str = include_str!("../../src/readiness/recorded/answers.json");
+const RECORDED: &str = include_str!("../../src/dialect/scylla/readiness/recorded/answers.json");
 
 fn now() -> Timestamp {
     "2026-12-01T12:00:00Z".parse().unwrap()
@@ -54,7 +61,7 @@ fn pod() -> Pod {
 
 /// Returns the observation of a ScyllaDB cluster from the recording named `state`. If a host was
 /// down during the recording, its pod exists, but its node does not answer.
-pub fn seen(state: &str, change: impl Fn(&mut Database)) -> Observation {
+pub fn seen(state: &str, change: impl Fn(&mut ScyllaNode)) -> Observation {
     let all: BTreeMap<String, BTreeMap<String, BTreeMap<String, Vec<Row>>>> =
         serde_json::from_str(RECORDED).unwrap();
     let mut nodes = BTreeMap::new();
@@ -62,13 +69,18 @@ pub fn seen(state: &str, change: impl Fn(&mut Database)) -> Observation {
         let node = all[state].get(&(ordinal + 1).to_string()).map_or_else(
             || Part::Unknown("port 9042: connection refused".into()),
             |tables| {
-                let table = |question: &group0_operator::readiness::facts::Question| {
-                    Some((question.table, tables.get(&format!("{:?}", question.table))?.clone()))
-                };
+                let table =
+                    |question: &group0_operator::dialect::scylla::readiness::facts::Query| {
+                        Some((
+                            question.table,
+                            tables.get(&format!("{:?}", question.table))?.clone(),
+                        ))
+                    };
                 let facts =
                     Facts::read(&QUESTIONS.iter().filter_map(table).collect::<Answers>()).unwrap();
                 let api = Api { mode: Some("NORMAL".into()), ..Api::default() };
-                let mut database = Database {
+                let mut database = ScyllaNode {
+                    sequence: 1,
                     heartbeats: Some(heartbeats(&facts)),
                     facts,
                     api,
@@ -77,14 +89,14 @@ pub fn seen(state: &str, change: impl Fn(&mut Database)) -> Observation {
                     details: None,
                 };
                 change(&mut database);
-                known(database.into_node(1))
+                known(database)
             },
         );
         nodes.insert(PodName::new(0, "db", ordinal), NodeView { pod: known(pod()), node });
     }
     let object = Object { uid: "own-uid".into(), generation: 1, ..Object::default() };
     Observation {
-        databases: DatabaseCluster::default(),
+        reach: Reach::default(),
         object,
         sets: vec![known(new_set("db", 3))],
         budgets: known(vec![]),
@@ -93,7 +105,7 @@ pub fn seen(state: &str, change: impl Fn(&mut Database)) -> Observation {
 }
 
 fn codes(plan: &Plan) -> Vec<&str> {
-    plan.report.blockers.iter().map(group0_operator::plan::Blocker::code).collect()
+    plan.report.blockers.iter().map(group0_operator::model::blocker::Blocker::code).collect()
 }
 
 /// The codes of the plan's blockers, and its actions.
@@ -148,7 +160,7 @@ fn a_person_always_approves() {
 
 #[test]
 fn nothing_is_asked_while_something_else_goes_on() {
-    let with = |change: fn(&mut Database)| {
+    let with = |change: fn(&mut ScyllaNode)| {
         plan(&spec(true), &seen("a-legacy-healthy", change), &journal(), now())
     };
     let repairing = with(|it| it.under_way = vec!["a repair runs".into()]);
@@ -242,7 +254,7 @@ fn a_node_that_dies_in_the_middle_is_left_to_a_person() {
         Pod { kubernetes_node: KubernetesNode::VolumeOutOfService, volume_gone: true, ..pod() };
     lost.nodes.last_entry().unwrap().get_mut().pod = known(gone);
     let mut spec = spec(true);
-    spec.recovery.mode = group0_operator::crd::RecoveryMode::Automatic;
+    spec.recovery.mode = group0_operator::model::crd::RecoveryMode::Automatic;
     let mut journal = journal();
     for minutes in 0..60 {
         let decided = plan(&spec, &lost, &journal, now() + SignedDuration::from_mins(minutes));

@@ -23,13 +23,9 @@ mod disabled_rules;
 mod group;
 mod losses;
 mod observation;
-#[path = "../harness/observed.rs"]
-mod observed;
 mod operator;
 mod person;
 mod properties;
-#[path = "../harness/reach.rs"]
-mod reach;
 mod requests;
 mod search;
 mod transitions;

@@ -1,20 +1,22 @@
 //! Builds a complete observation for the planner from the small state of the model.
 
 use crate::{
-    observed::{known, new_node, new_pod, new_set},
     person,
     world::{Hashed, NODES, NodeIndex, Rule, Setup, World, indexes, others},
 };
 use group0_core::recovery::{Mode, Record};
 use group0_operator::{
-    crd::{ClusterRef, Group0UpgradeSpec, GuardOverride, RecoveryMode},
-    observe::{
-        DatabaseCluster, Evidence, Group, GroupId, HostId, Incarnation, KubernetesNode, Micros,
-        NodeView, Object, Observation, ObservedNode, Part, Peer, Pod, PodName, PodState, Position,
-        Procedure, Set, UpgradeState, UpgradeStep,
+    dialect::group0::{Group, NodeView, Observation, ObservedNode, Peer},
+    model::{
+        crd::{ClusterRef, Group0UpgradeSpec, GuardOverride, RecoveryMode},
+        journal::Journal,
+        observe::{
+            Evidence, GroupId, HostId, Incarnation, KubernetesNode, Micros, Object, Part, Pod,
+            PodName, PodState, Position, Procedure, Reach, Set, UpgradeState, UpgradeStep,
+        },
     },
-    plan::Journal,
 };
+use group0_testkit::observed::{known, new_node, new_pod, new_set};
 use k8s_openapi::{
     apimachinery::pkg::apis::meta::v1::Time,
     jiff::{SignedDuration, Timestamp},
@@ -83,7 +85,7 @@ impl ObservedState {
     /// Converts the observation to the planner's type.
     pub fn observation(&self) -> Observation {
         Observation {
-            databases: DatabaseCluster::default(),
+            reach: Reach::default(),
             object: Object { uid: "own-uid".into(), generation: 1, ..Object::default() },
             sets: vec![known(set())],
             budgets: known(vec!["db".into()]),

@@ -6,7 +6,14 @@ use crate::{
     observation, person,
     world::{Hashed, Request, Setup, Violation, World},
 };
-use group0_operator::plan::{Action, Intent, Journal, Plan, audit, plan};
+use group0_operator::engine::audit::audit;
+use group0_operator::{
+    engine::plan::plan,
+    model::{
+        journal::{Action, Intent, Journal},
+        plan::Plan,
+    },
+};
 use std::{
     collections::HashMap,
     hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher},
@@ -66,7 +73,7 @@ impl Operator {
 fn decide(observed: &observation::ObservedState, before: &Journal) -> Decision {
     let (spec, observation, now) = (observed.spec(), observed.observation(), observed.now());
     let planned = plan(&spec, &observation, before, now);
-    let violations = audit::audit(&spec, &observation, before, &planned, now);
+    let violations = audit(&spec, &observation, before, &planned, now);
     let Plan { actions, mut journal, .. } = planned;
     journal.progress = None;
     let intend = |action: &Action| Intent { action: action.clone(), epoch: journal.epoch, at: now };

@@ -9,7 +9,7 @@ use crate::{
     world::{Bits, Hashed, NODES, Node, NodeIndex, Request, Rule, Setup, World, indexes, others},
 };
 use group0_core::{io::RecoveryStep, recovery::Mode, upgrade::UpgradeState};
-use group0_operator::plan::Journal;
+use group0_operator::model::journal::Journal;
 use std::sync::Arc;
 
 /// An event.

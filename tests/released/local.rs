@@ -1,13 +1,13 @@
 //! Runs `group0-operator local` of any release and reads the status of its nodes. The cluster is
 //! new, or comes from an archive.
 
-use crate::{
-    archive,
-    harness::{Node, WAIT_MAX, subnet::Subnet},
-    release::Programs,
-};
+use crate::{archive, release::Programs};
 use group0_api::v1::{Evidence, Status};
-use group0_operator::crd::{Group0Upgrade, Group0UpgradeStatus};
+use group0_operator::model::crd::{Group0Upgrade, Group0UpgradeStatus};
+use group0_testkit::{
+    cluster::{Node, WAIT_MAX},
+    subnet::Subnet,
+};
 use rustix::process::{Pid, Signal, kill_process};
 use std::{
     fmt::Write as _,

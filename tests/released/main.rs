@@ -4,16 +4,21 @@
 //!
 //! Each former release has a folder here, named after its commit. The folder holds archived
 //! clusters ([`stored`]), `Group0Upgrade` objects ([`objects`]) and a list of all names that users
-//! depend on ([`surface`]). [`mixed`] runs the programs of both releases in one cluster.
+//! depend on ([`surface`]). [`rust`] checks its Rust API.
+//! [`mixed`] runs the programs of both releases in one cluster.
 //! `tests/released/record` creates the folder of a new release, with the tests in [`record`].
 
 mod archive;
-#[path = "../harness/mod.rs"]
-mod harness;
+#[expect(deprecated, reason = "it uses the names of former releases")]
+mod dc952efb;
+#[expect(deprecated, reason = "it uses the names of former releases")]
+mod e0b12b8;
 mod local;
 mod mixed;
 mod objects;
 mod record;
 mod release;
+#[expect(deprecated, reason = "it uses the names of former releases")]
+mod rust;
 mod stored;
 mod surface;

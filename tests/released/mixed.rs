@@ -2,11 +2,13 @@
 //! schema. The upgrade must complete, and no acknowledged change may be lost.
 
 use crate::{
-    harness::{Cluster, Start, members::CHANGES_MIN, same_schema, workload::Workload},
     local::{Local, NODES},
     release::{Programs, Release},
 };
-use group0_operator::crd::Phase;
+use group0_operator::model::crd::Phase;
+use group0_testkit::cluster::{
+    Cluster, Start, members::CHANGES_MIN, same_schema, workload::Workload,
+};
 use std::path::Path;
 
 const UPGRADE: &str = "\

@@ -7,13 +7,20 @@
 //! facts.
 
 use crate::release::Release;
+use group0_operator::engine::validate;
 use group0_operator::{
-    act::{Event, Failure, Order, Platform, Stored},
-    crd::{Group0Upgrade, Group0UpgradeStatus},
-    observe::{DatabaseCluster, NodeView, Object, Observation, Owner, Part, PodName, Set},
-    plan::{Action, Intent, Journal, plan_hash},
-    reconcile::{Operator, Reconciled},
-    status, validate,
+    dialect::group0::{NodeView, Observation},
+    engine::{
+        act::Platform,
+        reconcile::{Operator, Reconciled},
+        status,
+    },
+    model::{
+        act::{Event, Failure, Order, Stored},
+        crd::{Group0Upgrade, Group0UpgradeStatus},
+        journal::{Action, Intent, Journal, plan_hash},
+        observe::{Object, Owner, Part, PodName, Reach, Set},
+    },
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::fs;
@@ -126,13 +133,13 @@ impl Platform for Blind {
         Ok(self.version.to_string())
     }
 
-    async fn observe(&mut self) -> Observation {
+    async fn observe(&mut self) -> group0_operator::dialect::Observed {
         let unseen = || "nothing can be seen".to_owned();
         let set = self.owner.clone().map_or_else(|| Part::Unknown(unseen()), owned_by);
         let view =
             |pod| (pod, NodeView { pod: Part::Unknown(unseen()), node: Part::Unknown(unseen()) });
         Observation {
-            databases: DatabaseCluster::default(),
+            reach: Reach::default(),
             object: Object {
                 uid: self.object.metadata.uid.clone().unwrap_or_default(),
                 ..Object::default()
@@ -141,6 +148,7 @@ impl Platform for Blind {
             budgets: Part::Unknown(unseen()),
             nodes: members(&self.object).into_iter().map(view).collect(),
         }
+        .into()
     }
 
     async fn act(&mut self, action: &Action, _: &Order) -> Result<(), Failure> {

@@ -8,7 +8,6 @@
 
 use crate::{
     archive,
-    harness::same_schema,
     local::{Local, NODES},
     objects,
     release::{Programs, Release},
@@ -16,7 +15,8 @@ use crate::{
     surface,
 };
 use group0_node::cql::client::{Answer, CqlClient};
-use group0_operator::crd::{Group0Upgrade, Group0UpgradeStatus, Phase};
+use group0_operator::model::crd::{Group0Upgrade, Group0UpgradeStatus, Phase};
+use group0_testkit::cluster::same_schema;
 use std::{
     collections::BTreeMap,
     env, fs,

@@ -1,6 +1,6 @@
 //! A former release: its files in this repository, and its programs, if this machine has them.
 
-use crate::harness::binary;
+use group0_testkit::binary;
 use std::{
     env, fs,
     io::{self, Write as _},

@@ -8,12 +8,12 @@
 //! the operator continues the upgrade.
 
 use crate::{
-    harness::{Node, WAIT_MAX, same_schema},
     local::{Local, NODES},
     release::{Programs, Release},
 };
 use group0_node::cql::client::{Answer, CqlClient};
-use group0_operator::crd::{Group0UpgradeStatus, Phase};
+use group0_operator::model::crd::{Group0UpgradeStatus, Phase};
+use group0_testkit::cluster::{Node, WAIT_MAX, same_schema};
 use std::{
     fmt::Write as _,
     time::{Duration, Instant},

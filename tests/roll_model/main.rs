@@ -15,8 +15,6 @@
 
 mod broken;
 mod moves;
-#[path = "../harness/observed.rs"]
-mod observed;
 mod operator;
 mod properties;
 mod rolls;

@@ -6,7 +6,7 @@ use crate::{
     verbs,
     world::{PODS, Place, Pod, Rule, Setup, Stage, World},
 };
-use group0_operator::{plan::Action, reconcile::Operator};
+use group0_operator::{engine::reconcile::Operator, model::journal::Action};
 use std::sync::Arc;
 
 /// An event.

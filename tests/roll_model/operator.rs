@@ -11,12 +11,17 @@ use crate::{
     world::{PODS, Set, View},
 };
 use group0_operator::{
-    act::{Event, Failure, Order, Platform, Stored},
-    crd::{Group0Upgrade, Group0UpgradeStatus},
-    observe::Observation,
-    plan::{Action, Journal},
-    reconcile::{Operator, Reconciled},
-    status,
+    dialect::Observed,
+    engine::{
+        act::Platform,
+        reconcile::{Operator, Reconciled},
+        status,
+    },
+    model::{
+        act::{Event, Failure, Order, Stored},
+        crd::{Group0Upgrade, Group0UpgradeStatus},
+        journal::{Action, Journal},
+    },
 };
 use k8s_openapi::jiff::Timestamp;
 use std::{
@@ -198,9 +203,9 @@ impl Platform for Script<'_> {
         }
     }
 
-    async fn observe(&mut self) -> Observation {
+    async fn observe(&mut self) -> Observed {
         match self.next(Asks::Observe).await {
-            Answer::Seen(seen) => seen::observation(seen),
+            Answer::Seen(seen) => seen::observation(seen).into(),
             other => wrong(other),
         }
     }

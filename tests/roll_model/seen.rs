@@ -1,17 +1,20 @@
 //! Builds a complete observation for the planner from the small state of the model.
 
 use crate::{
-    observed::{known, new_node, new_pod, new_set},
     operator::{Seen, Sight},
     world::{PODS, Place, Stage, View},
 };
 use group0_operator::{
-    crd::{ClusterRef, Group0UpgradeSpec},
-    observe::{
-        DatabaseCluster, Group, GroupId, HostId, NodeView, Object, Observation, ObservedNode,
-        Owner, Part, Peer, Pod, PodName, PodState, Procedure, Set, UpgradeState,
+    dialect::group0::{Group, NodeView, Observation, ObservedNode, Peer},
+    model::{
+        crd::{ClusterRef, Group0UpgradeSpec},
+        observe::{
+            GroupId, HostId, Object, Owner, Part, Pod, PodName, PodState, Procedure, Reach, Set,
+            UpgradeState,
+        },
     },
 };
+use group0_testkit::observed::{known, new_node, new_pod, new_set};
 use k8s_openapi::jiff::Timestamp;
 use std::{collections::BTreeSet, sync::LazyLock};
 
@@ -51,7 +54,7 @@ pub fn observation(seen: &Seen) -> Observation {
         ..new_set("db", 3)
     };
     Observation {
-        databases: DatabaseCluster::default(),
+        reach: Reach::default(),
         object: Object {
             uid: seen.object.0.to_string(),
             generation: seen.object.1.into(),

@@ -7,8 +7,8 @@ use crate::{
     seen,
 };
 use group0_operator::{
-    plan::{Action, Journal},
-    reconcile::Operator,
+    engine::reconcile::Operator,
+    model::journal::{Action, Journal},
 };
 use std::{collections::BTreeSet, sync::Arc};
 

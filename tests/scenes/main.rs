@@ -1,11 +1,10 @@
 //! Runs `check` and `recovery-plan` against recorded answers of real ScyllaDB clusters. Each folder
 //! has the scenes of one release, and `verdicts.txt` says what must be found in each.
 
-#![expect(clippy::unwrap_used, clippy::panic, reason = "a panic reports the failure of a test")]
+#![expect(clippy::unwrap_used, reason = "a panic reports the failure of a test")]
 
 mod scene;
-#[path = "../harness/subnet.rs"]
-mod subnet;
+mod screens;
 
 use scene::{FOLDER, Scene};
 use serde_json::{Value, json};

@@ -1,7 +1,7 @@
 //! Loads a recorded scene, changes it, and serves it with `replay.py`.
 
-use crate::subnet::Subnet;
 use flate2::{Compression, read::GzDecoder, write::GzEncoder};
+use group0_testkit::subnet::Subnet;
 use serde_json::{Value, json};
 use std::{
     fs::File,

@@ -1,16 +1,22 @@
-//! Simulates the parts of a ScyllaDB cluster that matter when its topology moves to Raft, in each
-//! family of releases. The times between events were measured on a real cluster of release 6.0.4.
+//! Simulates the processes, the gossip and the system tables of a ScyllaDB cluster, in each family of
+//! releases. The behaviour and the times were observed on a real cluster of release 6.0.4.
 
+mod recovery;
+
+use group0_operator::dialect::scylla::recovery::survivors::{Details, suggest_recovery};
 use group0_operator::{
-    observe::{Database, Heartbeat, Heartbeats, HostId},
-    readiness::{
-        facts::{Answers, Facts, Row, Table, Unread},
-        may_read_cluster_status,
-        verdict::Api,
+    dialect::scylla::{
+        Heartbeat, Heartbeats, ScyllaNode,
+        readiness::{
+            facts::{Answers, Facts, Row, Table, Unread},
+            may_read_cluster_status,
+            verdict::Api,
+        },
     },
+    model::observe::HostId,
 };
 use serde_json::{Value, json};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 /// Virtual time, in milliseconds.
@@ -32,6 +38,8 @@ const UPGRADE_TAKES: Millis = 300;
 
 /// The time from the end of that move until the state of view building is on Raft, too.
 const VIEWS_TAKE: Millis = 2_000;
+/// The group 0 that the cluster has at first.
+pub const FORMER: Uuid = Uuid::from_u128(7);
 /// A member of group 0 that the ring has lost.
 const GHOST: Uuid = Uuid::from_u128(0xDEAD);
 /// A new node that gossips, but never joins.
@@ -63,6 +71,30 @@ impl Family {
     }
 }
 
+/// The role of a process in group 0. The process reads it from its system tables when it starts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Role {
+    /// It is a member of this group 0.
+    Member(Uuid),
+    /// It runs in recovery mode.
+    Recovery,
+    /// It looks for other nodes, to form a new group 0 with them.
+    Discovering,
+    /// It has no group 0 and will never get one, because its tables say that the upgrade is over.
+    Stranded,
+}
+
+/// The removal of a host that is in progress.
+#[derive(Clone, Copy, Debug)]
+pub struct Removal {
+    /// The host.
+    pub host: Uuid,
+    /// The node that removes it, and the process that does.
+    pub by: (usize, Process),
+    /// When it is removed.
+    pub until: Millis,
+}
+
 /// One node of the cluster.
 #[derive(Clone, Debug)]
 pub struct Host {
@@ -85,6 +117,16 @@ pub struct Host {
     /// Whether the node runs in a pod of the StatefulSet. The other nodes are in another data
     /// centre.
     pub has_pod: bool,
+    /// Whether neither the other nodes nor the operator can reach it.
+    pub is_isolated: bool,
+    /// Whether it told the other nodes before its last process ended.
+    pub has_announced_end: bool,
+    /// The rows of `system.scylla_local` that a recovery changes.
+    pub local: BTreeMap<String, String>,
+    /// Whether a recovery has emptied its `system.topology`.
+    pub has_forgotten_topology: bool,
+    /// The role of its process in group 0.
+    pub role: Role,
 }
 
 /// A process of a node.
@@ -128,6 +170,14 @@ pub struct Cluster {
     pub has_stranger: bool,
     /// The time at which a repair began. `None` if none runs.
     pub repair_since: Option<Millis>,
+    /// The removal in progress.
+    pub removal: Option<Removal>,
+    /// The hosts that were removed.
+    pub removed: BTreeSet<Uuid>,
+    /// The voters of each group 0 that a recovery has formed.
+    pub new_groups: BTreeMap<Uuid, BTreeSet<Uuid>>,
+    /// The harm that was done.
+    pub harm: Vec<String>,
 }
 
 impl Host {
@@ -142,6 +192,14 @@ impl Host {
             joined: Some(-990_000),
             is_left_out: false,
             has_pod: true,
+            is_isolated: false,
+            has_announced_end: false,
+            local: BTreeMap::from([
+                ("group0_upgrade_state".into(), "use_post_raft_procedures".into()),
+                ("raft_group0_id".into(), FORMER.to_string()),
+            ]),
+            has_forgotten_topology: false,
+            role: Role::Member(FORMER),
         }
     }
 
@@ -152,12 +210,72 @@ impl Host {
             .then_some(mode)
     }
 
-    fn is_normal(&self, now: Millis) -> bool {
+    /// Returns the id of the group 0 that its tables name.
+    pub fn group(&self) -> Option<Uuid> {
+        self.local.get("raft_group0_id")?.parse().ok()
+    }
+
+    /// Whether its process serves clients.
+    pub fn is_normal(&self, now: Millis) -> bool {
         self.mode(now) == Some("NORMAL")
     }
 }
 
 impl Cluster {
+    /// Creates a healthy cluster that has run for a long time.
+    pub fn new(nodes: usize, family: Family, has_moved: bool) -> Self {
+        Self {
+            hosts: (0..nodes).map(Host::member).collect(),
+            topology: if has_moved { Topology::Done(-900_000) } else { Topology::NotUpgraded },
+            auth_copies: nodes,
+            distributed_copies: 3,
+            family,
+            has_ghost: false,
+            forces_gossip_elsewhere: false,
+            has_stranger: false,
+            repair_since: None,
+            removal: None,
+            removed: BTreeSet::new(),
+            new_groups: BTreeMap::new(),
+            harm: Vec::new(),
+        }
+    }
+
+    /// Ends the process of a node. `announced` says whether the node tells the other nodes before.
+    pub fn stop(&mut self, of: usize, announced: bool, now: Millis) {
+        let host = &mut self.hosts[of];
+        if host.ended.is_none() {
+            (host.ended, host.has_announced_end) = (Some(now), announced);
+        }
+    }
+
+    /// Starts a stopped node, which serves clients after this time.
+    pub fn start(&mut self, of: usize, takes: Millis, now: Millis) {
+        let host = &mut self.hosts[of];
+        host.is_cut_off = false;
+        let Some(ended) = host.ended.take() else { return };
+        host.former = (host.process, ended);
+        host.process = Process { since: now, normal_at: now + takes };
+        host.role = match (host.local.get("group0_upgrade_state").map(String::as_str), host.group())
+        {
+            (Some("recovery"), _) => Role::Recovery,
+            (_, Some(group)) => Role::Member(group),
+            (None, None) => Role::Discovering,
+            (Some(_), None) => Role::Stranded,
+        };
+        if host.role == Role::Stranded {
+            self.harm.push(format!("node {of} has started without a group 0, and never gets one"));
+        }
+        if host.is_left_out {
+            self.harm.push("a node that was left out has died at its next start".into());
+        }
+    }
+
+    /// Returns the hosts that were not removed, by their numbers.
+    pub fn members(&self) -> impl Iterator<Item = (usize, &Host)> + Clone {
+        self.hosts.iter().enumerate().filter(|(_, host)| !self.removed.contains(&host.id))
+    }
+
     /// Whether the move reads more replicas of `system_distributed` than can exist.
     pub fn lacks_distributed_nodes(&self) -> bool {
         self.hosts.len() > 2 && self.distributed_copies > self.hosts.len()
@@ -166,6 +284,7 @@ impl Cluster {
     /// Completes the move of the topology to Raft once all nodes have been up for [`UPGRADE_TAKES`].
     /// The move waits for every member of group 0, and for every replica of two keyspaces.
     pub fn pass(&mut self, now: Millis) {
+        self.continue_recovery(now);
         let Topology::Building(since) = self.topology else { return };
         let members = self.hosts.iter().filter(|host| host.joined.is_some());
         let is_able = members.clone().count() >= self.auth_copies
@@ -181,13 +300,17 @@ impl Cluster {
     }
 
     /// Whether the gossip of node `by` considers node `of` up.
-    fn is_seen_up(&self, by: usize, of: usize, now: Millis) -> bool {
+    pub fn is_seen_up(&self, by: usize, of: usize, now: Millis) -> bool {
         let (by, of) = (&self.hosts[by], &self.hosts[of]);
         let met_since = by.process.normal_at + OTHERS_KNOW;
         match of.ended {
             _ if by.id == of.id => true,
+            _ if by.is_isolated || of.is_isolated => false,
+            Some(_) if of.has_announced_end => false,
             None if now < of.process.since + GOSSIP_STARTS => {
-                of.former.1 >= met_since && now - of.former.1 < DEATH_NOTICED
+                !of.has_announced_end
+                    && of.former.1 >= met_since
+                    && now - of.former.1 < DEATH_NOTICED
             }
             None => now >= met_since.max(of.process.normal_at + OTHERS_KNOW),
             // If `by` has had no contact with `of` since its own start, it considers `of` down.
@@ -233,7 +356,11 @@ impl Cluster {
     pub fn under_way(&self, now: Millis) -> Vec<String> {
         let joins = self.hosts.iter().any(|host| host.joined.is_none() && host.mode(now).is_some());
         let join = joins.then(|| "a node joins the cluster".to_owned());
-        join.into_iter().chain(self.repair_since.map(|_| "a repair runs".to_owned())).collect()
+        let removal = self.removal.map(|_| "a node leaves the cluster".to_owned());
+        join.into_iter()
+            .chain(removal)
+            .chain(self.repair_since.map(|_| "a repair runs".to_owned()))
+            .collect()
     }
 
     /// Returns the facts that the given node reports about the cluster. Heartbeats and repairs
@@ -246,9 +373,9 @@ impl Cluster {
         of: usize,
         now: Millis,
         is_rash: bool,
-    ) -> Result<Result<Database, String>, &'static str> {
+    ) -> Result<Result<ScyllaNode, String>, &'static str> {
         let host = &self.hosts[of];
-        if !host.is_normal(now) {
+        if !host.is_normal(now) || host.is_isolated {
             return Ok(Err("port 9042: connection refused".into()));
         }
         let mut answers = self.rows(of, now);
@@ -268,24 +395,35 @@ impl Cluster {
         let facts = Facts::read(&answers).unwrap();
         let mode = host.mode(now).filter(|_| host.has_pod);
         let api = Api { mode: mode.map(Into::into), ..Api::default() };
-        let under_way = Vec::new();
-        Ok(Ok(Database { facts, api, heartbeats: None, under_way, rehearsal: None, details: None }))
+        let (under_way, details) =
+            (self.under_way(now), suggest_recovery(&facts).then(Details::default));
+        let sequence = number(now);
+        Ok(Ok(ScyllaNode {
+            sequence,
+            facts,
+            api,
+            heartbeats: None,
+            under_way,
+            rehearsal: None,
+            details,
+        }))
     }
 
     fn rows(&self, of: usize, now: Millis) -> Answers {
         let host = &self.hosts[of];
         let address = |number: usize| format!("127.0.77.{}", number + 1);
-        let others = || (0..self.hosts.len()).filter(|other| *other != of);
+        let others = || self.members().map(|(other, _)| other).filter(|other| *other != of);
         let state = match self.topology {
+            _ if host.has_forgotten_topology => None,
             Topology::NotUpgraded => None,
             Topology::Building(_) => Some("build_coordinator_state"),
             Topology::Done(_) => Some("done"),
         };
-        let mut own = vec![
-            json!({"key": "group0_upgrade_state", "value": "use_post_raft_procedures"}),
-            json!({"key": "raft_group0_id", "value": Uuid::from_u128(7)}),
+        let mut own: Vec<_> =
+            host.local.iter().map(|(key, value)| json!({"key": key, "value": value})).collect();
+        own.push(
             json!({"key": "enabled_features", "value": "SUPPORTS_CONSISTENT_TOPOLOGY_CHANGES"}),
-        ];
+        );
         own.push(json!({"key": "group0_schema_version", "value": Uuid::from_u128(9)}));
         if let Topology::Done(at) = self.topology {
             own.push(json!({"key": "auth_version", "value": "2"}));
@@ -298,14 +436,20 @@ impl Cluster {
             json!({"peer": address(other), "rpc_address": address(other),
                 "host_id": self.hosts[other].id, "data_center": "dc1"})
         });
-        let statuses = (0..self.hosts.len()).map(|other| {
+        let statuses = self.members().map(|(other, _)| {
             json!({"peer": address(other), "host_id": self.hosts[other].id,
                 "status": self.status(of, other, now), "up": self.is_seen_up(of, other, now)})
         });
-        let servers = self.hosts.iter().map(|host| host.id).chain(self.has_ghost.then_some(GHOST));
-        let voters = servers.map(
-            |id| json!({"group_id": Uuid::from_u128(7), "server_id": id, "can_vote": id != GHOST}),
-        );
+        let former =
+            || self.hosts.iter().map(|host| host.id).chain(self.has_ghost.then_some(GHOST));
+        let (group, servers) = match host.role {
+            Role::Member(FORMER) => (FORMER, former().collect()),
+            Role::Member(group) => (group, self.new_groups[&group].clone()),
+            _ => (FORMER, BTreeSet::new()),
+        };
+        let voters = servers
+            .iter()
+            .map(|id| json!({"group_id": group, "server_id": id, "can_vote": *id != GHOST}));
         let in_topology = self.hosts.iter().filter(|it| state == Some("done") && !it.is_left_out);
         let copies = |keyspace: &str, copies: usize| {
             let class = "org.apache.cassandra.locator.SimpleStrategy";

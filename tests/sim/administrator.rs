@@ -3,7 +3,6 @@
 //! which starts the upgrade. It also carries out the [`maintenance`] tasks.
 
 use crate::{
-    dice::Dice,
     kubernetes::api::{self, ManualChange, Request},
     maintenance::{self, Statuses, Task, TaskAction},
     process::{Answer, Arrival, Ask, Moment, Order, Outbox, Parcel, Pid, Process},
@@ -14,6 +13,7 @@ use group0_core::{
     status::{Procedure, Status},
     upgrade::UpgradeState,
 };
+use group0_testkit::dice::Dice;
 use std::{collections::BTreeMap, time::Duration};
 
 /// The interval between two decisions.

@@ -7,8 +7,6 @@
 //! has completed the upgrade, and waits while there is no such node.
 
 use crate::{
-    dice::Dice,
-    history::{self, Operation, OperationKind, Reply},
     possible_schemas::{Change, PossibleSchemas},
     process::{Answer, Arrival, Ask, Moment, Note, Outbox, Parcel, Pid, Process},
     setup::{Fault, Setup},
@@ -18,6 +16,10 @@ use group0_core::{
     io::{AdminReply, AdminRequest, CallError, ClientReply, ClientRequest},
     schema::{Schema, SchemaTable},
     upgrade::UpgradeState,
+};
+use group0_testkit::{
+    dice::Dice,
+    history::{self, Operation, OperationKind, Reply},
 };
 use std::{collections::BTreeMap, time::Duration};
 

@@ -1,7 +1,7 @@
 //! The wall clock and the monotonic clock of a host. Both follow virtual time only approximately.
 
-use crate::dice::Dice;
 use group0_core::ids::{Micros, Now};
+use group0_testkit::dice::Dice;
 use std::time::Duration;
 
 /// The time on a correct wall clock at the beginning of a run.

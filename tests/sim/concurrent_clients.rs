@@ -7,8 +7,6 @@
 
 use crate::{
     clients::{outcome, unanswered},
-    dice::Dice,
-    history::{self, Operation, OperationKind, Reply, Statement},
     process::{Answer, Arrival, Ask, Moment, Note, Outbox, Parcel, Pid, Process},
     setup::Setup,
 };
@@ -17,6 +15,10 @@ use group0_core::{
     io::{AdminReply, AdminRequest, CallError, ClientReply, ClientRequest},
     random::Random,
     upgrade::UpgradeState,
+};
+use group0_testkit::{
+    dice::Dice,
+    history::{self, Operation, OperationKind, Reply, Statement},
 };
 use std::{ops::Range, time::Duration};
 

@@ -6,9 +6,10 @@
 //! real node. On these disks, redb runs on simulated storage that may lose unsynced writes in a
 //! crash. Such a disk also keeps the expected rows in a map, to check the content of redb.
 
-use crate::{dice::Dice, storage::SimulatedStorage};
+use crate::storage::SimulatedStorage;
 use group0_core::io::{Image, Persist, Table, Write};
 use group0_node::disk::Disk;
+use group0_testkit::dice::Dice;
 use std::{collections::BTreeMap, path::Path};
 
 type Rows = BTreeMap<(Table, Vec<u8>), Vec<u8>>;

@@ -2,10 +2,10 @@
 //! arbitrary times. Others occur right after a node or an operator has stored something.
 
 use crate::{
-    dice::{CERTAIN, Dice},
     process::Pid,
     setup::{Fault, Setup},
 };
+use group0_testkit::dice::{CERTAIN, Dice};
 use std::{ops::Range, time::Duration};
 
 /// A fault that occurs once.

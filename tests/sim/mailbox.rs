@@ -12,10 +12,15 @@ use group0_core::{
     io::{self, AdminReply, AdminRequest, CallError},
 };
 use group0_operator::{
-    act::{Event, Failure, Order, Platform, Stored},
-    crd::Group0UpgradeStatus,
-    observe::{DatabaseCluster, NodeView, Object, Observation, ObservedNode, Part, PodName},
-    plan::Action,
+    dialect,
+    dialect::group0::{NodeView, Observation, ObservedNode},
+    engine::act::Platform,
+    model::{
+        act::{Event, Failure, Order, Stored},
+        crd::Group0UpgradeStatus,
+        journal::Action,
+        observe::{Object, Part, PodName, Reach},
+    },
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::{
@@ -92,10 +97,11 @@ impl Mailbox {
     /// contains anything new.
     pub fn store_status(&mut self, node: Pid, status: ObservedNode, moment: Duration) -> bool {
         let before = self.statuses.get(&node).map(|(before, _)| before);
-        if before.is_some_and(|before| status.is_older_than(before)) {
+        let before = before.filter(|before| before.host == status.host).map(|it| it.sequence);
+        if before.is_some_and(|before| status.sequence < before) {
             return false;
         }
-        let is_new = before.is_none_or(|before| status.differs_from(before));
+        let is_new = before != Some(status.sequence);
         self.statuses.insert(node, (status, moment));
         is_new
     }
@@ -218,21 +224,21 @@ impl Platform for SimPlatform {
         }
     }
 
-    async fn observe(&mut self) -> Observation {
+    async fn observe(&mut self) -> dialect::Observed {
         let seen = match self.api(Request::Observe, false).await {
             Ok(Reply::Observed(seen)) => Ok(*seen),
             Ok(other) => Err(format!("{other:?} is nothing to see")),
             Err(failure) => Err(failure.to_string()),
         };
         let mailbox = self.lock();
-        match seen {
+        dialect::Observed::Group0(match seen {
             Ok(Observed { object, sets, budgets, pods }) => {
                 let nodes = pods.into_iter().filter_map(|(name, pod)| {
                     let node = mailbox.node(mailbox.pid(&name)?);
                     Some((name, NodeView { pod, node }))
                 });
                 Observation {
-                    databases: DatabaseCluster::default(),
+                    reach: Reach::default(),
                     object,
                     sets,
                     budgets,
@@ -240,7 +246,7 @@ impl Platform for SimPlatform {
                 }
             }
             Err(why) => nothing(&mailbox, &why),
-        }
+        })
     }
 
     async fn act(&mut self, action: &Action, order: &Order) -> Result<(), Failure> {
@@ -313,7 +319,7 @@ fn nothing(mailbox: &Mailbox, why: &str) -> Observation {
         (name.clone(), NodeView { pod: Part::Unknown(why.to_owned()), node: mailbox.node(pid) })
     };
     Observation {
-        databases: DatabaseCluster::default(),
+        reach: Reach::default(),
         object: Object::default(),
         sets: Vec::new(),
         budgets: Part::Unknown(why.to_owned()),

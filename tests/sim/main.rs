@@ -34,11 +34,8 @@ mod administrator;
 mod clients;
 mod clock;
 mod concurrent_clients;
-mod dice;
 mod disk;
 mod events;
-#[path = "../linear/history/mod.rs"]
-mod history;
 mod injector;
 mod invariants;
 mod kills;
@@ -58,8 +55,6 @@ mod replay;
 mod report;
 mod runner;
 mod scenarios;
-#[path = "../harness/script.rs"]
-mod script;
 mod setup;
 mod standing;
 mod storage;

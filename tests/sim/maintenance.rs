@@ -2,7 +2,6 @@
 //! a node, replace a node that was lost with its disk, or put a node into recovery for a while.
 
 use crate::{
-    dice::Dice,
     process::{Answer, Pid},
     setup::{Fault, Setup},
 };
@@ -13,6 +12,7 @@ use group0_core::{
     status::Status,
     upgrade::UpgradeState,
 };
+use group0_testkit::dice::Dice;
 use std::{collections::BTreeMap, time::Duration};
 
 /// The time between two attempts.

@@ -7,7 +7,6 @@
 //! process stays paused or isolated for the duration [`KEEP_ALIVE`].
 
 use crate::{
-    dice::{CERTAIN, Dice},
     events::Events,
     log::Log,
     process::{Answer, Arrival, Ask, ExchangeId, Moment, Parcel, Pid},
@@ -15,6 +14,7 @@ use crate::{
     setup::{Fault, Setup},
 };
 use group0_core::io::{CallError, Header, Message, PeerRequest, Refusal};
+use group0_testkit::dice::{CERTAIN, Dice};
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::SocketAddr,

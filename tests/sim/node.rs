@@ -4,7 +4,6 @@
 
 use crate::{
     clock::Clock,
-    dice::{CERTAIN, Dice},
     disk::Store,
     events,
     invariants::{Act, Change, Turn},
@@ -23,6 +22,7 @@ use group0_core::{
     node::{Node, StartError},
     upgrade::{UpgradeState, UpgradeStep},
 };
+use group0_testkit::dice::{CERTAIN, Dice};
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     net::SocketAddr,

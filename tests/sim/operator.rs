@@ -7,7 +7,6 @@
 
 use crate::{
     clock::Clock,
-    dice::Dice,
     kubernetes::api::{self, Reply, Request},
     mailbox::{Asked, Mailbox, SimPlatform},
     node::NEWER,
@@ -16,12 +15,11 @@ use crate::{
 };
 use group0_core::io::{AdminReply, AdminRequest, CallError};
 use group0_operator::{
-    act::Failure,
-    crd::Phase,
-    observe::{PodName, admin::observed_node},
-    plan::{Blocker, Plan},
-    reconcile::{Operator, Reconciled},
+    dialect::group0::client::status::observed_node,
+    engine::reconcile::{Operator, Reconciled},
+    model::{act::Failure, blocker::Blocker, crd::Phase, observe::PodName, plan::Plan},
 };
+use group0_testkit::dice::Dice;
 use std::{
     collections::{BTreeMap, VecDeque},
     pin::Pin,

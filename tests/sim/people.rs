@@ -3,7 +3,6 @@
 //! problem that the status of the `Group0Upgrade` reports.
 
 use crate::{
-    dice::Dice,
     kubernetes::{
         BAD_TEMPLATE, FIRST_TEMPLATE,
         api::{self, ManualChange, Reply, Request},
@@ -13,13 +12,14 @@ use crate::{
     setup::{Disaster, Fault, Setup},
 };
 use group0_core::io::AdminRequest;
-use group0_operator::{
+use group0_operator::model::{
     crd::{
         ClusterRef, ConfirmedDead, Group0UpgradeSpec, Group0UpgradeStatus, GuardOverride, Mode,
         Phase, RecoveryMode, UnresponsiveHostStatus,
     },
     observe::PodName,
 };
+use group0_testkit::dice::Dice;
 use k8s_openapi::{apimachinery::pkg::apis::meta::v1::Time, jiff::Timestamp};
 use std::{collections::BTreeSet, time::Duration};
 

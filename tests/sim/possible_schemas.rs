@@ -8,7 +8,7 @@
 //! * A later change of the same client has succeeded.
 //! * That later change began at least [`LATE_EFFECT_MAX`] after the uncertain one.
 
-use crate::history::Reply;
+use group0_testkit::history::Reply;
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,

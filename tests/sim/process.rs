@@ -197,7 +197,7 @@ pub enum Note {
     /// An action of an operator has taken effect.
     Act(crate::invariants::Act),
     /// A client has received the outcome of an operation.
-    Operation(Box<crate::history::Operation>),
+    Operation(Box<group0_testkit::history::Operation>),
     /// A violated invariant, and the details.
     Violation(&'static str, String),
 }

@@ -8,14 +8,14 @@ use crate::{
         names, set_name,
     },
     process::{Answer, Arrival, Ask, Kubelet, Moment, Order, Outbox, Parcel, Process as _},
-    script::{Cluster, Deed, State, play, scripts},
     setup::Setup,
 };
 use futures::executor::block_on;
-use group0_operator::{
+use group0_operator::model::{
     act::Stored,
     crd::{ClusterRef, Group0UpgradeSpec, Group0UpgradeStatus},
 };
+use group0_testkit::script::{Cluster, Deed, State, play, scripts};
 use std::{process::ExitCode, time::Duration};
 
 /// The time that a process takes to end.

@@ -4,8 +4,9 @@
 //! Most runs have only some of the faults. Such runs find more errors than runs with all faults,
 //! because a cluster in which everything breaks never reaches an interesting state.
 
-use crate::{dice::Dice, node::NodeKill, operator::OperatorKill};
+use crate::{node::NodeKill, operator::OperatorKill};
 use group0_core::io::Point;
+use group0_testkit::dice::Dice;
 use std::{collections::BTreeMap, fmt, time::Duration};
 
 macro_rules! faults {

@@ -2,7 +2,7 @@
 //! still there. Of the data that was written but not synced, some sectors are there and others are
 //! not.
 
-use crate::dice::Dice;
+use group0_testkit::dice::Dice;
 use redb::StorageBackend;
 use std::{
     io::{Error, ErrorKind, Result},

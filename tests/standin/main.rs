@@ -2,11 +2,8 @@
 //! recorded together with its answers. The test sends the same requests to a `group0-node`. Every
 //! difference between the answers must be listed in this file, with its reason.
 
-#[path = "../harness/mod.rs"]
-mod harness;
-
-use group0_operator::scylla::cql::{Connection, Failure};
-use harness::{Cluster, Node, Start};
+use group0_operator::dialect::scylla::client::cql::{Connection, Failure};
+use group0_testkit::cluster::{Cluster, Node, Start};
 use serde_json::Value;
 use std::{
     collections::BTreeSet,
@@ -50,9 +47,10 @@ async fn by_rest(node: &Node, request: &str) -> String {
 
 async fn by_cql(node: &Node, statement: &str) -> String {
     let stream = TcpStream::connect(node.cql()).await.expect("CQL listens");
-    let mut connection = Connection::open(Box::new(stream), None, harness::WAIT_MAX)
-        .await
-        .expect("nobody has to log in");
+    let mut connection =
+        Connection::open(Box::new(stream), None, group0_testkit::cluster::WAIT_MAX)
+            .await
+            .expect("nobody has to log in");
     match connection.select(statement).await {
         Ok(_) => "ok rows".into(),
         Err(Failure::Refused { code, .. }) => format!("0x{:04x} error", code.to_error_code()),
@@ -107,7 +105,7 @@ async fn it_answers_what_scylla_answers_or_there_is_a_reason() {
     cluster.node(2).start(&start);
     cluster.complete().await;
     let node = &cluster.nodes()[0];
-    let until = Instant::now() + harness::WAIT_MAX;
+    let until = Instant::now() + group0_testkit::cluster::WAIT_MAX;
     while !node.http("GET", UPGRADE).await.is_ok_and(|(_, body)| body.contains("done")) {
         assert!(Instant::now() < until, "the topology does not move");
         node.post(UPGRADE).await;

@@ -1,4 +1,4 @@
-//! Finds circular imports between the modules of the planner. Without such cycles, a reader can
+//! Finds circular imports between the modules of the operator. Without such cycles, a reader can
 //! understand a module without reading the modules that import it.
 //!
 //! An import of a re-exported name counts as an import from the module that defines the name.
@@ -7,15 +7,15 @@ use crate::purity::use_paths;
 use crate::source::code_of;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Returns complaints about circular imports among the modules in `folder`, such as `src/plan/`.
+/// Returns complaints about circular imports among the modules in `folder`, such as `src/`.
 /// For each module, only the shortest cycle through it is reported. `files` maps the path of each
 /// Rust file to its text.
 pub fn imports(folder: &str, files: &BTreeMap<String, String>) -> Vec<String> {
     let modules: BTreeMap<Vec<String>, String> = files
         .iter()
-        .filter_map(|(path, text)| Some((module(path.strip_prefix("src/")?), code_of(text))))
+        .filter_map(|(path, text)| Some((module(path.strip_prefix("src/")?), product_code(text))))
         .collect();
-    let within = module(folder.trim_start_matches("src/"));
+    let within: Vec<_> = folder.split_terminator('/').skip(1).map(str::to_owned).collect();
     let exports: BTreeMap<_, _> =
         modules.iter().map(|(module, code)| (module.clone(), exports(module, code))).collect();
     let graph: BTreeMap<&Vec<String>, BTreeSet<Vec<String>>> = modules
@@ -36,9 +36,19 @@ pub fn imports(folder: &str, files: &BTreeMap<String, String>) -> Vec<String> {
         .collect()
 }
 
+/// Whether only tests compile this file of `src`.
+pub fn is_test(path: &str) -> bool {
+    path.ends_with("/tests.rs") || path.contains("/recorded/")
+}
+
+/// Returns the code of a file without comments, strings and tests.
+pub fn product_code(text: &str) -> String {
+    code_of(text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default())
+}
+
 /// Returns the module of a file: `plan::recovery::steps` for `plan/recovery/steps.rs`, and `plan`
 /// for `plan/mod.rs`.
-fn module(path: &str) -> Vec<String> {
+pub fn module(path: &str) -> Vec<String> {
     let path = path.trim_end_matches('/').trim_end_matches(".rs").trim_end_matches("/mod");
     path.split('/').map(str::to_owned).collect()
 }
@@ -63,7 +73,7 @@ fn exports(module: &[String], code: &str) -> BTreeMap<String, Vec<String>> {
 
 /// Converts a path from a `use` declaration in `module` to a path from the root of the crate. A
 /// path that does not begin with `crate`, `self` or `super` is taken to name a child module.
-fn absolute(module: &[String], path: &str) -> Vec<String> {
+pub fn absolute(module: &[String], path: &str) -> Vec<String> {
     let mut base: Vec<String> = module.to_vec();
     let mut segments = path.split("::").peekable();
     if segments.next_if_eq(&"crate").is_some() {

@@ -119,6 +119,7 @@ pub fn wrong_way(edges: &[Edge]) -> Vec<String> {
 fn reason(Edge { package, on, dev }: &Edge) -> Option<&'static str> {
     let ours = on.starts_with("group0-");
     match package.as_str() {
+        _ if on == "group0-testkit" => (!dev).then_some("only tests use the test kit"),
         "group0-types" if !dev && !IN_TYPES.contains(&on.as_str()) => {
             Some("the types are plain values")
         }

@@ -15,6 +15,7 @@ mod dead;
 mod dependencies;
 mod generated;
 mod interface;
+mod layers;
 mod mutants;
 mod prose;
 mod purity;
@@ -97,18 +98,26 @@ fn the_core_asks_nothing_of_the_machine() {
 }
 
 #[test]
-fn the_planner_knows_no_client() {
+fn planning_knows_no_client() {
+    let sources = Sources::read();
+    let pure = ["src/model/", "src/dialect/group0/", "src/dialect/scylla/", "src/engine/"];
+    let files = pure.into_iter().flat_map(|folder| sources.under(folder));
+    let files = files.filter(|file| {
+        !file.path.contains("/client/")
+            && !circles::is_test(&file.path)
+            && file.path != "src/model/unique.rs"
+    });
     tidy(
-        &Sources::read()
-            .under("src/plan")
-            .flat_map(|file| purity::plan(&file.path, &file.text))
+        &files
+            .flat_map(|file| purity::plan(&file.path, &circles::product_code(&file.text)))
             .collect::<Vec<_>>(),
     );
 }
 
 #[test]
-fn the_planner_has_no_import_circle() {
-    tidy(&circles::imports("src/plan/", &Sources::read().rust_map()));
+fn imports_point_one_way() {
+    let files = Sources::read().rust_map();
+    tidy(&[circles::imports("src/", &files), layers::wrong_way(&files)].concat());
 }
 
 #[test]
@@ -177,7 +186,7 @@ fn the_manual_is_one_book() {
     let paths = sources.paths();
     let leaving = sources.documents().flat_map(|file| book::leaving(&file.path, &file.text));
     let named = [
-        ("src/plan/blocker.rs", ".how_to(\""),
+        ("src/model/blocker.rs", ".how_to(\""),
         ("charts/group0-operator/alerts.yaml", "runbook_url: "),
     ];
     let missing = named
@@ -216,7 +225,7 @@ fn each_metric_and_alert_is_in_the_document() {
     let (text, chart) =
         (sources.text(DOCUMENT), sources.text("charts/group0-operator/alerts.yaml"));
     let registered =
-        [sources.text("src/kubernetes/metrics.rs"), sources.text("node/src/metrics.rs")];
+        [sources.text("src/platform/kubernetes/metrics.rs"), sources.text("node/src/metrics.rs")];
     let metrics = interface::differing_metrics(&registered, DOCUMENT, text);
     let unknown = interface::unknown_metrics(DASHBOARD, sources.text(DASHBOARD), text);
     tidy(&[metrics, interface::untold_alerts(chart, DOCUMENT, text), unknown].concat());

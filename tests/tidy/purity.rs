@@ -126,7 +126,7 @@ fn branches(tree: &str) -> Vec<&str> {
 }
 
 /// Returns every path in the code, such as `a::b::c` or a single word.
-fn inline_paths(code: &str) -> Vec<String> {
+pub fn inline_paths(code: &str) -> Vec<String> {
     let word = |c: char| c.is_alphanumeric() || c == '_' || c == ':';
     code.split(|c| !word(c))
         .map(|path| path.trim_matches(':').to_owned())

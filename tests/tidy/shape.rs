@@ -6,8 +6,8 @@ use crate::source::code_of;
 /// The maximum number of lines of a Rust file. Longer files mix several topics.
 const LINES_MAX: usize = 800;
 
-/// Files that may be longer, because people only look things up in them: tables and transcripts.
-const TABLES: [&str; 0] = [];
+/// Files that may be longer, because people only look things up in them: tables, transcripts and former names.
+const TABLES: [&str; 1] = ["src/compat.rs"];
 
 /// Returns a complaint if the file has too many lines.
 pub fn too_long(path: &str, text: &str) -> Option<String> {

@@ -2,8 +2,6 @@
 //! nodes, but replace the state machine of each node by a script. All nodes run in the test's own
 //! process.
 
-#[path = "../http/mod.rs"]
-mod http;
 mod orders;
 mod rest;
 mod rpc;

@@ -1,12 +1,13 @@
 //! Tests the REST routes that change a node. Also tests that clients can inject errors only if the
 //! configuration permits it.
 
-use crate::{http, show, toy::Toy};
+use crate::{show, toy::Toy};
 use group0_core::{
     ids::{Generation, HostId},
     io::{AdminReply, AdminRequest, Apply, Effects, InjectedFault, Input, Reply},
     status::{PeerStatus, Status},
 };
+use group0_testkit::http;
 use std::{collections::BTreeMap, net::SocketAddr, time::Duration};
 
 const INJECTIONS: &str = "/v2/error_injection/injection";

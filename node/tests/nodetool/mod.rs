@@ -3,8 +3,8 @@
 
 #![expect(clippy::panic, reason = "a test fails by a panic that says what it saw")]
 
-use crate::http;
 use group0_node::cql::client::CqlClient;
+use group0_testkit::http;
 use serde_json::Value;
 use std::{net::SocketAddr, process::Stdio, time::Duration};
 use tokio::time::{Instant, sleep};

@@ -4,14 +4,17 @@
 use super::{Case, Choices};
 use crate::world::{host, value};
 use group0_operator::{
-    crd::RecoveryMode,
-    observe::{
-        GroupId, HostId, KubernetesNode, NodeView, ObservedNode, Part, PlanState, PodName,
-        PodState, Position, Procedure, StoredPlan, UpgradeState,
-    },
-    plan::{
-        Commit, Donor, Loss, LossEvidence, Recovery, RecoveryPlan, ReplanEvent, ReplanReason,
-        StallClass, Step, UnresponsiveHost, frozen_plan, plan_hash,
+    dialect::group0::{NodeView, ObservedNode},
+    model::{
+        crd::RecoveryMode,
+        journal::{
+            Commit, Donor, Loss, LossEvidence, Recovery, RecoveryPlan, ReplanEvent, ReplanReason,
+            StallClass, Step, UnresponsiveHost, frozen_plan, plan_hash,
+        },
+        observe::{
+            GroupId, HostId, KubernetesNode, Part, PlanState, PodName, PodState, Position,
+            Procedure, StoredPlan, UpgradeState,
+        },
     },
 };
 use k8s_openapi::jiff::SignedDuration;

@@ -1,9 +1,12 @@
 //! Events of one node, its pod and its peers.
 
 use super::{GROUP, World, grow_old, host, known, new_node, peer};
-use group0_operator::observe::{
-    Group, GroupId, HostId, KubernetesNode, Micros, ObservedNode, Part, Peer, PodState, Position,
-    Procedure, UpgradeState, UpgradeStep, Wait, WaitKind,
+use group0_operator::{
+    dialect::group0::{Group, ObservedNode, Peer},
+    model::observe::{
+        GroupId, HostId, KubernetesNode, Micros, Part, PodState, Position, Procedure, UpgradeState,
+        UpgradeStep, Wait, WaitKind,
+    },
 };
 use k8s_openapi::jiff::SignedDuration;
 use std::{

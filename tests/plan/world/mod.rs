@@ -10,14 +10,16 @@ mod recover;
 
 pub use parts::{host, known, new_node, new_pod, new_set, peer};
 
+use group0_operator::engine::audit::audit;
 use group0_operator::{
-    crd::{ClusterRef, Group0UpgradeSpec, Group0UpgradeStatus, Mode},
-    observe::{
-        DatabaseCluster, GroupId, HostId, NodeView, Object, Observation, ObservedNode, Owner, Part,
-        Peer, Pod, PodName, Procedure, Set,
+    dialect::group0::{NodeView, Observation, ObservedNode, Peer},
+    engine::{plan::plan, status},
+    model::{
+        crd::{ClusterRef, Group0UpgradeSpec, Group0UpgradeStatus, Mode},
+        journal::{Action, FailedAction, Intent, Journal},
+        observe::{GroupId, HostId, Object, Owner, Part, Pod, PodName, Procedure, Reach, Set},
+        plan::Plan,
     },
-    plan::{Action, FailedAction, Intent, Journal, Plan, audit, plan},
-    status,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::{collections::BTreeMap, fmt::Write as _};
@@ -39,7 +41,7 @@ impl Default for World {
     fn default() -> Self {
         let cluster_ref = ClusterRef::new(vec!["db".into()]);
         let seen = Observation {
-            databases: DatabaseCluster::default(),
+            reach: Reach::default(),
             object: Object { uid: "own-uid".into(), generation: 1, ..Object::default() },
             sets: vec![known(new_set("db", 0))],
             budgets: known(vec!["db".into()]),
@@ -136,7 +138,7 @@ impl World {
 
     fn plan(&mut self, with_outlook: bool) -> String {
         let plan = plan(&self.spec, &self.seen, &self.journal, self.now);
-        let violations = audit::audit(&self.spec, &self.seen, &self.journal, &plan, self.now);
+        let violations = audit(&self.spec, &self.seen, &self.journal, &plan, self.now);
         self.status = status::render(&plan, &self.seen, &self.status, self.now);
         let before =
             self.journal.recovery.as_ref().map(|recovery| (recovery.plan.number, recovery.step));

@@ -1,9 +1,12 @@
 //! The parts of a healthy cluster, by the names of its pods.
 
-pub use crate::observed::{known, new_pod, new_set, peer};
+pub use group0_testkit::observed::{known, new_pod, new_set, peer};
 
-use crate::observed;
-use group0_operator::observe::{HostId, ObservedNode, Peer, PodName};
+use group0_operator::{
+    dialect::group0::{ObservedNode, Peer},
+    model::observe::{HostId, PodName},
+};
+use group0_testkit::observed;
 use std::collections::BTreeMap;
 
 pub fn host(name: &PodName) -> HostId {

@@ -4,11 +4,13 @@
 use super::{World, host, known, new_node, new_pod, peer};
 use group0_core::recovery::{self, Mode, Record, View};
 use group0_operator::{
-    observe::{
-        Group, GroupId, HostId, KubernetesNode, ObservedNode, Part, Peer, PodName, PodState,
-        Procedure, UpgradeState,
+    dialect::group0::{Group, ObservedNode, Peer},
+    model::{
+        journal::{Action, Donor, Recovery, RecoveryStep},
+        observe::{
+            GroupId, HostId, KubernetesNode, Part, PodName, PodState, Procedure, UpgradeState,
+        },
     },
-    plan::{Action, Donor, Recovery, RecoveryStep},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},

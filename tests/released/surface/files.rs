@@ -3,7 +3,7 @@
 //!
 //! These tables can be trusted, because `tests/tidy` and `tests/plan` compare them with the source.
 
-use group0_operator::plan::{StallClass, Step};
+use group0_operator::model::journal::{StallClass, Step};
 use serde_json::Value;
 use std::{collections::BTreeSet, fs, path::Path};
 

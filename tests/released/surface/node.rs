@@ -1,9 +1,9 @@
 //! REST routes, system tables and metrics of a running node.
 
 use super::programs::literals;
-use crate::harness::{Cluster, Node, Start};
 use group0_core::value::Value;
 use group0_node::cql::client::CqlClient;
+use group0_testkit::cluster::{Cluster, Node, Start};
 use std::collections::BTreeSet;
 
 type Items = BTreeSet<String>;

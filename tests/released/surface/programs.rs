@@ -1,9 +1,9 @@
 //! Command lines, configuration keys and environment variables, as the programs accept them.
 
-use crate::harness::binary;
 use clap::{Arg, Command, CommandFactory as _};
 use group0_node::config::{Config, Layers};
-use group0_operator::args::Arguments;
+use group0_operator::cli::args::Arguments;
+use group0_testkit::binary;
 use std::{
     collections::BTreeSet,
     fs,

@@ -7,7 +7,7 @@
 
 use super::{Act, ClusterState, Invariant, Verdict};
 use crate::events::Events;
-use group0_operator::crd::Mode;
+use group0_operator::model::crd::Mode;
 
 #[derive(Default)]
 pub struct Approved {
@@ -23,7 +23,7 @@ impl Invariant for Approved {
         let (Act::Wrote { before: Some(before) }, Some(object)) = (act, cluster.object) else {
             return Ok(());
         };
-        let passed = |status: &Option<group0_operator::crd::Group0UpgradeStatus>| {
+        let passed = |status: &Option<group0_operator::model::crd::Group0UpgradeStatus>| {
             status.as_ref().is_some_and(|status| status.point_of_no_return_at.is_some())
         };
         match (passed(&before.status), passed(&object.status)) {

@@ -2,11 +2,7 @@
 //! with the order of the changes in the log.
 
 use super::{Invariant, Turn, Verdict, applied_once::MISSING_ROWS};
-use crate::{
-    events::Events,
-    history::{self, Operation, OperationKind, Reply, Row},
-    process::Pid,
-};
+use crate::{events::Events, process::Pid};
 use group0_core::{
     group0::History,
     ids::GroupId,
@@ -14,6 +10,7 @@ use group0_core::{
     schema::Rows,
     upgrade::UpgradeState,
 };
+use group0_testkit::history::{self, Operation, OperationKind, Reply, Row};
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,

@@ -23,7 +23,7 @@ mod paused;
 
 pub use act::{Act, ClusterState};
 
-use crate::{events::Events, history::Operation, log::Log, process::Pid};
+use crate::{events::Events, log::Log, process::Pid};
 use group0_core::{
     ids::{GroupId, HostId, Incarnation},
     io::{Persist, Point, Table, Write},
@@ -33,6 +33,7 @@ use group0_core::{
     status::{PlanState, StoredPlan},
     upgrade::UpgradeState,
 };
+use group0_testkit::history::Operation;
 use std::{collections::BTreeSet, time::Duration};
 
 /// A schema change of a client, as the node handled it.

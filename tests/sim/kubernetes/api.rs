@@ -4,7 +4,7 @@
 //! precondition.
 
 use crate::process::Pid;
-use group0_operator::{
+use group0_operator::model::{
     act::Stored,
     crd::{Group0UpgradeSpec, Group0UpgradeStatus},
     observe::{Object, Part, Pod, PodName, Set},

@@ -13,16 +13,16 @@ mod pods;
 
 use crate::{
     clock::Clock,
-    dice::Dice,
     invariants::Act,
     process::{Answer, Arrival, Ask, Moment, Note, Outbox, Parcel, Pid, Process},
     setup::{Fault, Setup},
 };
 use api::{ManualChange, Observed, Reply, Request, SetChange};
-use group0_operator::{
+use group0_operator::model::{
     crd::Group0Upgrade,
     observe::{Owner, Part, PodName, Set},
 };
+use group0_testkit::dice::Dice;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use object::Etcd;
 use past::Past;

@@ -1,6 +1,6 @@
 //! The recent versions of an object. A cache returns one of them, each time with another lag.
 
-use crate::dice::Dice;
+use group0_testkit::dice::Dice;
 use std::time::Duration;
 
 /// The present and the past of one object.

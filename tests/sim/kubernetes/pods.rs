@@ -6,7 +6,7 @@ use crate::{
     invariants::Act,
     process::{Kubelet, Moment, Note, Order, Outbox, Pid},
 };
-use group0_operator::observe::{KubernetesNode, Pod, PodName, PodState, Set};
+use group0_operator::model::observe::{KubernetesNode, Pod, PodName, PodState, Set};
 use std::time::Duration;
 
 /// The maximum time after which a crashed process is started again.

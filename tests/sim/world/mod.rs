@@ -12,7 +12,6 @@ use crate::{
     administrator::Administrator,
     clients::{CHANGES_KEPT, Client, Plan},
     concurrent_clients::ConcurrentClient,
-    dice::Dice,
     events::Events,
     injector::Injector,
     invariants::{self, Act, ClusterState, Invariants},
@@ -31,6 +30,7 @@ use group0_core::{
     io::{Point, Settings},
     schema::Rows,
 };
+use group0_testkit::dice::Dice;
 use restore::Restore;
 pub use restore::{CATCHES_UP, STOPS};
 use script::Script;

@@ -6,11 +6,11 @@
 
 use super::World;
 use crate::{
-    dice::Dice,
     process::{End, Pid},
     setup::{Fault, Setup},
 };
 use group0_core::{ids::HostId, io::Image, schema::Rows};
+use group0_testkit::dice::Dice;
 use std::time::Duration;
 use uuid::Uuid;
 

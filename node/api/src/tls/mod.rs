@@ -38,6 +38,4 @@ pub const SERVER_NAME: &str = "group0-node";
 const HANDSHAKE_MAX: Duration = Duration::from_secs(5);
 
 #[cfg(test)]
-mod authority;
-#[cfg(test)]
 mod tests;

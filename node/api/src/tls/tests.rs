@@ -1,10 +1,8 @@
 //! Tests how identities are read and reloaded, and handshakes between client and server.
 
-use super::{
-    Client, Files, Identity, Part, SERVER_NAME, Server, ServerName,
-    authority::{Authority, Issued},
-};
+use super::{Client, Files, Identity, Part, Pem, SERVER_NAME, Server, ServerName};
 use futures::StreamExt as _;
+use group0_testkit::authority::{Authority, Issued};
 use std::{
     fs,
     net::SocketAddr,
@@ -20,6 +18,24 @@ use tokio::{
 use tonic::transport::Uri;
 use tower::Service as _;
 
+/// The test kit uses the library, whose types differ from those of this test build.
+trait AsOurs {
+    fn files(&self, folder: &Path) -> Files;
+    fn as_pem(&self) -> Pem<'_>;
+}
+
+impl AsOurs for Issued {
+    fn files(&self, folder: &Path) -> Files {
+        let it = self.write(folder);
+        Files { certificate: it.certificate, keyfile: it.keyfile, truststore: it.truststore }
+    }
+
+    fn as_pem(&self) -> Pem<'_> {
+        let it = self.pem();
+        Pem { certificate: it.certificate, keyfile: it.keyfile, truststore: it.truststore }
+    }
+}
+
 fn node(authority: &Authority) -> Issued {
     authority.issue(SERVER_NAME)
 }
@@ -28,9 +44,9 @@ fn node(authority: &Authority) -> Issued {
 fn replaced_certificates_are_loaded_at_the_next_check() {
     let folder = tempfile::tempdir().expect("a folder");
     let authority = Authority::new("one");
-    let identity = Identity::read(node(&authority).write(folder.path())).expect("good files");
+    let identity = Identity::read(node(&authority).files(folder.path())).expect("good files");
     let (first, start) = (identity.material(), Instant::now());
-    node(&authority).write(folder.path());
+    node(&authority).files(folder.path());
     let same = |at| Arc::ptr_eq(&identity.material_at(start + at).server, &first.server);
     assert!(same(Duration::from_millis(500)), "too early to look");
     assert!(!same(Duration::from_secs(2)));
@@ -47,7 +63,7 @@ fn certificates_behind_a_replaced_symlink_are_reloaded() {
         fs::rename(path("next"), path("data")).expect("a link replaces another");
     };
     for version in ["one", "two"] {
-        node(&authority).write(&path(version));
+        node(&authority).files(&path(version));
     }
     link("one");
     let [certificate, keyfile, truststore] =
@@ -65,7 +81,7 @@ fn certificates_behind_a_replaced_symlink_are_reloaded() {
 fn invalid_certificates_do_not_replace_valid_ones() {
     let folder = tempfile::tempdir().expect("a folder");
     let authority = Authority::new("one");
-    let files = node(&authority).write(folder.path());
+    let files = node(&authority).files(folder.path());
     let identity = Identity::read(files.clone()).expect("good files");
     let (first, start) = (identity.material(), Instant::now());
     let at = |seconds| identity.material_at(start + Duration::from_secs(seconds));
@@ -73,7 +89,7 @@ fn invalid_certificates_do_not_replace_valid_ones() {
     assert!(Arc::ptr_eq(&at(2).server, &first.server), "the key is of the former certificate");
     fs::remove_file(&files.truststore).expect("removed");
     assert!(Arc::ptr_eq(&at(4).server, &first.server));
-    node(&authority).write(folder.path());
+    node(&authority).files(folder.path());
     assert!(!Arc::ptr_eq(&at(6).server, &first.server));
 }
 
@@ -83,7 +99,8 @@ fn files_with_a_byte_order_mark_are_read() {
     let Issued { certificate, keyfile, truststore } = node(&Authority::new("one"));
     let [certificate, keyfile, truststore] =
         [certificate, keyfile, truststore].map(|it| saved(&it));
-    Identity::parse(&Issued { certificate, keyfile, truststore }.pem()).expect("as OpenSSL does");
+    Identity::parse(&Issued { certificate, keyfile, truststore }.as_pem())
+        .expect("as OpenSSL does");
 }
 
 #[test]
@@ -118,7 +135,7 @@ fn certificate_errors_name_the_part_and_the_file() {
         ),
     ];
     for (issued, expected) in cases {
-        let error = Identity::read(issued.write(folder.path())).expect_err(expected);
+        let error = Identity::read(issued.files(folder.path())).expect_err(expected);
         assert_eq!(
             error.to_string(),
             expected.replace("FOLDER", &folder.path().display().to_string())
@@ -126,18 +143,18 @@ fn certificate_errors_name_the_part_and_the_file() {
     }
     let missing = Files {
         keyfile: Path::new("/nowhere").to_owned(),
-        ..node(&authority).write(folder.path())
+        ..node(&authority).files(folder.path())
     };
     let error = Identity::read(missing).expect_err("no key");
     assert_eq!((error.part, error.path.as_deref()), (Part::Keyfile, Some(Path::new("/nowhere"))));
-    assert!(!format!("{:?}", Identity::parse(&node(&authority).pem())).contains("PRIVATE"));
+    assert!(!format!("{:?}", Identity::parse(&node(&authority).as_pem())).contains("PRIVATE"));
 }
 
 /// Starts a server. The channel receives the address of each client that completed its handshake.
 async fn serve(issued: &Issued) -> (SocketAddr, mpsc::UnboundedReceiver<SocketAddr>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let address = listener.local_addr().expect("it listens");
-    let server = Server::new(Identity::parse(&issued.pem()).expect("good certificates"));
+    let server = Server::new(Identity::parse(&issued.as_pem()).expect("good certificates"));
     let (tell, taken) = mpsc::unbounded_channel();
     tokio::spawn(async move {
         let mut incoming = std::pin::pin!(server.incoming(listener));
@@ -164,7 +181,7 @@ async fn serve_without_tls() -> SocketAddr {
 }
 
 async fn connect(issued: &Issued, name: &'static str, to: SocketAddr) -> Result<(), String> {
-    let identity = Identity::parse(&issued.pem()).expect("good certificates");
+    let identity = Identity::parse(&issued.as_pem()).expect("good certificates");
     let client = Client::new(identity, ServerName::try_from(name).expect("a name"));
     let uri: Uri = format!("http://{to}").parse().expect("an address");
     client.connector(None).call(uri).await.map(drop).map_err(|error| error.to_string())

@@ -9,6 +9,8 @@ use super::{
     signature,
     wire::UserTypes,
 };
+#[doc(hidden)]
+pub use crate::compat::bind::*;
 use crate::{
     io::{CqlError, ResultSet},
     value::CqlType,
@@ -32,7 +34,9 @@ pub fn bind(
         return Err(wrong());
     }
     let mut terms = Vec::with_capacity(values.len());
-    for (position, (marker, _)) in markers(prepared, &[], &UserTypes::new()).iter().enumerate() {
+    for (position, (marker, _)) in
+        typed_markers(prepared, &[], &UserTypes::new()).iter().enumerate()
+    {
         let named = values.iter().find(|(name, _)| name.as_ref() == Some(marker));
         let (_, value) = if are_named { named } else { values.get(position) }.ok_or_else(wrong)?;
         terms.push(match value {
@@ -116,7 +120,7 @@ pub fn describe(
             )));
         }
     }
-    let mut found = markers(prepared, tables, types);
+    let mut found = typed_markers(prepared, tables, types);
     for (position, marker) in unparsed(prepared, text, tables) {
         if let Some(known) = found.get_mut(position) {
             let name = prepared.markers.get(position).cloned().flatten();
@@ -223,7 +227,7 @@ impl<'s> Clauses<'s> {
 /// Returns the name and type of each bind marker, derived from the columns of the table. The marker
 /// of an unknown column has the type blob. A marker in a clause that the parser drops has the type
 /// bigint.
-fn markers(
+pub(crate) fn typed_markers(
     prepared: &Prepared,
     tables: &[&ResultSet],
     types: &UserTypes,

@@ -1,6 +1,8 @@
 //! The rows of `system_schema`, which describe the keyspaces of users and of the system.
 
 use super::catalog::{find_table, system_schema};
+#[doc(hidden)]
+pub use crate::compat::system::*;
 use crate::{
     cql::{
         ast::{Operator, Select, SelectExpression, Term},
@@ -35,7 +37,7 @@ impl Part {
     /// it, the range has one extra row, so that the caller can tell whether another page follows.
     /// The caller must still check all conditions of the `SELECT`.
     pub fn of(definition: &Table, select: &Select) -> Self {
-        let part = Self::below(key_prefix(definition, select));
+        let part = Self::below(fixed_prefix(definition, select));
         let keys = definition.columns.iter().filter(|column| column.role.is_key()).count();
         let after = last_key(select).filter(|row| row.len() == keys);
         let after = after.and_then(|row| row.iter().map(|value| text(value.as_ref())).collect());
@@ -135,7 +137,7 @@ fn row(definition: &Table, key: &RowKey, cells: &Cells) -> Row {
 /// Returns the values that the `SELECT` requires for the first columns of the primary key. Rows
 /// whose key begins with other values cannot match, so the caller need not build them. The caller
 /// must still check all conditions of the `SELECT`.
-fn key_prefix(definition: &Table, select: &Select) -> Vec<String> {
+fn fixed_prefix(definition: &Table, select: &Select) -> Vec<String> {
     let keys = definition.columns.iter().take_while(|column| column.role.is_key());
     keys.map_while(|column| fixed(select, &column.name)).collect()
 }
@@ -317,7 +319,7 @@ mod tests {
             else {
                 unreachable!()
             };
-            key_prefix(&find_table(&Schema::default(), "system_schema", table).unwrap(), &select)
+            fixed_prefix(&find_table(&Schema::default(), "system_schema", table).unwrap(), &select)
         };
         assert_eq!(of("columns", "table_name = 't' AND keyspace_name = 'ks'"), ["ks", "t"]);
         assert_eq!(of("columns", "keyspace_name = 'ks' AND column_name = 'c'"), ["ks"]);

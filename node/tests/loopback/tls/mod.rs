@@ -1,12 +1,9 @@
 //! Tests TLS on the listeners for peers and operators: which clients are accepted, how refused
 //! clients learn the reason, and how certificates are replaced.
 
-#[path = "../../../api/src/tls/authority.rs"]
-mod authority;
 mod log;
 
 use crate::toy::{ANY_CQL_PORT, Replies, Toy, header, silent};
-use authority::{Authority, Issued};
 use bytes::Bytes;
 use group0_api::{
     tls::{Client, Files, Pem, SERVER_NAME},
@@ -24,6 +21,7 @@ use group0_node::{
     config::{Config, Layers},
     node::StartError,
 };
+use group0_testkit::authority::{Authority, Issued};
 use std::{net::SocketAddr, path::Path as FilePath, time::Duration};
 use tokio::time::timeout;
 use tonic::{

@@ -1,0 +1,8 @@
+//! What both demos share: a local cluster, a client that changes its schema, and their output.
+
+pub mod cluster;
+pub mod stage;
+pub mod workload;
+
+/// Why a demo failed.
+pub type Why = String;

@@ -1,0 +1,70 @@
+//! The command line.
+
+use super::{
+    check::args::{CheckArguments, RecoveryPlanArguments},
+    kubectl::args::Plugin,
+    local::args::LocalCommand,
+};
+use crate::{model::manual, platform::kubernetes::RunArguments};
+use clap::{Args, Parser, Subcommand};
+use std::path::PathBuf;
+
+/// Moves the schema of a live cluster from gossip to Raft (group 0), without downtime.
+#[derive(Parser, Debug)]
+#[command(name = "group0-operator", version)]
+pub struct Arguments {
+    /// A URL template for the pages of the manual, in which {page} stands for a page's path. If it
+    /// is set, status messages link to these pages instead of only naming them.
+    #[arg(long, env = "GROUP0_DOCS_URL", value_name = "URL", value_parser = manual::parse_url)]
+    pub docs_url: Option<String>,
+    /// The command to run.
+    #[command(subcommand)]
+    pub command: Command,
+}
+
+/// The command to run.
+#[derive(Subcommand, Debug)]
+pub enum Command {
+    /// Check whether a ScyllaDB cluster is ready for its next release. Changes nothing.
+    Check(CheckArguments),
+    /// Print the CustomResourceDefinition, or write it into a folder.
+    Crd(CrdArguments),
+    /// Follow and steer the Group0Upgrades of a Kubernetes cluster. The same as `kubectl group0`.
+    Kubectl(Plugin),
+    /// Perform a Group0Upgrade on node processes of this machine.
+    Local(LocalCommand),
+    /// Print how to recover a ScyllaDB cluster that has permanently lost the majority of its
+    /// voters. Changes nothing.
+    RecoveryPlan(RecoveryPlanArguments),
+    /// Perform the Group0Upgrades of a Kubernetes cluster, from a pod or with KUBECONFIG.
+    Run(RunArguments),
+}
+
+/// Arguments of `crd`.
+#[derive(Args, Debug)]
+pub struct CrdArguments {
+    /// Write group0upgrades.yaml into this folder instead of printing it.
+    #[arg(long, value_name = "DIR")]
+    pub dir: Option<PathBuf>,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cli::check::args::Host;
+    use std::time::Duration;
+    use uuid::Uuid;
+
+    #[test]
+    fn lists_and_durations_are_read_as_people_type_them() {
+        let [first, second] = [1, 2].map(|host| Uuid::from_u128(host).to_string());
+        let words =
+            ["--hosts", "a, b:1,", "--timeout", "1m30s", "--lost", &first, "--lost", &second];
+        let parsed = Arguments::parse_from(["operator", "recovery-plan"].into_iter().chain(words));
+        let Command::RecoveryPlan(RecoveryPlanArguments { cluster, lost }) = parsed.command else {
+            panic!("another command")
+        };
+        assert_eq!(cluster.hosts[1], Host { name: "b".into(), port: Some(1) });
+        assert_eq!((cluster.timeout, lost.unwrap().0.len()), (Duration::from_secs(90), 2));
+    }
+}

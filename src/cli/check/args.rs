@@ -1,0 +1,244 @@
+//! The arguments of `check` and `recovery-plan`.
+
+use crate::cli::terminal::Output;
+use clap::{ArgGroup, ArgMatches, Args, FromArgMatches};
+use std::{collections::BTreeSet, net::Ipv6Addr, path::PathBuf, str::FromStr, time::Duration};
+use uuid::Uuid;
+
+/// The port of CQL, unless a node is configured otherwise.
+pub(crate) const CQL_PORT: u16 = 9042;
+
+/// Arguments of `check`.
+#[derive(Args, Debug)]
+#[command(group = ArgGroup::new("cluster").required(true).args(["hosts", "namespace"]))]
+#[command(group = ArgGroup::new("trust").multiple(true).args(["ca", "cqlshrc"]))]
+#[command(
+    after_help = "Exit code: 0 if nothing is left to do on the cluster's current ScyllaDB release, \
+                  1 if work remains on that release, 2 if the check failed or readiness is \
+                  unknown."
+)]
+pub struct CheckArguments {
+    /// The address of one node, through which the others are found. Several addresses, separated by
+    /// commas, are all asked: give every node that is reached by another address or port than the
+    /// one that it announces.
+    #[arg(long, value_name = "ADDRESS[:PORT]", value_delimiter = ',', value_parser = listed_host)]
+    pub hosts: Vec<Host>,
+    /// Check the databases in the StatefulSets of this Kubernetes namespace instead, through
+    /// port-forwards.
+    #[arg(short, long, value_name = "NAME")]
+    pub namespace: Option<String>,
+    /// The context of the kubeconfig, as for kubectl.
+    #[arg(long, value_name = "NAME", requires = "namespace")]
+    pub context: Option<String>,
+    /// The kubeconfig. The default is KUBECONFIG, or else ~/.kube/config.
+    #[arg(long, value_name = "FILE", requires = "namespace")]
+    pub kubeconfig: Option<PathBuf>,
+    /// The Kubernetes user to act as.
+    #[arg(long = "as", value_name = "USER", requires = "namespace")]
+    pub as_user: Option<String>,
+    /// A Kubernetes group to act as. Can be given several times.
+    #[arg(long = "as-group", value_name = "GROUP", requires = "as_user")]
+    pub as_groups: Vec<String>,
+    /// The settings of cqlsh, for the login, the certificates and the port. Other options win.
+    /// ~/.cassandra/cqlshrc is tried if no node can be read without it.
+    #[arg(long, value_name = "FILE")]
+    pub cqlshrc: Option<PathBuf>,
+    /// The role to log in with. It needs SELECT on the keyspace system.
+    #[arg(long, value_name = "ROLE", requires = "password_file")]
+    pub user: Option<String>,
+    /// A file with the password of the role.
+    #[arg(long, value_name = "FILE", requires = "user")]
+    pub password_file: Option<PathBuf>,
+    /// A Secret in the namespace with the keys username and password, instead of --user and
+    /// --password-file.
+    #[arg(long, value_name = "NAME", requires = "namespace", conflicts_with = "user")]
+    pub credentials_secret: Option<String>,
+    /// The certificate authority of the nodes, or their self-signed certificates, as a PEM file. CQL
+    /// then uses TLS.
+    #[arg(long, value_name = "FILE")]
+    pub ca: Option<PathBuf>,
+    /// The client certificate, as a PEM file, if the nodes ask for one.
+    #[arg(long, value_name = "FILE", requires_all = ["ca", "key"])]
+    pub cert: Option<PathBuf>,
+    /// The key of the client certificate, as a PEM file.
+    #[arg(long, value_name = "FILE", requires = "cert")]
+    pub key: Option<PathBuf>,
+    /// A file with the passphrase of that key, if it is encrypted.
+    #[arg(long, value_name = "FILE", requires = "trust")]
+    pub key_password_file: Option<PathBuf>,
+    /// Accept every certificate that the authority has issued, whatever name it has.
+    #[arg(long, requires = "trust", conflicts_with = "server_name")]
+    pub skip_name_check: bool,
+    /// The name in the certificates of the nodes, if these do not contain the addresses of the
+    /// nodes.
+    #[arg(long, value_name = "NAME", requires = "trust")]
+    pub server_name: Option<String>,
+    /// The CQL port of every node whose address has no port.
+    #[arg(long, value_name = "PORT", default_value_t = CQL_PORT)]
+    pub cql_port: u16,
+    /// The port of the REST API on every node. The API is used only where it answers.
+    #[arg(long, value_name = "PORT", default_value_t = 10000)]
+    pub api_port: u16,
+    /// How long one answer may take: seconds, or a duration such as 500ms, 30s or 1m.
+    #[arg(long, value_name = "DURATION", default_value = "5", value_parser = seconds)]
+    pub timeout: Duration,
+    /// The format of the output.
+    #[arg(short, long, value_enum, default_value_t = Output::Text)]
+    pub output: Output,
+}
+
+/// Arguments of `recovery-plan`.
+#[derive(Debug)]
+pub struct RecoveryPlanArguments {
+    /// How to reach the nodes.
+    pub cluster: CheckArguments,
+    /// The hosts of all options `--lost`.
+    pub lost: Option<Lost>,
+}
+
+/// The same as they are typed, where `--lost` may be repeated.
+#[derive(Args)]
+#[command(
+    about = None,
+    long_about = None,
+    after_help = "Unless the printed plan says otherwise, run this command again after each step \
+                  of the plan. The command marks the steps that are done.\n\nExit code: 0 if there \
+                  is a plan, 1 if no recovery is needed, 2 if a safety check refuses the recovery."
+)]
+struct TypedRecoveryPlan {
+    #[command(flatten)]
+    cluster: CheckArguments,
+    /// The host ids of the permanently lost nodes, separated by commas, or `none`. Can be given
+    /// several times. A node is permanently lost if its disk or its machine is gone. Without this
+    /// option, the command lists the members that do not answer.
+    #[arg(long, value_name = "HOST_ID")]
+    lost: Vec<Lost>,
+}
+
+impl FromArgMatches for RecoveryPlanArguments {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let TypedRecoveryPlan { cluster, lost } = TypedRecoveryPlan::from_arg_matches(matches)?;
+        Ok(Self { cluster, lost: lost.into_iter().reduce(|all, more| Lost(&all.0 | &more.0)) })
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        Self::from_arg_matches(matches).map(|new| *self = new)
+    }
+}
+
+impl Args for RecoveryPlanArguments {
+    fn augment_args(command: clap::Command) -> clap::Command {
+        TypedRecoveryPlan::augment_args(command)
+    }
+
+    fn augment_args_for_update(command: clap::Command) -> clap::Command {
+        TypedRecoveryPlan::augment_args_for_update(command)
+    }
+}
+
+/// The nodes that a person has declared lost. Can be empty.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Lost(pub BTreeSet<Uuid>);
+
+impl FromStr for Lost {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        if text == "none" {
+            return Ok(Self::default());
+        }
+        let ids = text.split(',').map(str::trim).filter(|id| !id.is_empty());
+        let ids = ids.map(|id| id.parse().map_err(|_| format!("'{id}' is no host id")));
+        ids.collect::<Result<_, _>>().map(Self)
+    }
+}
+
+/// The address of a node: `db.example`, `10.0.0.1:9042`, `::1` or `[::1]:9042`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Host {
+    /// A name or an IP address.
+    pub name: String,
+    /// The CQL port.
+    pub port: Option<u16>,
+}
+
+impl FromStr for Host {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let (name, port) = match text.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
+            Some((name, "")) => (name, None),
+            Some((name, port)) => (name, Some(port.strip_prefix(':').unwrap_or_default())),
+            None if text.parse::<Ipv6Addr>().is_ok() => (text, None),
+            None => text.split_once(':').map_or((text, None), |(name, port)| (name, Some(port))),
+        };
+        let is_name =
+            |letter: char| letter.is_ascii_alphanumeric() || ['.', '-', '_'].contains(&letter);
+        let is_host =
+            name.parse::<Ipv6Addr>().is_ok() || (!name.is_empty() && name.chars().all(is_name));
+        let port = port.map(|port| port.parse().ok().filter(|port| *port > 0));
+        match port {
+            _ if !is_host => Err("give a host name or an IP address; if an IPv6 address has a \
+                                  port, write [ADDRESS]:PORT"
+                .into()),
+            Some(None) => Err("the port after ':' must be a number from 1 to 65535".into()),
+            port => Ok(Self { name: name.to_owned(), port: port.flatten() }),
+        }
+    }
+}
+
+/// Reads one entry of a list of hosts. A blank entry, as after a comma at the end, gets an empty
+/// name, which stands for no host.
+fn listed_host(text: &str) -> Result<Host, String> {
+    match text.trim() {
+        "" => Ok(Host { name: String::new(), port: None }),
+        host => host.parse(),
+    }
+}
+
+fn seconds(text: &str) -> Result<Duration, String> {
+    let number = text.parse().ok().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
+    let with_unit = text.parse::<kube::core::Duration>().ok().filter(|it| !it.is_negative());
+    let time = number.or(with_unit.map(Duration::from)).filter(|time| !time.is_zero());
+    time.ok_or_else(|| "give a number of seconds above 0, or a duration such as 30s".into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_duration_is_positive() {
+        assert_eq!(seconds("0.5"), Ok(Duration::from_millis(500)));
+        assert!(["0", "0s", "-3s", "soon"].iter().all(|text| seconds(text).is_err()));
+    }
+
+    #[test]
+    fn host_addresses_are_parsed_with_and_without_ports() {
+        let host = |name: &str, port| Ok(Host { name: name.into(), port });
+        for (text, expected) in [
+            ("db.example", host("db.example", None)),
+            ("10.0.0.1", host("10.0.0.1", None)),
+            ("10.0.0.1:19042", host("10.0.0.1", Some(19042))),
+            ("::1", host("::1", None)),
+            ("[::1]", host("::1", None)),
+            ("[fe80::2]:9042", host("fe80::2", Some(9042))),
+        ] {
+            assert_eq!(text.parse::<Host>(), expected, "{text}");
+        }
+        for text in [
+            "",
+            ":9042",
+            "db:",
+            "db:0",
+            "db:70000",
+            "[::1",
+            "[::1]9042",
+            "http://db",
+            "a b",
+            "::1::2",
+        ] {
+            assert!(text.parse::<Host>().is_err(), "{text}");
+        }
+    }
+}

@@ -1,0 +1,97 @@
+//! Finds the nodes of a cluster from some of them. Asks the addresses that [`super::search`] names,
+//! all at once.
+
+use super::{
+    args::Host,
+    search::{Address, Search},
+};
+use crate::dialect::scylla::{
+    client::{ask::Access, route::Route},
+    readiness::{addresses::addresses, facts::Facts, identity::unlisted, verdict::Node},
+};
+use futures::{StreamExt as _, future::join_all, stream::FuturesUnordered};
+use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
+use std::{
+    collections::BTreeMap,
+    net::{IpAddr, SocketAddr},
+    time::Duration,
+};
+use tokio::{net::lookup_host, sync::Semaphore, time::timeout};
+use uuid::Uuid;
+
+/// The number of nodes that are queried at the same time. Each takes two of the 1,024 files that a
+/// process may usually open.
+pub const AT_ONCE: usize = 400;
+
+/// A node, and the way to it.
+pub(super) type Located = (Node, Route);
+
+/// Finds and queries all nodes of a cluster: each of `hosts`, and every member that one of them
+/// lists. If none of the given hosts answers, returns each of them with its error.
+pub async fn from_hosts(access: &mut Access, hosts: &[Host]) -> Vec<Node> {
+    locate(access, hosts).await.into_iter().map(|(node, _)| node).collect()
+}
+
+/// The same, with the way to each node.
+pub(super) async fn locate(access: &Access, hosts: &[Host]) -> Vec<Located> {
+    let resolve = async |host: &Host| {
+        let port = host.port.unwrap_or(access.cql_port);
+        let found = timeout(access.limit, lookup_host((host.name.as_str(), port))).await;
+        let found: Vec<SocketAddr> = found.into_iter().flatten().flatten().collect();
+        let only = found.first().copied().filter(|first| found.iter().all(|it| it == first));
+        (Address { host: host.name.clone(), port }, only)
+    };
+    let given = join_all(hosts.iter().filter(|host| !host.name.is_empty()).map(resolve)).await;
+    run(access, Search::new(given, access.cql_port), &[]).await
+}
+
+/// Finds and queries the members that these nodes list, but that are none of them.
+pub(super) async fn others(access: &Access, nodes: &[Node]) -> Vec<Located> {
+    let known: Vec<_> = nodes.iter().filter_map(|node| node.answer.as_ref().ok()).collect();
+    let mut search = Search::new(Vec::new(), access.cql_port);
+    for facts in &known {
+        search.follow(facts, None);
+    }
+    run(access, search, &known).await
+}
+
+async fn run(access: &Access, mut search: Search, known: &[&Facts]) -> Vec<Located> {
+    let route = |at: &Address| Route::Port { host: at.host.clone(), cql_port: at.port };
+    let (turns, bar) = (Semaphore::new(AT_ONCE), progress());
+    let ask = async |address: Address| {
+        let _turn = turns.acquire().await;
+        let node = access.ask(&route(&address)).await;
+        (address, node)
+    };
+    let mut open: FuturesUnordered<_> = search.due().into_iter().map(ask).collect();
+    while !search.is_done() {
+        let (found, all) = search.progress();
+        bar.set_length(all as u64);
+        bar.set_position(found as u64);
+        let Some((address, node)) = open.next().await else { break };
+        search.record(address, node);
+        open.extend(search.due().into_iter().map(ask));
+    }
+    search.finish(known).into_iter().map(|(node, address)| (node, route(&address))).collect()
+}
+
+/// Returns a line that counts the nodes that were read. It shows only if standard error is a
+/// terminal, and disappears when it is dropped.
+pub(super) fn progress() -> ProgressBar {
+    let style = ProgressStyle::with_template("{spinner} {pos} of {len} nodes read, {elapsed}");
+    let bar = ProgressBar::new(0).with_finish(ProgressFinish::AndClear);
+    let bar = bar.with_style(style.unwrap_or_else(|_| ProgressStyle::default_spinner()));
+    if !bar.is_hidden() {
+        bar.enable_steady_tick(Duration::from_millis(200));
+    }
+    bar
+}
+
+/// Returns the nodes that have not been queried yet, but that a queried node lists as members. The
+/// result maps the host id of each such node to its most likely CQL address.
+pub fn unasked(nodes: &[Node]) -> BTreeMap<Uuid, IpAddr> {
+    let missing = unlisted(nodes);
+    let listed = nodes.iter().filter_map(|node| node.answer.as_ref().ok()).flat_map(addresses);
+    let listed = listed.filter(|(host, _)| missing.contains(host));
+    listed.filter_map(|(host, all)| Some((host, *all.first()?))).collect()
+}

@@ -1,0 +1,356 @@
+//! Finds the ScyllaDB clusters in a Kubernetes namespace. Queries the pods of all StatefulSets in
+//! the namespace through port-forwards, and groups these pods into clusters. Members without a pod
+//! in the namespace are queried at their addresses.
+
+use super::{
+    find::{self, AT_ONCE, Located},
+    shell::Shell,
+};
+use crate::{
+    dialect::scylla::{
+        CONTAINER,
+        client::{ask::Access, cql::Login, route::Route},
+        readiness::{
+            identity::{add_remote, keep_strangers_out},
+            verdict::{Node, ReadFailure},
+        },
+        recovery::refusal::{self, Refusal, RestartedPod},
+    },
+    model::error::{Error, api_error_text},
+    platform::kubernetes::{
+        client_of, credentials,
+        kubeconfig::{self, Choice},
+        scylla_operator::{self, CLUSTER_LABEL},
+    },
+};
+use futures::{StreamExt as _, stream};
+use k8s_openapi::api::{
+    apps::v1::StatefulSet,
+    core::v1::{Pod, Secret},
+};
+use kube::{Api, Client, ResourceExt as _, api::ListParams};
+use std::collections::{BTreeMap, BTreeSet};
+use uuid::Uuid;
+
+/// The label with which Kubernetes marks the template revision of a pod.
+const REVISION_LABEL: &str = "controller-revision-hash";
+
+/// The Kubernetes namespace to check.
+pub struct Namespace {
+    client: Client,
+    name: String,
+    /// The StatefulSets to check, all of which run a database. `None` means those that seem to.
+    sets: Option<Vec<String>>,
+    /// The options by which kubectl reaches the same API server.
+    options: String,
+}
+
+/// The nodes of one cluster, and the container in which commands are run.
+pub struct Found {
+    /// The nodes, whether they answered or not.
+    pub nodes: Vec<Node>,
+    /// The container in which the database runs.
+    pub container: String,
+    /// The reasons for which its pods must not be restarted in a recovery.
+    pub obstacles: Vec<Refusal>,
+    /// The place where a user runs commands for its nodes.
+    pub(super) shell: Shell,
+    /// The way to each node, by its name.
+    pub(super) routes: BTreeMap<String, Route>,
+    /// For each pod that scylla-operator manages, the ConfigMap with its settings.
+    pub(super) config_maps: BTreeMap<String, String>,
+}
+
+impl Found {
+    /// Creates the cluster of these nodes, which run on machines.
+    pub(super) fn of_machines(nodes: Vec<Located>) -> Self {
+        let routes = nodes.iter().map(|(node, route)| (node.name.clone(), route.clone())).collect();
+        Self {
+            nodes: nodes.into_iter().map(|(node, _)| node).collect(),
+            container: String::new(),
+            obstacles: Vec::new(),
+            shell: Shell::Machine,
+            routes,
+            config_maps: BTreeMap::new(),
+        }
+    }
+}
+
+/// A pod that should run a database node. Pods with the same `cluster` belong together.
+struct Candidate {
+    /// The name of the cluster, or of the StatefulSet.
+    cluster: String,
+    set: String,
+    ordinal: i32,
+    /// Whether the StatefulSet recreates this pod only while all pods with lower numbers are ready.
+    ordered: bool,
+    /// The revision of the template from which the StatefulSet would recreate this pod.
+    revision: Option<String>,
+    container: String,
+    pod: String,
+    /// The ConfigMap with its settings, if scylla-operator manages it.
+    config_map: Option<String>,
+}
+
+impl Namespace {
+    /// Connects with KUBECONFIG, or with the service account of the pod in which this process runs.
+    pub async fn connect(name: &str) -> Result<Self, Error> {
+        Self::chosen(&Choice::default(), name).await
+    }
+
+    /// The same with the options of kubectl.
+    pub(super) async fn chosen(choice: &Choice, name: &str) -> Result<Self, Error> {
+        let client = choice.config().await.and_then(client_of);
+        Ok(Self::new(client.map_err(|why| kubeconfig::missing(&why))?, name, None).by(choice))
+    }
+
+    /// Makes printed commands repeat the options by which the client was chosen.
+    pub(crate) fn by(self, choice: &Choice) -> Self {
+        Self { options: choice.words(), ..self }
+    }
+
+    /// Creates a handle for the given namespace in the Kubernetes cluster that `client` connects
+    /// to. If `sets` is given, only the StatefulSets with these names are checked.
+    pub fn new(client: Client, name: &str, sets: Option<Vec<String>>) -> Self {
+        Self { client, name: name.to_owned(), sets, options: String::new() }
+    }
+
+    /// Returns the login in a Secret with the keys `username` and `password`.
+    pub async fn login(&self, secret: &str) -> Result<Login, Error> {
+        let secrets = Api::<Secret>::namespaced(self.client.clone(), &self.name);
+        let data = credentials::read(&secrets, secret).await.map_err(Error::mistake)?;
+        credentials::login(&data).map_err(Error::mistake)
+    }
+
+    /// Queries all pods that should run a database node, and returns the clusters that they form.
+    pub async fn clusters(&self, access: &Access) -> Result<Vec<Found>, Error> {
+        let failed = |error: &kube::Error| {
+            Error::mistake(format!("the namespace {}: {}", self.name, api_error_text(error)))
+        };
+        let sets = Api::<StatefulSet>::namespaced(self.client.clone(), &self.name);
+        let sets = sets.list(&ListParams::default()).await.map_err(|error| failed(&error))?;
+        let is_wanted = |set: &&StatefulSet| {
+            self.sets.as_ref().is_none_or(|wanted| wanted.contains(&set.name_any()))
+        };
+        let is_known = self.sets.is_some();
+        let sets: Vec<_> = sets.items.iter().filter(is_wanted).collect();
+        let candidates: Vec<_> =
+            sets.iter().flat_map(|set| candidates(set, access.cql_port, is_known)).collect();
+        if candidates.is_empty() {
+            let port = access.cql_port;
+            let message = format!(
+                "no StatefulSet of the namespace {} has a container named {CONTAINER} or a \
+                 container that exposes port {port}. Check the namespace, or give the CQL port \
+                 with --cql-port",
+                self.name
+            );
+            return Err(Error::mistake(message));
+        }
+        let bar = find::progress();
+        bar.set_length(candidates.len() as u64);
+        let asked = candidates.into_iter().map(|candidate| async {
+            let node = access.ask(&self.route(&candidate.pod)).await;
+            bar.inc(node.answer.is_ok().into());
+            (candidate, node)
+        });
+        let asked = stream::iter(asked).buffered(AT_ONCE).collect().await;
+        drop(bar);
+        let pods = Api::<Pod>::namespaced(self.client.clone(), &self.name);
+        let running = pods.list(&ListParams::default()).await.map_err(|error| failed(&error))?;
+        let mut found = Vec::new();
+        for pods in clusters(asked) {
+            found.push(self.cluster(access, pods, &sets, &running.items).await);
+        }
+        Ok(found)
+    }
+
+    /// Completes the cluster of these pods with its members that have no pod here.
+    async fn cluster(
+        &self,
+        access: &Access,
+        pods: Vec<(Candidate, Node)>,
+        sets: &[&StatefulSet],
+        running: &[Pod],
+    ) -> Found {
+        let mut obstacles = obstacles(&pods, running);
+        let (pods, mut nodes): (Vec<_>, Vec<_>) = pods.into_iter().unzip();
+        for set in sets.iter().filter(|set| pods.iter().any(|pod| pod.set == set.name_any())) {
+            let remedy = scylla_operator::replacement(&self.client, &self.name, set).await;
+            obstacles.extend(remedy.map(|remedy| refusal::replaced(&set.name_any(), &remedy)));
+        }
+        keep_strangers_out(&mut nodes);
+        let Found { nodes: mut remote, mut routes, .. } =
+            Found::of_machines(find::others(access, &nodes).await);
+        for node in &mut remote {
+            if let Err(ReadFailure::Other(why)) = &mut node.answer {
+                *why = format!("it has no pod in this namespace, and at its address: {why}");
+            }
+        }
+        add_remote(&mut nodes, remote);
+        routes.extend(pods.iter().map(|pod| (pod.pod.clone(), self.route(&pod.pod))));
+        let container = pods.first().map(|pod| pod.container.clone()).unwrap_or_default();
+        let (namespace, options) = (self.name.clone(), self.options.clone());
+        Found {
+            nodes,
+            shell: Shell::Pod { namespace, container: container.clone(), options },
+            container,
+            obstacles,
+            routes,
+            config_maps: pods.into_iter().filter_map(|it| Some((it.pod, it.config_map?))).collect(),
+        }
+    }
+
+    /// Returns its name.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Returns the way to a pod of this namespace.
+    pub fn route(&self, pod: &str) -> Route {
+        let pods = Api::<Pod>::namespaced(self.client.clone(), &self.name);
+        Route::Pod { pods, name: pod.to_owned(), address: None }
+    }
+}
+
+/// Returns the reasons why pods cannot be restarted safely. Considers only pods whose database node
+/// answers. One reason is that a restart would also apply a changed pod template. The other is that
+/// Kubernetes would not recreate the pod, because a pod with a lower ordinal is not ready. Neither
+/// holds under scylla-operator, where the plan restarts the container and keeps the pod.
+fn obstacles(asked: &[(Candidate, Node)], running: &[Pod]) -> Vec<Refusal> {
+    let restarted = |(pod, node): &(Candidate, Node)| {
+        let present = running.iter().find(|it| it.name_any() == pod.pod);
+        let revisions =
+            present.and_then(|it| it.labels().get(REVISION_LABEL)).zip(pod.revision.as_ref());
+        let is_recreated = pod.config_map.is_none();
+        RestartedPod {
+            name: pod.pod.clone(),
+            place: (pod.set.clone(), pod.ordinal.into()),
+            answers: node.answer.is_ok(),
+            is_outdated: is_recreated && revisions.is_some_and(|(present, next)| present != next),
+            is_ordered: is_recreated && pod.ordered,
+        }
+    };
+    refusal::against_restarts(&asked.iter().map(restarted).collect::<Vec<_>>())
+}
+
+/// Returns one candidate pod for each replica of this StatefulSet, whether or not the pod exists.
+/// Returns nothing if the StatefulSet has no database container.
+///
+/// The database container is recognized by its name or its CQL port. As a fallback, the first
+/// container is used if the caller knows that the StatefulSet runs the database (`is_known`).
+fn candidates(set: &StatefulSet, port: u16, is_known: bool) -> Vec<Candidate> {
+    let Some(spec) = &set.spec else { return Vec::new() };
+    let containers =
+        spec.template.spec.as_ref().map(|spec| spec.containers.as_slice()).unwrap_or_default();
+    let listens = |ports: &Option<Vec<_>>| {
+        ports.iter().flatten().any(|known: &k8s_openapi::api::core::v1::ContainerPort| {
+            known.container_port == i32::from(port)
+        })
+    };
+    let Some(container) = containers
+        .iter()
+        .find(|container| container.name == CONTAINER || listens(&container.ports))
+        .or_else(|| containers.first().filter(|_| is_known))
+    else {
+        return Vec::new();
+    };
+    let (name, first) = (
+        set.name_any(),
+        spec.ordinals.as_ref().and_then(|ordinals| ordinals.start).unwrap_or_default(),
+    );
+    let cluster = set.labels().get(CLUSTER_LABEL).unwrap_or(&name).clone();
+    let revision = set.status.as_ref().and_then(|status| status.update_revision.clone());
+    let ordered = spec.pod_management_policy.as_deref() != Some("Parallel");
+    let replicas = first..first + spec.replicas.unwrap_or(1);
+    let candidate = |index| Candidate {
+        cluster: cluster.clone(),
+        set: name.clone(),
+        ordinal: index,
+        ordered,
+        revision: revision.clone(),
+        container: container.name.clone(),
+        pod: format!("{name}-{index}"),
+        config_map: scylla_operator::config_map(set).filter(|_| scylla_operator::manages(set)),
+    };
+    replicas.map(candidate).collect()
+}
+
+/// The names of one cluster, the hosts that its nodes know, and its pods.
+type Group = (BTreeSet<String>, BTreeSet<Uuid>, Vec<(Candidate, Node)>);
+
+/// Groups the queried nodes into clusters. Two nodes belong together if the labels of their
+/// StatefulSets name the same cluster. They also belong together if some host is known to both.
+fn clusters(asked: Vec<(Candidate, Node)>) -> Vec<Vec<(Candidate, Node)>> {
+    let mut clusters: Vec<Group> = Vec::new();
+    for (candidate, node) in asked {
+        let mut hosts = known(&node);
+        let related = |(names, others, _): &mut Group| {
+            names.contains(&candidate.cluster) || !others.is_disjoint(&hosts)
+        };
+        let mut joined = (BTreeSet::from([candidate.cluster.clone()]), BTreeSet::new(), Vec::new());
+        let earlier: Vec<_> = clusters.extract_if(.., related).collect();
+        for (names, others, pods) in earlier {
+            joined.0.extend(names);
+            joined.1.extend(others);
+            joined.2.extend(pods);
+        }
+        joined.1.append(&mut hosts);
+        joined.2.push((candidate, node));
+        clusters.push(joined);
+    }
+    clusters.into_iter().map(|(.., pods)| pods).collect()
+}
+
+fn known(node: &Node) -> BTreeSet<Uuid> {
+    let facts = node.answer.iter();
+    facts
+        .flat_map(|facts| {
+            facts.members.iter().filter_map(|member| member.host_id).chain([facts.host_id])
+        })
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::dialect::scylla::readiness::recorded::recorded;
+    use crate::model::finding::RefusalCode as Code;
+    use serde_json::{Value, json};
+
+    /// Returns the codes of the obstacles for a StatefulSet of three pods, of which only the last
+    /// one answers. `revision` is the template revision from which that pod was created.
+    fn refusals(policy: &str, revision: &str) -> Vec<Code> {
+        let set: Value = json!({
+            "metadata": {"name": "db"},
+            "spec": {
+                "podManagementPolicy": policy, "replicas": 3, "serviceName": "db", "selector": {},
+                "template": {"spec": {"containers": [{"name": "scylla"}]}},
+            },
+            "status": {"replicas": 3, "updateRevision": "new"},
+        });
+        let nodes = recorded("r0-majority-lost");
+        let answering = nodes.iter().find(|node| node.answer.is_ok()).unwrap();
+        let silent = nodes.iter().find(|node| node.answer.is_err()).unwrap();
+        let pods = candidates(&serde_json::from_value(set).unwrap(), 9042, false);
+        let asked: Vec<_> =
+            pods.into_iter().zip([silent, silent, answering].map(Node::clone)).collect();
+        let running = json!({
+            "metadata": {"name": "db-2", "labels": {REVISION_LABEL: revision}},
+        });
+        let refusals = obstacles(&asked, &[serde_json::from_value(running).unwrap()]);
+        refusals
+            .into_iter()
+            .map(|refusal| {
+                assert_eq!(refusal.nodes, ["db-2"]);
+                refusal.code
+            })
+            .collect()
+    }
+
+    #[test]
+    fn a_recovery_restarts_no_pod_that_would_change_or_stay_away() {
+        assert_eq!(refusals("Parallel", "new"), []);
+        assert_eq!(refusals("Parallel", "old"), [Code::TemplatePending]);
+        assert_eq!(refusals("OrderedReady", "new"), [Code::OrderedPods]);
+    }
+}

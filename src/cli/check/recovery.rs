@@ -1,0 +1,211 @@
+//! `group0-operator recovery-plan` prints how to recover a ScyllaDB cluster that has permanently
+//! lost the majority of its voters. [`crate::dialect::scylla::recovery`] makes the plan. This module queries the
+//! nodes, and prints the plan as text with the commands that a person must run.
+
+use super::{
+    args::{Lost, RecoveryPlanArguments},
+    commands::Commands,
+    discover,
+    find::AT_ONCE,
+    json,
+    pods::Found,
+    print,
+    report::title,
+    shell::Shell,
+};
+use crate::{
+    cli::terminal::{Output, WIDTH, wrapped},
+    dialect::scylla::{
+        client::ask::Access,
+        readiness::{
+            facts::Table,
+            verdict::{Node, ReadFailure},
+        },
+        recovery::{
+            Plan, RecoveryInput, is_over,
+            losses::{Level, ReplicaLoss},
+            plan,
+            refusal::Refusal,
+            rehearsal, remaining,
+            survivors::{Details, questions},
+            text::{Line, lines},
+        },
+    },
+    model::{
+        error::Error,
+        finding::RefusalCode as Code,
+        text::{aligned, printable, shell_word},
+    },
+};
+use futures::{StreamExt as _, stream};
+
+/// The number of keyspaces in one row of the table.
+const NAMED_MAX: usize = 3;
+
+/// Prints the plan. Returns the exit code: 0 if there is a plan, 1 if no recovery is needed, 2 if a
+/// safety check refuses the recovery.
+pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
+    let (settings, clusters) = discover(&arguments.cluster).await?;
+    let mut code = 1;
+    let (mut texts, mut reports) = (Vec::new(), Vec::new());
+    for found in &clusters {
+        let situation = situation(&settings.access, found, arguments.lost.as_ref()).await;
+        let outcome = plan(&situation);
+        code = code_of(&outcome, code);
+        let title =
+            found.nodes.iter().find_map(|it| Some(it.answer.as_ref().ok()?.cluster.clone()));
+        let writer = Writer(Commands { settings: &settings, found });
+        let mut text = writer.text(title.as_deref(), &outcome);
+        let mut left = Vec::new();
+        if code_of(&outcome, 1) == 1 && !situation.lost.is_empty() && is_over(&situation) {
+            let place = match &found.shell {
+                Shell::Machine => None,
+                Shell::Pod { namespace, options, .. } => {
+                    Some((format!("kubectl{options}"), shell_word(namespace)))
+                }
+            };
+            let (tasks, commands) = remaining(&situation, place);
+            text += "\nNo member of group 0 is lost. After a recovery, these tasks remain:\n";
+            text.extend(tasks.iter().map(|line| wrapped(line, "- ", "  ", WIDTH)));
+            text.extend(commands.iter().flat_map(|line| ["    ", line, "\n"]));
+            left = [tasks, commands].concat();
+        }
+        texts.push(text);
+        reports.push(match outcome {
+            Ok(plan) => serde_json::json!({ "cluster": title, "plan": plan }),
+            Err(refusals) => {
+                serde_json::json!({ "cluster": title, "refusals": refusals, "afterwards": left })
+            }
+        });
+    }
+    print(match arguments.cluster.output {
+        Output::Text => Ok(texts.join("\n")),
+        Output::Json => json(&reports),
+    })?;
+    Ok(code)
+}
+
+/// Updates the exit code for the clusters checked so far (`before`) with the outcome for one more
+/// cluster. The result is 0 if any cluster has a recovery plan. If none has, the result is 2 if a
+/// safety check refused a recovery, and 1 otherwise.
+fn code_of(outcome: &Result<Plan, Vec<Refusal>>, before: u8) -> u8 {
+    match outcome {
+        Ok(_) => 0,
+        Err(_) if before == 0 => 0,
+        Err(refusals) if refusals.iter().any(|refusal| refusal.code != Code::NotNeeded) => 2,
+        Err(_) => before,
+    }
+}
+
+/// Reads the rest of the facts from the nodes that have answered. With a login, also tests whether
+/// the role could run the statements of a plan.
+async fn situation(access: &Access, found: &Found, lost: Option<&Lost>) -> RecoveryInput {
+    let mut situation = RecoveryInput {
+        nodes: found.nodes.clone(),
+        lost: lost.cloned().unwrap_or_default().0,
+        none_lost: lost.is_some_and(|Lost(hosts)| hosts.is_empty()),
+        obstacles: found.obstacles.clone(),
+        ..RecoveryInput::default()
+    };
+    let read = async |node: &Node| {
+        let route = found.routes.get(&node.name).filter(|_| node.answer.is_ok())?;
+        let read = async {
+            let mut session = access.open(route).await?;
+            let details = Details::read(&session.answers(&questions()).await?);
+            let mut denied = None;
+            if access.login.is_some() {
+                denied = session.answers(&[rehearsal::PERMISSION]).await.err();
+            }
+            let denied = denied.filter(|why| matches!(why, ReadFailure::NoWriteRights { .. }));
+            Ok::<_, ReadFailure>((details.map_err(ReadFailure::Refused)?, denied))
+        };
+        Some(read.await)
+    };
+    let answers: Vec<_> = stream::iter(&found.nodes).map(read).buffered(AT_ONCE).collect().await;
+    let mut denial = None;
+    for (node, answer) in situation.nodes.iter_mut().zip(answers) {
+        match (answer, &mut node.answer) {
+            (Some(Ok((details, denied))), Ok(facts)) => {
+                situation.details.insert(facts.host_id, details);
+                denial = denial.or(denied);
+            }
+            (Some(Err(why)), Ok(facts)) => {
+                facts.unread.insert(Table::Keyspaces, why.to_string());
+            }
+            _ => {}
+        }
+    }
+    situation.obstacles.extend(denial.map(|why| {
+        let message =
+            format!("The plan could not be carried out: {why}. Give such a role with --user.");
+        Refusal::new(Code::MissingRights, vec![], message)
+    }));
+    situation
+}
+
+/// Writes a plan for people.
+struct Writer<'a>(Commands<'a>);
+
+impl Writer<'_> {
+    fn text(&self, cluster: Option<&str>, outcome: &Result<Plan, Vec<Refusal>>) -> String {
+        let mut text = title(cluster);
+        if outcome.is_ok() {
+            // A plan begins with an empty line of its own.
+            text = text.trim_end().to_owned() + "\n";
+        }
+        match outcome {
+            Ok(plan) => text.extend(lines(plan).into_iter().map(|line| self.line(line))),
+            Err(refusals) => {
+                let needless = refusals.iter().all(|refusal| refusal.code == Code::NotNeeded);
+                text += if needless { "No recovery is needed.\n" } else { "There is no plan:\n" };
+                for Refusal { nodes, message, .. } in refusals {
+                    let about =
+                        if nodes.is_empty() { "the cluster".into() } else { nodes.join(", ") };
+                    text += &(printable(&format!("- {about}: {message}")) + "\n");
+                }
+            }
+        }
+        text
+    }
+
+    fn line(&self, line: Line<'_>) -> String {
+        match line {
+            Line::Heading(text) => "\n".to_owned() + &wrapped(&text, "", "", WIDTH),
+            Line::Item(text) => wrapped(&text, "- ", "  ", WIDTH),
+            Line::Note(text) => wrapped(text, "   ", "   ", WIDTH),
+            Line::Losses(losses) => table(losses),
+            Line::Order(order) if order.done => {
+                format!("\n   # {} (done)\n", printable(&order.node))
+            }
+            Line::Order(order) => {
+                let lines = [format!("# {}", order.node)].into_iter().chain(self.0.of(order));
+                lines.fold("\n".to_owned(), |text, line| text + "   " + &printable(&line) + "\n")
+            }
+        }
+    }
+}
+
+fn table(losses: &[ReplicaLoss]) -> String {
+    let headings = ["KEYSPACES", "DATA CENTRE", "REPLICAS", "LOST", "NOW", "WHILE ONE RESTARTS"];
+    let row = |(loss, names): (&ReplicaLoss, &[String])| {
+        let is_local = loss.data_center.is_some();
+        let now = match loss.now {
+            Level::None => "some rows are lost: restore from a backup".to_owned(),
+            other => other.name(is_local).to_owned(),
+        };
+        vec![
+            names.join(", "),
+            loss.data_center.clone().unwrap_or_else(|| "all".into()),
+            loss.replicas.to_string(),
+            loss.lost.to_string(),
+            now,
+            loss.during_restart.name(is_local).to_owned(),
+        ]
+    };
+    let parts = losses
+        .iter()
+        .flat_map(|loss| loss.keyspaces.chunks(NAMED_MAX).map(move |names| (loss, names)));
+    let rows: Vec<_> =
+        std::iter::once(headings.map(str::to_owned).to_vec()).chain(parts.map(row)).collect();
+    aligned(&rows).iter().fold(String::new(), |text, line| text + "  " + line + "\n")
+}

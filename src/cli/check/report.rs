@@ -1,0 +1,208 @@
+//! Formats the verdict as a table for people, and as JSON for programs.
+
+use super::{commands::Target, shell::Shell};
+use crate::{
+    dialect::scylla::readiness::{
+        facts::{Facts, Migration},
+        quorum::Gossip,
+        release::{Release, Rule},
+        verdict::{Next, Node, ReadFailure, Verdict},
+    },
+    model::{
+        finding::{Finding, Outcome},
+        quorum::Quorum,
+        text::{aligned, printable},
+    },
+};
+use serde::Serialize;
+use std::fmt::Write as _;
+
+/// The report on one cluster.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Report {
+    cluster: Option<String>,
+    outcome: Outcome,
+    summary: String,
+    quorum: Option<Quorum>,
+    nodes: Vec<Line>,
+    findings: Vec<Finding>,
+    notes: Vec<Finding>,
+    /// The exact command to run next, if there is one.
+    next: Option<String>,
+}
+
+/// Describes one node in one line of the report's table. A field is `None` if the node did not
+/// answer, or if its ScyllaDB release does not store that information.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Line {
+    node: String,
+    host_id: Option<String>,
+    release: Option<String>,
+    schema: Option<String>,
+    topology: Option<String>,
+    auth: Option<String>,
+    views: Option<String>,
+    /// How many other nodes see it as `NORMAL` and up.
+    seen_up_by: Option<usize>,
+    /// How many other nodes have said which nodes they see.
+    asked: usize,
+    /// Why the node did not answer, or what is wrong with its REST API.
+    remark: Option<String>,
+}
+
+const HEADINGS: [&str; 7] = ["NODE", "RELEASE", "SCHEMA", "TOPOLOGY", "AUTH", "VIEWS", "UP"];
+
+impl Report {
+    /// Creates the report on these nodes.
+    pub fn new(nodes: &[Node], verdict: Verdict, api_port: u16, shell: &Shell) -> Self {
+        let nodes: Vec<_> =
+            nodes.iter().filter(|it| !matches!(it.answer, Err(ReadFailure::NoMember(_)))).collect();
+        let usable = nodes.iter().filter(|node| node.api.complaint.is_none());
+        let asked = usable.min_by_key(|node| node.api.mode.is_none());
+        let next = verdict.next.zip(asked).map(|(Next::UpgradeTopology, node)| {
+            Target::new(&node.name, Some(node), api_port, shell)
+                .post("/storage_service/raft_topology/upgrade")
+        });
+        let gossip = Gossip::of(nodes.iter().filter_map(|node| node.answer.as_ref().ok()));
+        Self {
+            cluster: nodes.iter().find_map(|node| Some(node.answer.as_ref().ok()?.cluster.clone())),
+            outcome: verdict.outcome,
+            summary: verdict.summary,
+            quorum: verdict.quorum,
+            nodes: nodes.iter().map(|node| Line::new(node, &gossip)).collect(),
+            findings: verdict.findings,
+            notes: verdict.notes,
+            next,
+        }
+    }
+
+    /// Returns the outcome, on which the exit code depends.
+    pub fn outcome(&self) -> Outcome {
+        self.outcome
+    }
+
+    /// Returns the report as text for people.
+    pub fn text(&self) -> String {
+        let mut text = title(self.cluster.as_deref());
+        let rows: Vec<_> = [HEADINGS.map(str::to_owned).to_vec()]
+            .into_iter()
+            .chain(self.nodes.iter().map(Line::cells))
+            .collect();
+        for line in aligned(&rows) {
+            let _ = writeln!(text, "{line}");
+        }
+        if let Some(Quorum { up, voters }) = self.quorum {
+            let _ = writeln!(text, "\nquorum: {up} of {voters} voters of group 0 are seen up");
+        }
+        let _ = writeln!(text, "\n{}", self.summary);
+        text.extend(self.findings.iter().map(|finding| self.line(finding)));
+        if !self.notes.is_empty() {
+            text += "\nNotes:\n";
+            text.extend(self.notes.iter().map(|finding| self.line(finding)));
+        }
+        if let Some(command) = &self.next {
+            let _ = writeln!(
+                text,
+                "\nNext, on one node, once:\n\n  {command}\n\nBefore you run this command, make \
+                 sure that nobody changes the schema and that no repair runs. Do not add, replace, \
+                 remove or start a node in the 2 minutes before the command, or while it runs. A \
+                 node that is still starting would be left out of the cluster permanently."
+            );
+            let _ = writeln!(
+                text,
+                "Afterwards, run this check again. Do not add, replace or remove nodes until one \
+                 minute after the last node has moved its topology to Raft."
+            );
+        }
+        text
+    }
+
+    fn line(&self, Finding { nodes, message, .. }: &Finding) -> String {
+        let are_all = nodes.is_empty()
+            || (nodes.len() == self.nodes.len()
+                && self.nodes.iter().all(|it| nodes.contains(&it.node)));
+        let about = if are_all { "all nodes".to_owned() } else { nodes.join(", ") };
+        printable(&format!("- {about}: {message}")) + "\n"
+    }
+}
+
+/// Returns the first lines of a text about the cluster with this name.
+pub(super) fn title(cluster: Option<&str>) -> String {
+    cluster.map(|name| format!("cluster {}\n\n", printable(name))).unwrap_or_default()
+}
+
+impl Line {
+    fn new(node: &Node, gossip: &Gossip) -> Self {
+        let (seen_up_by, asked) = gossip.others(node.host_id.unwrap_or_default());
+        let facts = node.answer.as_ref().ok();
+        let remark = match &node.answer {
+            Ok(_) => node.api.complaint.clone(),
+            Err(ReadFailure::NoRights(_)) => Some("may not read the system keyspace".into()),
+            Err(why) => Some(why.to_string()),
+        };
+        let moves = facts.is_some_and(|facts| moves_topology(&facts.version));
+        let word = |of: fn(&Facts) -> &Migration| facts.and_then(|facts| word(of(facts)));
+        Self {
+            node: node.name.clone(),
+            host_id: node.host_id.map(|id| id.to_string()),
+            release: facts.map(|facts| {
+                facts
+                    .version
+                    .parse::<Release>()
+                    .map_or_else(|()| facts.version.clone(), |it| it.to_string())
+            }),
+            schema: word(|facts| &facts.schema),
+            topology: word(|facts| &facts.topology).filter(|_| moves),
+            auth: word(|facts| &facts.auth).filter(|_| moves),
+            views: word(|facts| &facts.views).filter(|_| moves),
+            seen_up_by: node.host_id.map(|_| seen_up_by),
+            asked,
+            remark,
+        }
+    }
+
+    /// Returns the cells of the node's row. If the node did not answer, these are its name and the
+    /// reason.
+    fn cells(&self) -> Vec<String> {
+        let Some(release) = &self.release else {
+            return vec![
+                self.node.clone(),
+                format!("unknown: {}", self.remark.as_deref().unwrap_or_default()),
+            ];
+        };
+        let or_dash = |cell: &Option<String>| cell.clone().unwrap_or_else(|| "-".into());
+        let seen = self
+            .seen_up_by
+            .filter(|_| self.asked > 0)
+            .map_or_else(|| "-".into(), |count| format!("{count} of {}", self.asked));
+        let up = self.remark.as_ref().map_or(seen.clone(), |remark| format!("{seen}  {remark}"));
+        vec![
+            self.node.clone(),
+            release.clone(),
+            or_dash(&self.schema),
+            or_dash(&self.topology),
+            or_dash(&self.auth),
+            or_dash(&self.views),
+            up,
+        ]
+    }
+}
+
+/// Whether the topology can be on Raft in this release. Unknown releases are assumed to allow it.
+fn moves_topology(version: &str) -> bool {
+    let rule = version.parse::<Release>().ok().and_then(Release::rule);
+    !matches!(rule, Some(Rule::Move { topology: false, .. }))
+}
+
+fn word(progress: &Migration) -> Option<String> {
+    match progress {
+        Migration::NotYet => Some("not yet".into()),
+        Migration::Moving(_) => Some("moving".into()),
+        Migration::Raft => Some("Raft".into()),
+        Migration::Recovery => Some("recovery".into()),
+        Migration::Unknown => Some("unknown".into()),
+        Migration::Absent => None,
+    }
+}

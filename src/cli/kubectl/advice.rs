@@ -1,0 +1,149 @@
+//! Advises a person what to do about an upgrade. Suggests a command only if the plugin would accept
+//! it now. To find that out, it runs the command's own checks.
+
+use super::{
+    change::{self, Request, command, decide},
+    explain,
+};
+use crate::model::{
+    blocker::{Blocker, Ends},
+    crd::{Group0Upgrade, Group0UpgradeStatus, NodeStatus, UnresponsiveHostStatus},
+};
+use k8s_openapi::jiff::Timestamp;
+use serde::Serialize;
+use std::time::Duration;
+
+/// One thing that a person can do.
+#[derive(Serialize, Clone, Debug, PartialEq, Eq)]
+#[serde(rename_all = "camelCase")]
+pub struct Advice {
+    /// The advice, as a sentence.
+    pub text: String,
+    /// The command that does it, if there is one.
+    pub command: Option<String>,
+}
+
+/// Returns what a person can do, the most important first. The list is empty if nothing has to be
+/// done.
+pub fn of(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
+    let status = object.status.clone().unwrap_or_default();
+    let offered = [
+        (Request::Approve, "approve", "read the plan, then approve it"),
+        (Request::Resume, "resume", "continue the upgrade"),
+        (Request::Retry, "retry", "begin again"),
+    ];
+    let makes_sense = |request: &Request| decide(object, request, now).is_ok();
+    let mut advice: Vec<_> = offered
+        .into_iter()
+        .filter(|(request, ..)| makes_sense(request))
+        .map(|(_, verb, text)| offer(text, command(object, verb)))
+        .collect();
+    let reason = status.blocked_by.as_str();
+    advice.extend(losses(object, now));
+    let guard = change::refusing(reason).filter(|guard| change::guards().contains(guard));
+    advice.extend(guard.map(|guard| {
+        let arguments = command(object, &format!("override {guard}"));
+        let text = "fix the cause, or override the guard for a limited time";
+        offer(text, format!("{arguments} --for 1h --reason \"…\""))
+    }));
+    let is_behind = status.observed_generation < object.metadata.generation.unwrap_or_default();
+    if let Some(ends) = ends(&status).filter(|_| advice.is_empty()) {
+        advice.push(if is_behind {
+            let text = "wait until the operator has reconciled the last change of spec";
+            Advice { text: text.into(), command: None }
+        } else {
+            wait(ends)
+        });
+    }
+    advice.extend(mistaken_declarations(object, &status));
+    let cluster = &object.spec.cluster_ref;
+    // A finding says more than the class of the stall that it causes.
+    let stall = status.stall.as_ref().filter(|_| status.blocking_finding().is_none());
+    let topic = stall.map_or(status.reason(), |stall| &stall.class);
+    if !topic.is_empty() {
+        advice.push(offer("see the manual", explain::command(topic, cluster.dialect)));
+    }
+    advice
+}
+
+/// How the present wait ends: by itself, or by an action of a person. `None` for reasons of later
+/// releases.
+fn ends(status: &Group0UpgradeStatus) -> Option<Ends> {
+    let known = Blocker::REFERENCE.iter().find(|(code, ..)| *code == status.blocked_by);
+    // Waiting has not helped a stalled run, and it does not end a lasting finding.
+    let is_lasting = status.stall.is_some() || status.findings.iter().any(|it| !it.transient);
+    known.map(|(_, ends, _)| match ends {
+        Ends::ByItself if is_lasting => Ends::ByRepair,
+        other => *other,
+    })
+}
+
+fn wait(ends: Ends) -> Advice {
+    let text = match ends {
+        Ends::ByDecision | Ends::ByRepair => {
+            "a person has to act: follow the instructions in the reason for the wait"
+        }
+        Ends::AsSpecified => "nothing: this wait is intended",
+        Ends::ByItself => "nothing, unless the reason asks for it: the wait usually ends by itself",
+    };
+    Advice { text: text.into(), command: None }
+}
+
+/// The most hosts that are offered as lost. The table of nodes has the others.
+const MAX_LOST: usize = 3;
+
+/// Suggests the command `confirm-dead` for unresponsive hosts. Without that command, the operator
+/// waits until Kubernetes proves that they are lost. Skips hosts that have been unresponsive for
+/// less than `recovery.deadAfter`, because they may only be restarting.
+fn losses(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
+    let hosts = object.status.iter().flat_map(|status| &status.silent);
+    let dead_after = Duration::from(object.spec.recovery.dead_after);
+    let is_late = |host: &&UnresponsiveHostStatus| {
+        let since = host.since.as_ref().and_then(|since| since.0.checked_add(dead_after).ok());
+        host.gone.is_empty() && since.is_some_and(|late_at| late_at <= now)
+    };
+    let request =
+        |host: &str| Request::ConfirmDead { host: host.to_owned(), reason: String::new() };
+    let lost = hosts
+        .filter(is_late)
+        .filter(|host| decide(object, &request(&host.host_id), now).is_ok())
+        .take(MAX_LOST);
+    let declare = |host: &UnresponsiveHostStatus| {
+        let is_known = !host.pod_name.is_empty();
+        let name = if is_known { &host.pod_name } else { &host.host_id };
+        let is_successor = |node: &NodeStatus| {
+            node.pod_name == host.pod_name
+                && node.host_id.as_ref().is_some_and(|id| *id != host.host_id)
+        };
+        let text = if object.status.iter().flat_map(|status| &status.nodes).any(is_successor) {
+            format!(
+                "a new, empty node runs in {name}. If the data of the former node is gone, \
+                 declare that node lost"
+            )
+        } else {
+            format!("start {name} again, or declare it lost if it can never return")
+        };
+        let command = command(object, &format!("confirm-dead {name}"));
+        offer(&text, format!("{command} --reason \"…\""))
+    };
+    lost.map(declare).collect()
+}
+
+/// Suggests `confirm-alive` for hosts that are declared lost but answer. The declaration would
+/// turn their next outage into a permanent loss.
+fn mistaken_declarations(object: &Group0Upgrade, status: &Group0UpgradeStatus) -> Vec<Advice> {
+    let is_mistaken = |id: &String| {
+        object.spec.recovery.confirm_dead.iter().any(|dead| dead.host_id == *id)
+            && status.silent.iter().all(|lost| lost.host_id != *id)
+    };
+    let nodes = status.nodes.iter().filter(|node| node.host_id.as_ref().is_some_and(is_mistaken));
+    let withdraw = |NodeStatus { pod_name, .. }: &NodeStatus| {
+        let text = format!("{pod_name} is declared lost, but answers. Withdraw the declaration");
+        offer(&text, command(object, &format!("confirm-alive {pod_name}")))
+    };
+    nodes.map(withdraw).collect()
+}
+
+fn offer(text: &str, command: String) -> Advice {
+    Advice { text: text.into(), command: Some(command) }
+}

@@ -1,0 +1,279 @@
+//! The command line of the plugin.
+
+use crate::model::crd::Dialect;
+use clap::{
+    Args, Parser, Subcommand, ValueEnum,
+    builder::{PossibleValuesParser, TypedValueParser as _},
+};
+use std::{path::PathBuf, time::Duration};
+
+/// Exit code: something failed, such as a request to the API server.
+pub const FAILED: u8 = 1;
+/// Exit code: the command makes no sense now, or was not confirmed. Nothing was changed.
+pub const REFUSED: u8 = 3;
+
+const EXIT_CODES: &str = "Exit code:
+  0  done, or nothing had to be changed
+  1  something failed, such as a request to the API server
+  2  the arguments are wrong
+  3  the command makes no sense now, or was not confirmed; nothing was changed";
+
+/// Follow and steer the upgrades of group0 in a Kubernetes cluster.
+#[derive(Parser, Debug)]
+#[command(name = "kubectl-group0", version, after_help = EXIT_CODES)]
+pub struct Plugin {
+    /// Where the upgrade is.
+    #[command(flatten)]
+    pub place: Place,
+    /// The subcommand to run.
+    #[command(subcommand)]
+    pub command: PluginCommand,
+}
+
+/// Flags with the meaning that they have for kubectl.
+#[derive(Args, Clone, Debug, Default)]
+pub struct Place {
+    /// The namespace. The default is that of the context.
+    #[arg(short, long, global = true, value_name = "NAME")]
+    pub namespace: Option<String>,
+    /// The context of the kubeconfig.
+    #[arg(long, global = true, value_name = "NAME")]
+    pub context: Option<String>,
+    /// The kubeconfig. The default is KUBECONFIG, or else ~/.kube/config.
+    #[arg(long, global = true, value_name = "FILE")]
+    pub kubeconfig: Option<PathBuf>,
+    /// The user to act as.
+    #[arg(long = "as", global = true, value_name = "USER")]
+    pub as_user: Option<String>,
+    /// A group to act as. Can be given several times.
+    #[arg(long = "as-group", global = true, value_name = "GROUP", requires = "as_user")]
+    pub as_groups: Vec<String>,
+}
+
+/// The commands of the plugin.
+#[derive(Subcommand, Debug)]
+pub enum PluginCommand {
+    /// Show what an upgrade does, what it waits for and what to do.
+    Status(StatusArguments),
+    /// Show the steps to come, and the plan of a recovery if there is one.
+    Plan(Target),
+    /// Approve the run before its point of no return, or the plan of a recovery.
+    Approve(ApproveArguments),
+    /// Stop before the next action. The operator goes on watching.
+    Pause(ChangeArguments),
+    /// Continue a paused upgrade.
+    Resume(ChangeArguments),
+    /// Cancel a run before its point of no return. The operator rolls it back.
+    Cancel(ChangeArguments),
+    /// Begin again after a run was cancelled, or after its first restarted pod has failed.
+    Retry(ChangeArguments),
+    /// Declare that a host is permanently lost. It can then never return.
+    ConfirmDead(ConfirmDeadArguments),
+    /// Withdraw the declaration that a host is permanently lost.
+    ConfirmAlive(ConfirmAliveArguments),
+    /// Let a run continue for some time although a guard refuses.
+    Override(OverrideArguments),
+    /// Check whether a cluster is ready: for its upgrade, or for ScyllaDB its next release.
+    Check(CheckTarget),
+    /// Explain a reason, a guard or a class of stalls with the pages of the manual.
+    Explain(ExplainArguments),
+    /// Write an archive for a bug report: the cluster's objects and logs, filtered.
+    Report(ReportArguments),
+    /// Print the script that completes commands and names in a shell.
+    Completion(CompletionArguments),
+}
+
+/// The upgrade that a command is about.
+#[derive(Args, Clone, Debug, Default)]
+pub struct Target {
+    /// The Group0Upgrade. It may be left out if the namespace has only one.
+    pub name: Option<String>,
+}
+
+/// The format of a status.
+#[derive(ValueEnum, Clone, Copy, Debug, PartialEq, Eq)]
+#[expect(missing_docs, reason = "their names say it all")]
+pub enum Format {
+    Text,
+    Json,
+    Yaml,
+}
+
+/// Arguments of `status`.
+#[derive(Args, Debug)]
+pub struct StatusArguments {
+    /// The upgrade.
+    #[command(flatten)]
+    pub target: Target,
+    /// Show every change until the upgrade is deleted or you press Ctrl-C.
+    #[arg(short, long)]
+    pub watch: bool,
+    /// List the upgrades of all namespaces.
+    #[arg(short = 'A', long, conflicts_with_all = ["name", "watch"])]
+    pub all_namespaces: bool,
+    /// The format of the output.
+    #[arg(short, long, value_enum, default_value_t = Format::Text)]
+    pub output: Format,
+}
+
+/// Arguments of a command that changes an upgrade.
+#[derive(Args, Clone, Debug, Default)]
+pub struct ChangeArguments {
+    /// The upgrade.
+    #[command(flatten)]
+    pub target: Target,
+    /// Only show what would be changed and what would follow.
+    #[arg(long)]
+    pub dry_run: bool,
+}
+
+/// Arguments of `approve`.
+#[derive(Args, Debug)]
+pub struct ApproveArguments {
+    /// The upgrade, and whether to change it.
+    #[command(flatten)]
+    pub change: ChangeArguments,
+    /// Approve without a question.
+    #[arg(short, long, conflicts_with = "confirm")]
+    pub yes: bool,
+    /// The name of the upgrade, as the answer to the question.
+    #[arg(long, value_name = "NAME")]
+    pub confirm: Option<String>,
+}
+
+/// Arguments of `confirm-dead`.
+#[derive(Args, Debug)]
+pub struct ConfirmDeadArguments {
+    /// The host id, or the name of the pod in which the host ran.
+    pub host: String,
+    /// The upgrade, and whether to change it.
+    #[command(flatten)]
+    pub change: ChangeArguments,
+    /// Why the host will never come back.
+    #[arg(long, value_name = "TEXT", value_parser = reason)]
+    pub reason: String,
+}
+
+/// Arguments of `confirm-alive`.
+#[derive(Args, Debug)]
+pub struct ConfirmAliveArguments {
+    /// The host id, or the name of the pod in which the host runs or ran.
+    pub host: String,
+    /// The upgrade, and whether to change it.
+    #[command(flatten)]
+    pub change: ChangeArguments,
+}
+
+/// Arguments of `override`.
+#[derive(Args, Debug)]
+pub struct OverrideArguments {
+    /// The guard.
+    pub guard: String,
+    /// The upgrade, and whether to change it.
+    #[command(flatten)]
+    pub change: ChangeArguments,
+    /// How long the override is valid, such as 30m or 2h.
+    #[arg(long = "for", value_name = "DURATION", value_parser = duration)]
+    pub valid_for: Duration,
+    /// Why the upgrade may continue although the guard refuses.
+    #[arg(long, value_name = "TEXT", value_parser = reason)]
+    pub reason: String,
+}
+
+/// Arguments of `check`.
+#[derive(Args, Debug)]
+#[command(
+    after_help = "Exit code: 0 if nothing is left to do, 1 if something must be done first, 2 if \
+                  the check failed or readiness is unknown."
+)]
+pub struct CheckTarget {
+    /// The upgrade. Without any in the namespace, its ScyllaDB clusters are checked.
+    #[command(flatten)]
+    pub target: Target,
+}
+
+/// Arguments of `explain`.
+#[derive(Args, Debug)]
+pub struct ExplainArguments {
+    /// A reason, a guard, a stall class, a recovery step or a page of the manual. If omitted, all
+    /// topics are listed.
+    pub topic: Option<String>,
+    /// The software of the nodes, for a topic that means different things for each.
+    #[arg(long, value_name = "NAME", ignore_case = true,
+          value_parser = PossibleValuesParser::new(["scylladb", "group0"]).map(|it| dialect(&it)))]
+    pub dialect: Option<Dialect>,
+}
+
+/// Arguments of `report`.
+#[derive(Args, Debug)]
+pub struct ReportArguments {
+    /// The upgrade.
+    #[command(flatten)]
+    pub target: Target,
+    /// The file to write, which must not exist. The default is a name with the time.
+    #[arg(short, long, value_name = "FILE")]
+    pub file: Option<PathBuf>,
+    /// The namespace of the operator. The default is every namespace that you may read.
+    #[arg(long, value_name = "NAME")]
+    pub operator_namespace: Option<String>,
+    /// Only list what would be written.
+    #[arg(long)]
+    pub dry_run: bool,
+}
+
+/// Arguments of `completion`.
+#[derive(Args, Debug)]
+pub struct CompletionArguments {
+    /// The shell.
+    #[arg(value_enum)]
+    pub shell: Shell,
+}
+
+/// A shell that can complete commands.
+#[derive(ValueEnum, Clone, Copy, Debug, PartialEq, Eq)]
+#[expect(missing_docs, reason = "their names say it all")]
+pub enum Shell {
+    Bash,
+    Zsh,
+    Fish,
+}
+
+/// The most characters of a reason, as in the CRD.
+const MAX_REASON_CHARS: usize = 1024;
+
+fn reason(text: &str) -> Result<String, String> {
+    let length = text.trim().chars().count();
+    if (1..=MAX_REASON_CHARS).contains(&length) {
+        return Ok(text.trim().to_owned());
+    }
+    Err(format!("give a reason of 1 to {MAX_REASON_CHARS} characters"))
+}
+
+fn dialect(name: &str) -> Dialect {
+    if name.eq_ignore_ascii_case("scylladb") { Dialect::ScyllaDb } else { Dialect::Group0 }
+}
+
+fn duration(text: &str) -> Result<Duration, String> {
+    let parsed = text.parse::<kube::core::Duration>().ok().filter(|it| !it.is_negative());
+    let parsed = parsed.map(Duration::from).filter(|it| *it >= Duration::from_secs(1));
+    parsed.ok_or_else(|| "give a duration of at least a second, such as 30m or 2h".into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use clap::CommandFactory as _;
+
+    #[test]
+    fn the_command_line_is_consistent() {
+        Plugin::command().debug_assert();
+    }
+
+    #[test]
+    fn a_duration_has_a_unit_and_is_positive() {
+        assert_eq!(duration("1h30m"), Ok(Duration::from_mins(90)));
+        for text in ["", "1", "-1h", "0s", "soon"] {
+            assert!(duration(text).is_err(), "{text}");
+        }
+    }
+}

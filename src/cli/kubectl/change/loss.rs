@@ -1,0 +1,152 @@
+//! Declares that a host is permanently lost, or withdraws that declaration.
+
+use super::{Change, Refusal, Upgrade, command};
+use crate::model::crd::{ConfirmedDead, Group0Upgrade, NodeStatus, Phase, UnresponsiveHostStatus};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use serde_json::json;
+use std::time::Duration;
+
+/// The most declarations, as in the CRD.
+const MAX_DECLARED: usize = 100;
+
+/// Adds the host to `recovery.confirmDead`. Only a host that shows no sign of life can be declared
+/// lost.
+pub(super) fn confirm_dead(
+    upgrade: &Upgrade<'_>,
+    host: &str,
+    reason: &str,
+    now: Timestamp,
+) -> Result<Change, Refusal> {
+    let spec = &upgrade.object.spec.recovery;
+    let Some(lost) = unresponsive(upgrade, host) else {
+        return Err(not_lost(upgrade, host));
+    };
+    let (id, name) = (&lost.host_id, name_of(lost));
+    if spec.confirm_dead.iter().any(|dead| dead.host_id == *id) {
+        return Err(Refusal::Already(format!("{name} is declared lost already")));
+    }
+    let Some(since) = lost.since.as_ref().map(|since| since.0) else {
+        return Err(Refusal::NotNow(format!(
+            "other nodes still see {name} up, so it is not lost. If its machine is permanently \
+             off, wait until they see it down, then repeat the command"
+        )));
+    };
+    if spec.confirm_dead.len() >= MAX_DECLARED {
+        return Err(Refusal::NotNow(format!(
+            "spec.recovery.confirmDead already lists the maximum of {MAX_DECLARED} hosts. Delete \
+             the entries of hosts that a recovery has already removed, then repeat the command"
+        )));
+    }
+    let declared = ConfirmedDead { host_id: id.clone(), reason: reason.into() };
+    let declared: Vec<_> = spec.confirm_dead.iter().cloned().chain([declared]).collect();
+    let after = SignedDuration::try_from(Duration::from(spec.dead_after)).unwrap_or_default();
+    let counts_at = since.saturating_add(after).unwrap_or(Timestamp::MAX);
+    if counts_at > now && is_restarting(upgrade, &lost.pod_name) {
+        return Err(Refusal::NotNow(format!(
+            "the operator is restarting {}, so its host is probably not lost. If the host has not \
+             returned at {counts_at:.0}, repeat the command",
+            lost.pod_name
+        )));
+    }
+    let counts = if counts_at <= now {
+        "It counts as permanently lost now.".to_owned()
+    } else {
+        format!(
+            "The host will count as permanently lost at {counts_at:.0}, unless it shows a sign of \
+             life before then."
+        )
+    };
+    Ok(Change {
+        subject: id.clone(),
+        summary: format!("declare that {name} is permanently lost"),
+        shown: Vec::new(),
+        follows: vec![
+            counts,
+            "After the operator has removed it, this host can never return, even with its data."
+                .into(),
+            format!(
+                "To see how the operator handles the loss, run: {}",
+                command(upgrade.object, "status")
+            ),
+        ],
+        patches: vec![json!({"recovery": {"confirmDead": declared}})],
+        asks: false,
+    })
+}
+
+/// Removes the host from `recovery.confirmDead`.
+pub(super) fn confirm_alive(upgrade: &Upgrade<'_>, host: &str) -> Result<Change, Refusal> {
+    let status = &upgrade.status;
+    let in_pod = status.nodes.iter().filter(|node| node.pod_name == host);
+    let lost_in_pod = status.silent.iter().filter(|lost| lost.pod_name == host);
+    let meant: Vec<_> = in_pod
+        .filter_map(|node| node.host_id.clone())
+        .chain(lost_in_pod.map(|lost| lost.host_id.clone()))
+        .chain([host.to_lowercase()])
+        .collect();
+    let declared = upgrade.object.spec.recovery.confirm_dead.iter();
+    let (withdrawn, kept): (Vec<_>, Vec<_>) = declared.partition(|it| meant.contains(&it.host_id));
+    let Some(ConfirmedDead { host_id, .. }) = withdrawn.first() else {
+        return Err(Refusal::Already(format!("{host} is not declared lost")));
+    };
+    Ok(Change {
+        subject: host_id.clone(),
+        summary: format!("withdraw the declaration that {host} is permanently lost"),
+        shown: Vec::new(),
+        follows: vec!["A host that a recovery has already removed still cannot return.".into()],
+        patches: vec![json!({"recovery": {"confirmDead": kept}})],
+        asks: false,
+    })
+}
+
+/// The hosts that people have declared lost, each with the reason, as lines of a plan.
+pub fn declarations(object: &Group0Upgrade) -> impl Iterator<Item = String> {
+    let declared = object.spec.recovery.confirm_dead.iter();
+    declared.map(|dead| format!("declared lost by a person: {} ({})", dead.host_id, dead.reason))
+}
+
+/// Whether the pod is in a restart of the rolling restart.
+fn is_restarting(upgrade: &Upgrade<'_>, pod: &str) -> bool {
+    let restarts = |node: &NodeStatus| {
+        node.pod_name == pod && matches!(node.step.as_str(), "restarting" | "starting")
+    };
+    matches!(upgrade.phase, Phase::Rolling | Phase::Cancelling)
+        && upgrade.status.nodes.iter().any(restarts)
+}
+
+/// The unresponsive host with this id, or the one that was lost with this pod.
+fn unresponsive<'a>(upgrade: &'a Upgrade<'_>, host: &str) -> Option<&'a UnresponsiveHostStatus> {
+    let is_meant =
+        |it: &&UnresponsiveHostStatus| it.host_id == host.to_lowercase() || it.pod_name == host;
+    upgrade.status.silent.iter().filter(|it| !it.given_up).find(is_meant)
+}
+
+fn not_lost(upgrade: &Upgrade<'_>, host: &str) -> Refusal {
+    let nodes = &upgrade.status.nodes;
+    let is_meant = nodes.iter().any(|node| {
+        node.pod_name == host || node.host_id.as_deref() == Some(host.to_lowercase().as_str())
+    });
+    if is_meant {
+        return Refusal::NotNow(format!(
+            "{host} shows signs of life, so it is not lost; for details, run: {}",
+            command(upgrade.object, "status")
+        ));
+    }
+    let lost: Vec<_> = upgrade.status.silent.iter().map(name_of).collect();
+    let known = if lost.is_empty() {
+        "every known host shows signs of life".to_owned()
+    } else {
+        format!("these hosts are unresponsive: {}", lost.join(", "))
+    };
+    Refusal::Unknown(format!(
+        "{} knows no host {host}: give a host id or the name of its pod; {known}",
+        upgrade.name
+    ))
+}
+
+fn name_of(host: &UnresponsiveHostStatus) -> String {
+    match host.pod_name.as_str() {
+        "" => format!("host {}", host.host_id),
+        pod => format!("host {} of pod {pod}", host.host_id),
+    }
+}

@@ -1,0 +1,246 @@
+//! `kubectl group0 explain`: explains a reason, a guard, a stall class or a recovery step, and
+//! shows its page of the manual.
+
+mod markdown;
+mod pages;
+mod scylla;
+
+use super::{NAME, change};
+use crate::{
+    cli::terminal::Layout,
+    dialect::group0::guard::{DONOR_BEHIND, Guard, overridable},
+    model::{
+        blocker::{Blocker, Ends},
+        crd::Dialect,
+        journal::{StallClass, Step},
+        manual::{SCYLLA_FINDINGS, is_for_scylla},
+        plan::runbook,
+    },
+};
+use pages::{PAGES, page};
+use std::{collections::BTreeSet, fmt::Write as _};
+
+/// The kinds of topics, in the order in which they are listed.
+const KINDS: [&str; 6] =
+    ["Reasons", "Guards", "Stalls", "Steps of a recovery", "Findings on ScyllaDB", "Pages"];
+
+/// Returns all topics, by kind.
+fn by_kind() -> [(&'static str, Vec<String>); KINDS.len()] {
+    let reasons = Blocker::REFERENCE.iter().map(|(code, ..)| (*code).to_owned()).collect();
+    let guards = Guard::ALL.iter().map(|guard| guard.name()).chain([DONOR_BEHIND.into()]).collect();
+    let stalls = StallClass::ALL.iter().map(ToString::to_string).collect();
+    let steps = Step::ALL.iter().map(|step| step.name()).collect();
+    let pages = PAGES.iter().map(|(name, _)| (*name).to_owned()).collect();
+    let codes: BTreeSet<_> = scylla::codes().map(|(code, ..)| code.to_owned()).collect();
+    let [reason, guard, stall, step, code, page] = KINDS;
+    let codes = (code, codes.into_iter().collect());
+    [(reason, reasons), (guard, guards), (stall, stalls), (step, steps), codes, (page, pages)]
+}
+
+/// Returns every topic once.
+pub fn topics() -> BTreeSet<String> {
+    by_kind().into_iter().flat_map(|(_, names)| names).collect()
+}
+
+/// Lists all topics.
+pub fn list(look: Layout) -> String {
+    let mut text = format!("To read about one of these: {NAME} explain TOPIC\n");
+    for (kind, names) in by_kind() {
+        let _ = write!(text, "\n## {kind}\n\n{}\n", names.join(", "));
+    }
+    markdown::rendered(&text, look)
+}
+
+/// Explains a topic. An error says that there is none of this name, and which one may be meant.
+pub fn explain(topic: &str, look: Layout) -> Result<String, String> {
+    explain_for(topic, None, look)
+}
+
+/// Returns the products that have a topic of this name: whether ScyllaDB has, and `group0-node`.
+fn products(name: &str) -> (bool, bool) {
+    let is_own = scylla::is_own_reason(name);
+    let is_shared = by_kind().iter().take(4).any(|(_, names)| names.iter().any(|it| it == name));
+    (is_own || scylla::codes().any(|(code, ..)| code == name), is_shared && !is_own)
+}
+
+/// Returns the command that explains a topic for a cluster of this dialect.
+pub(super) fn command(topic: &str, dialect: Dialect) -> String {
+    let option = match (dialect, products(topic)) {
+        (Dialect::Group0, (true, _)) => " --dialect group0",
+        (Dialect::ScyllaDb, (_, true)) => " --dialect scylladb",
+        _ => "",
+    };
+    format!("{NAME} explain {}{option}", crate::model::text::shell_word(topic))
+}
+
+/// Explains a topic for the clusters of one dialect. Without a dialect, a topic that both have
+/// leads to no runbook, because the wrong one would do harm.
+pub(super) fn explain_for(
+    topic: &str,
+    dialect: Option<Dialect>,
+    look: Layout,
+) -> Result<String, String> {
+    let Some(name) = topics().into_iter().find(|name| name.eq_ignore_ascii_case(topic)) else {
+        return Err(format!(
+            "the manual has no topic {topic}.{} To list all topics, run: {NAME} explain",
+            change::meant(topic, topics())
+        ));
+    };
+    if let Some(text) = page(&name) {
+        if dialect == Some(Dialect::ScyllaDb) && is_node_runbook(&name) {
+            return Err(format!(
+                "{name} is a runbook for group0-node. For ScyllaDB, run: {NAME} explain {SCYLLA_FINDINGS}"
+            ));
+        }
+        return Ok(shown(&name, text, look));
+    }
+    let mut text = format!("# {name}\n");
+    let about = match (dialect, products(&name)) {
+        (None, (true, true)) => {
+            let [scylla, node] = [Dialect::ScyllaDb, Dialect::Group0].map(|it| command(&name, it));
+            let _ = write!(
+                text,
+                "\nWhat to do depends on the software of the nodes. The steps for one would harm the \
+                 other.\n\n```\n{scylla}    # ScyllaDB\n{node}      # group0-node\n```\n"
+            );
+            None
+        }
+        (Some(Dialect::ScyllaDb), _) | (_, (true, false)) => {
+            let meaning = scylla::meaning(&name);
+            text += &if meaning.is_empty() { reason(&name).unwrap_or_default() } else { meaning };
+            let path = scylla::page_about(&name);
+            page(path).map(|page| (path, page))
+        }
+        _ => {
+            text += &reason(&name).unwrap_or_default();
+            text += &guard(&name).unwrap_or_default();
+            page_about(&name)
+        }
+    };
+    let about = about.map(|(path, page)| "\n".to_owned() + &shown(path, page, look));
+    Ok(markdown::rendered(&text, look) + &about.unwrap_or_default())
+}
+
+/// Whether a page has steps that only `group0-node` takes.
+fn is_node_runbook(path: &str) -> bool {
+    let folders = ["troubleshooting/", "how-to/re", "how-to/declare", "how-to/use-schema"];
+    folders.iter().any(|start| path.starts_with(start)) && !is_for_scylla(path)
+}
+
+/// Returns a page, with the product of a runbook before it and further pages after it.
+fn shown(path: &str, text: &str, look: Layout) -> String {
+    let product = if is_node_runbook(path) {
+        format!("This page is for group0-node. For ScyllaDB: {NAME} explain scylladb\n\n")
+    } else {
+        String::new()
+    };
+    product + &markdown::rendered(text, look) + &more(path, text)
+}
+
+/// Describes a reason for which an upgrade waits.
+fn reason(name: &str) -> Option<String> {
+    let (_, ends, meaning) = Blocker::REFERENCE.iter().find(|(code, ..)| *code == name)?;
+    let ends = match ends {
+        Ends::ByDecision => "A person decides when this wait ends.",
+        Ends::AsSpecified => "This wait is intended and never counts as a stall.",
+        Ends::ByRepair => "A person has to repair something.",
+        Ends::ByItself => "This wait usually ends by itself. If it does not, the upgrade stalls.",
+    };
+    Some(format!("\n{}\n\n{ends}\n", meaning.trim()))
+}
+
+/// Describes a guard, or the guard that refuses for this reason.
+fn guard(name: &str) -> Option<String> {
+    let guard = Guard::refusing_with(name)?;
+    let can = if guard.may_be_overridden() {
+        format!("To override it for a limited time: `{NAME} override {}`.", guard.name())
+    } else {
+        "It cannot be overridden.".into()
+    };
+    let (guard, meaning) = (guard.name(), guard.meaning().trim());
+    Some(format!("\nThe guard `{guard}` demands this: {meaning}. {can}\n"))
+}
+
+/// Returns the page of the manual about a topic. Tries these pages in order:
+///
+/// 1. The topic's own page.
+/// 2. The first page that the topic's description links to.
+/// 3. The page on overrides, if the topic is a guard that can be overridden.
+/// 4. The first page that mentions the topic.
+fn page_about(name: &str) -> Option<(&'static str, &'static str)> {
+    let is_own = |path: &&(&str, &str)| path.0 == runbook(name);
+    let linked = Blocker::REFERENCE.iter().find(|(code, ..)| *code == name);
+    let linked = linked.and_then(|(.., meaning)| pages::links("reference/reasons", meaning).next());
+    let code = format!("`{name}`");
+    let mentions = |(path, text): &&(&str, &str)| {
+        !path.starts_with("reference/") && !is_for_scylla(path) && text.contains(code.as_str())
+    };
+    let by_link = || PAGES.iter().find(|(path, _)| Some(*path) == linked);
+    let overrides = || {
+        let is_guard = overridable().iter().any(|guard| guard == name);
+        PAGES.iter().find(|(path, _)| is_guard && *path == "how-to/override-a-guard")
+    };
+    let by_mention = || PAGES.iter().find(mentions);
+    PAGES.iter().find(is_own).or_else(by_link).or_else(overrides).or_else(by_mention).copied()
+}
+
+/// Lists the pages to which this page leads.
+fn more(path: &str, text: &str) -> String {
+    let fits = |other: &&str| *other != path && !(is_for_scylla(path) && is_node_runbook(other));
+    let linked: BTreeSet<_> = pages::links(path, text).filter(fits).collect();
+    let linked: Vec<_> = linked.into_iter().collect();
+    if linked.is_empty() {
+        return String::new();
+    }
+    format!("\nMore: {NAME} explain PAGE, with one of these pages:\n  {}\n", linked.join("\n  "))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cli::terminal::{Colours, WIDTH};
+
+    const LOOK: Layout = Layout { width: WIDTH, colours: Colours::Off };
+
+    #[test]
+    fn every_topic_is_explained() {
+        for topic in topics() {
+            let text = explain(&topic, LOOK).unwrap();
+            assert!(text.lines().count() > 3, "{topic}: {text}");
+            assert!(!text.contains("]("), "{topic}: {text}");
+        }
+    }
+
+    #[test]
+    fn a_stall_and_a_reason_show_their_pages() {
+        let text = explain("nodelost", LOOK).unwrap();
+        assert!(text.contains("The upgrade waits for a permanently lost node"), "{text}");
+        let text = explain("ClockOff", LOOK).unwrap();
+        assert!(text.contains("kubectl group0 override ClockOff"), "{text}");
+        let text = explain("FlagNotTaken", LOOK).unwrap();
+        assert!(text.contains("A node runs without its flag (WrongConfig)"), "{text}");
+    }
+
+    #[test]
+    fn a_user_of_scylladb_is_led_to_no_runbook_of_the_node() {
+        let leads_astray = |text: &str| {
+            let named = |(path, _): &(&str, &str)| is_node_runbook(path) && text.contains(path);
+            text.contains("This page is for group0-node") || PAGES.iter().any(named)
+        };
+        for topic in topics().into_iter().filter(|topic| page(topic).is_none()) {
+            let text = explain_for(&topic, Some(Dialect::ScyllaDb), LOOK).unwrap();
+            assert!(!leads_astray(&text), "{topic}: {text}");
+            let text = explain(&topic, LOOK).unwrap();
+            assert!(!products(&topic).0 || !leads_astray(&text), "{topic}: {text}");
+        }
+        assert!(leads_astray(&explain_for("QuorumLost", Some(Dialect::Group0), LOOK).unwrap()));
+        assert!(explain_for("how-to/recover-by-hand", Some(Dialect::ScyllaDb), LOOK).is_err());
+    }
+
+    #[test]
+    fn a_misspelt_topic_is_corrected() {
+        let error = explain("ClokOff", LOOK).unwrap_err();
+        assert!(error.contains("Did you mean ClockOff?"), "{error}");
+        assert!(!explain("qwzx", LOOK).unwrap_err().contains("Did you mean"));
+    }
+}

@@ -1,0 +1,132 @@
+//! `kubectl group0`, the plugin for monitoring and controlling upgrades. kubectl finds the program
+//! by the name `kubectl-group0`. The plugin can also be run as `group0-operator kubectl`.
+//!
+//! Four modules do no I/O. [`change`] checks a command and computes its change to `spec`. [`view`]
+//! summarizes an upgrade, [`advice`] suggests next steps, and [`screen`] formats both as text. The
+//! other modules talk to the API server ([`place`]) and run the commands.
+
+pub mod advice;
+pub mod args;
+pub mod change;
+pub mod check;
+pub mod complete;
+pub mod explain;
+mod place;
+pub mod report;
+pub mod screen;
+mod status;
+pub mod view;
+pub mod write;
+
+use super::terminal::{self, Layout};
+use crate::model::{error::Error, manual};
+use args::{
+    ConfirmAliveArguments, ConfirmDeadArguments, ExplainArguments, OverrideArguments, Plugin,
+    PluginCommand, Target,
+};
+use change::Request;
+use clap::{CommandFactory as _, FromArgMatches as _};
+use k8s_openapi::jiff::Timestamp;
+use place::Cluster;
+use std::{env, path::Path};
+use write::Consent;
+
+/// The command by which people call the plugin.
+pub const NAME: &str = "kubectl group0";
+/// The file name by which kubectl finds the plugin.
+pub const PROGRAM: &str = "kubectl-group0";
+/// The file name by which kubectl finds the program that completes the plugin's arguments.
+pub const COMPLETER: &str = "kubectl_complete-group0";
+
+/// The role of the program, which the name of its file decides.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CalledAs {
+    /// The plugin.
+    Plugin,
+    /// The program that completes the plugin's arguments for kubectl.
+    Completer,
+    /// `group0-operator`, or any other name.
+    Operator,
+}
+
+/// Returns the role of the program in this call.
+pub fn called_as() -> CalledAs {
+    let path = env::args_os().next().unwrap_or_default();
+    match Path::new(&path).file_name().and_then(|name| name.to_str()) {
+        Some(PROGRAM) => CalledAs::Plugin,
+        Some(COMPLETER) => CalledAs::Completer,
+        _ => CalledAs::Operator,
+    }
+}
+
+/// Reads the arguments of the plugin. Ends the process with a message if they are wrong.
+pub fn parse() -> Plugin {
+    // A URL that the operator would refuse is ignored here: only links depend on it.
+    let url = env::var("GROUP0_DOCS_URL").ok().and_then(|url| manual::parse_url(&url).ok());
+    url.into_iter().for_each(manual::publish_at);
+    let mut command = Plugin::command().bin_name(NAME);
+    let parsed = Plugin::from_arg_matches(&command.get_matches_mut());
+    parsed.unwrap_or_else(|error| error.format(&mut command).exit())
+}
+
+/// Carries out a command. Returns the exit code.
+pub async fn run(plugin: &Plugin) -> Result<u8, Error> {
+    match &plugin.command {
+        PluginCommand::Explain(arguments) => return explain(arguments),
+        PluginCommand::Completion(arguments) => {
+            return complete::script(arguments.shell).map(|()| 0);
+        }
+        _ => {}
+    }
+    let cluster = &Cluster::connect(&plugin.place).await?;
+    let (change, request, consent) = match &plugin.command {
+        PluginCommand::Status(arguments) => {
+            return status::run(cluster, arguments).await.map(|()| 0);
+        }
+        PluginCommand::Plan(target) => return plan(cluster, target).await,
+        PluginCommand::Check(arguments) => return check::run(cluster, &arguments.target).await,
+        PluginCommand::Report(arguments) => return report::run(cluster, arguments).await,
+        PluginCommand::Approve(arguments) => {
+            let consent = Consent { yes: arguments.yes, name: arguments.confirm.clone() };
+            (&arguments.change, Request::Approve, consent)
+        }
+        PluginCommand::Pause(change) => (change, Request::Pause, Consent::default()),
+        PluginCommand::Resume(change) => (change, Request::Resume, Consent::default()),
+        PluginCommand::Cancel(change) => (change, Request::Cancel, Consent::default()),
+        PluginCommand::Retry(change) => (change, Request::Retry, Consent::default()),
+        PluginCommand::ConfirmDead(ConfirmDeadArguments { host, change, reason }) => {
+            let request = Request::ConfirmDead { host: host.clone(), reason: reason.clone() };
+            (change, request, Consent::default())
+        }
+        PluginCommand::ConfirmAlive(ConfirmAliveArguments { host, change }) => {
+            (change, Request::ConfirmAlive { host: host.clone() }, Consent::default())
+        }
+        PluginCommand::Override(OverrideArguments { guard, change, valid_for, reason }) => {
+            let until = Timestamp::now().checked_add(*valid_for);
+            let until = until.map_err(|_| Error::mistake("--for: the override would never end"))?;
+            let (guard, reason) = (guard.clone(), reason.clone());
+            (change, Request::Override { guard, reason, until }, Consent::default())
+        }
+        PluginCommand::Explain(_) | PluginCommand::Completion(_) => return Ok(0),
+    };
+    write::run(cluster, change, &request, &consent).await
+}
+
+fn explain(ExplainArguments { topic, dialect }: &ExplainArguments) -> Result<u8, Error> {
+    let look = Layout::of_stdout();
+    let text = match topic {
+        None => explain::list(look),
+        Some(topic) => explain::explain_for(topic, *dialect, look).map_err(Error::mistake)?,
+    };
+    terminal::write(&text);
+    Ok(0)
+}
+
+async fn plan(cluster: &Cluster, target: &Target) -> Result<u8, Error> {
+    let object = cluster.find(target).await?;
+    terminal::write(&screen::plan(&object, Timestamp::now(), Layout::of_stdout()));
+    Ok(0)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,214 @@
+//! Shows the view of an upgrade as text of a limited width.
+
+use super::{
+    advice::{self, Advice},
+    change::declarations,
+    view::{Progress, View, Wait},
+};
+use crate::{
+    cli::terminal::{Layout, Style, wrapped},
+    dialect::profile,
+    model::{
+        crd::{Group0Upgrade, Phase},
+        text::{aligned, printable},
+    },
+};
+use k8s_openapi::jiff::Timestamp;
+use kube::ResourceExt as _;
+use std::fmt::Write as _;
+
+/// The width of the progress bar, in columns.
+const BAR: usize = 24;
+/// The width of the labels, in columns.
+const LABEL: usize = 11;
+
+/// One upgrade on one screen.
+pub fn text(view: &View, now: Timestamp, look: Layout) -> String {
+    let phase = if view.lacks_quorum {
+        look.colours.paint(Style::Bad, &format!("{}, NO QUORUM", view.phase))
+    } else {
+        look.colours.paint(style(view.phase), &view.phase.to_string())
+    };
+    let title = look.colours.paint(Style::Strong, &format!("{}/{}", view.namespace, view.name));
+    let since = view.since.map_or_else(String::new, |since| {
+        format!(", unchanged for {} (since {since:.0})", span(since, now))
+    });
+    let mut text = format!("{title}  {phase}{since}\n");
+    text += &field("cluster", &cluster(view), look);
+    if let Some(progress) = &view.progress {
+        text += &field("progress", &format!("{}{}", bar(progress), estimate(view, now)), look);
+    }
+    if view.lacks_quorum {
+        let quorum = "most voters of group 0 do not answer, so schema changes fail";
+        text += &field("quorum", quorum, look);
+    }
+    text += "\n";
+    if !view.doing.is_empty() {
+        text += &field("now", &view.doing, look);
+    }
+    if let Some(wait) = &view.waits_for {
+        let node = wait.node.as_ref().map_or_else(String::new, |node| format!(" ({node})"));
+        text += &field("waits for", &format!("{}{node}: {}", wait.reason, wait.message), look);
+    }
+    for (number, finding) in view.findings.iter().enumerate() {
+        let label = if number == 0 { "also" } else { "" };
+        text += &field(label, &format!("{}: {}", finding.code, finding.message), look);
+    }
+    if let Some(class) = &view.stall {
+        let evidence = view.evidence.as_deref().unwrap_or_default();
+        let is_shown = |wait: &Wait| wait.message.starts_with(evidence.trim_end_matches('.'));
+        let is_repeated = view.waits_for.as_ref().is_some_and(is_shown);
+        let evidence = if is_repeated { String::new() } else { format!(": {evidence}") };
+        text += &field("stalled", &format!("{class}{evidence}"), look);
+    } else if let Some(at) = view.stalls_at {
+        text += &field("stalls", &format!("in {}, if nothing moves", span(now, at)), look);
+    }
+    if let Some(result) = &view.result {
+        text += &field("result", result, look);
+    }
+    for (number, advice) in view.advice.iter().enumerate() {
+        let label = if number == 0 { "to do" } else { "" };
+        text += &offered(label, advice, look);
+    }
+    for doubt in &view.doubts {
+        text += &field("note", doubt, look);
+    }
+    text + &nodes(view, now)
+}
+
+/// The steps to come, and the plan of the present or the last recovery.
+pub fn plan(object: &Group0Upgrade, now: Timestamp, look: Layout) -> String {
+    let status = object.status.clone().unwrap_or_default();
+    let items = |lines: &[String]| -> String {
+        lines.iter().map(|line| wrapped(line, "- ", "  ", look.width)).collect()
+    };
+    let title = |text: String| look.colours.paint(Style::Strong, &printable(&text)) + "\n";
+    let place = format!("{}/{}", object.namespace().unwrap_or_default(), object.name_any());
+    let mut text = title(format!("{place}, run {}", status.run_id));
+    text += &if status.plan.is_empty() {
+        wrapped(
+            &format!("the run has no steps to come in phase {}", status.phase),
+            "",
+            "",
+            look.width,
+        )
+    } else {
+        items(&status.plan)
+    };
+    if let Some(recovery) = &status.recovery {
+        text += "\n";
+        text += &title(format!("recovery, step {}", recovery.step));
+        if !recovery.plan_hash.is_empty() {
+            let _ = writeln!(text, "hash {}", printable(&recovery.plan_hash));
+        }
+        text += &items(&declarations(object).collect::<Vec<_>>());
+        text += &items(&recovery.plan);
+        if !recovery.blocked_by.is_empty() {
+            let _ = write!(text, "\nit is refused:\n{}", items(&recovery.blocked_by));
+        }
+    }
+    for advice in advice::of(object, now) {
+        if let Some(command) = &advice.command {
+            let _ = write!(text, "\n{}:\n  {command}\n", advice.text);
+        }
+    }
+    text
+}
+
+/// A table of upgrades, one a line.
+pub fn table(views: &[View], now: Timestamp) -> String {
+    let heading = ["NAMESPACE", "NAME", "PHASE", "PROGRESS", "FOR", "WAITS FOR"];
+    let row = |view: &View| {
+        let or_dash = |text: Option<String>| text.unwrap_or_else(|| "-".into());
+        vec![
+            view.namespace.clone(),
+            view.name.clone(),
+            view.phase.to_string(),
+            or_dash(view.progress.as_ref().map(|it| format!("{}/{}", it.done, it.total))),
+            or_dash(view.since.map(|since| span(since, now))),
+            or_dash(view.waits_for.as_ref().map(|wait| wait.reason.clone())),
+        ]
+    };
+    lines(&heading, views.iter().map(row))
+}
+
+fn lines(heading: &[&str], rows: impl Iterator<Item = Vec<String>>) -> String {
+    let heading = heading.iter().map(|cell| (*cell).to_owned()).collect();
+    let rows: Vec<_> = std::iter::once(heading).chain(rows).collect();
+    aligned(&rows).into_iter().map(|line| line + "\n").collect()
+}
+
+fn style(phase: Phase) -> Style {
+    match phase {
+        Phase::Complete => Style::Good,
+        Phase::Stalled | Phase::Failed | Phase::Recovering => Style::Bad,
+        _ => Style::Waiting,
+    }
+}
+
+fn field(label: &str, text: &str, look: Layout) -> String {
+    let rest = " ".repeat(LABEL);
+    wrapped(text, &format!("{label:LABEL$}"), &rest, look.width)
+}
+
+/// Formats one piece of advice, with its command on the same line if there is room. The command is
+/// never wrapped, because people copy it.
+fn offered(label: &str, advice: &Advice, look: Layout) -> String {
+    let Some(command) = &advice.command else { return field(label, &advice.text, look) };
+    let text = field(label, &format!("{}:", advice.text), look);
+    let last = text.lines().last().unwrap_or_default().chars().count();
+    let fits = last + 1 + command.chars().count() <= look.width;
+    let between = if fits { " ".to_owned() } else { format!("\n{:LABEL$}  ", "") };
+    text.trim_end().to_owned() + &between + &look.colours.paint(Style::Strong, command) + "\n"
+}
+
+fn cluster(view: &View) -> String {
+    let software = profile(view.dialect).software;
+    let sets = view.stateful_sets.join(", ");
+    let plural = if view.stateful_sets.len() == 1 { "" } else { "s" };
+    format!("{software}, StatefulSet{plural} {sets}")
+}
+
+fn bar(progress: &Progress) -> String {
+    let Progress { done, total, means } = progress;
+    let filled = (done * BAR).checked_div(*total).unwrap_or_default().min(BAR);
+    format!("[{}{}] {done} of {total} nodes {means}", "#".repeat(filled), "-".repeat(BAR - filled))
+}
+
+fn estimate(view: &View, now: Timestamp) -> String {
+    view.eta.map_or_else(String::new, |eta| format!(", all in about {}", span(now, eta)))
+}
+
+fn nodes(view: &View, now: Timestamp) -> String {
+    if view.nodes.is_empty() {
+        return String::new();
+    }
+    let has_topology = view.nodes.iter().any(|node| node.topology.is_some());
+    let states: &[_] = if has_topology { &["SCHEMA", "TOPOLOGY"] } else { &["STATE"] };
+    let heading = [&["NODE", "STEP", "FOR"], states, &["GROUP 0", "WAITS FOR"]].concat();
+    let row = |node: &super::view::Node| {
+        let or_dash = |text: Option<String>| text.unwrap_or_else(|| "-".into());
+        let mut cells = vec![
+            node.pod.clone(),
+            node.step.clone(),
+            or_dash(node.since.map(|since| span(since, now))),
+            or_dash(node.state.clone()),
+        ];
+        cells.extend(has_topology.then(|| or_dash(node.topology.clone())));
+        cells.extend([or_dash(node.role.map(str::to_owned)), or_dash(node.waits_for.clone())]);
+        cells
+    };
+    format!("\n{}", lines(&heading, view.nodes.iter().map(row)))
+}
+
+/// Returns the time between two moments in its two largest units, such as `2 h 5 min`.
+pub fn span(from: Timestamp, to: Timestamp) -> String {
+    let seconds = to.duration_since(from).as_secs().max(0);
+    let (days, hours, minutes) = (seconds / 86_400, seconds / 3_600 % 24, seconds / 60 % 60);
+    match (days, hours, minutes) {
+        (0, 0, 0) => format!("{seconds} s"),
+        (0, 0, minutes) => format!("{minutes} min {} s", seconds % 60),
+        (0, hours, minutes) => format!("{hours} h {minutes} min"),
+        (days, hours, _) => format!("{days} d {hours} h"),
+    }
+}

@@ -1,0 +1,211 @@
+//! Summarizes an upgrade for a person: the present action, the state of each node, the reason for a
+//! wait, and advice. [`super::screen`] shows it as text, and programs read it as JSON or YAML.
+
+use super::{
+    advice::{self, Advice},
+    change::lacks_quorum,
+};
+use crate::{
+    dialect::profile,
+    engine::status::waiting_for,
+    model::crd::{Dialect, FindingStatus, Group0Upgrade, Group0UpgradeStatus, NodeStatus, Phase},
+};
+use k8s_openapi::jiff::Timestamp;
+use kube::ResourceExt as _;
+use serde::Serialize;
+
+/// An upgrade at one moment.
+#[derive(Serialize, Clone, Debug, PartialEq)]
+#[serde(rename_all = "camelCase")]
+pub struct View {
+    /// The namespace of the object.
+    pub namespace: String,
+    /// The name of the object.
+    pub name: String,
+    /// The software that the nodes run.
+    pub dialect: Dialect,
+    /// The StatefulSets of the cluster.
+    pub stateful_sets: Vec<String>,
+    /// The phase.
+    pub phase: Phase,
+    /// Since when nothing has changed.
+    pub since: Option<Timestamp>,
+    /// How many nodes are done. Absent until the operator has counted them.
+    pub progress: Option<Progress>,
+    /// When the rolling restart should be over, if that can be estimated.
+    pub eta: Option<Timestamp>,
+    /// Whether a majority of the voters of group 0 does not answer.
+    pub lacks_quorum: bool,
+    /// The present action. Empty while the upgrade only waits.
+    pub doing: String,
+    /// The first reason why the upgrade waits.
+    pub waits_for: Option<Wait>,
+    /// The problems of a ScyllaDB cluster besides that reason.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub findings: Vec<FindingStatus>,
+    /// The class of the stall, if the upgrade is stalled.
+    pub stall: Option<String>,
+    /// The observation that shows the stall.
+    pub evidence: Option<String>,
+    /// When the lack of progress becomes a stall.
+    pub stalls_at: Option<Timestamp>,
+    /// The result, if there is nothing left to do.
+    pub result: Option<String>,
+    /// Advice for the person, the most important first.
+    pub advice: Vec<Advice>,
+    /// Why this status may be out of date.
+    pub doubts: Vec<String>,
+    /// The nodes.
+    pub nodes: Vec<Node>,
+}
+
+/// How many nodes are done.
+#[derive(Serialize, Clone, Debug, PartialEq, Eq)]
+#[serde(rename_all = "camelCase")]
+pub struct Progress {
+    /// The nodes that are done.
+    pub done: usize,
+    /// All nodes.
+    pub total: usize,
+    /// Describes a node that is done, as a part of a sentence.
+    pub means: &'static str,
+}
+
+/// The reason why an upgrade waits.
+#[derive(Serialize, Clone, Debug, PartialEq, Eq)]
+#[serde(rename_all = "camelCase")]
+pub struct Wait {
+    /// The reason, as one word.
+    pub reason: String,
+    /// The reason as a sentence.
+    pub message: String,
+    /// The node that the reason concerns, if it concerns one.
+    pub node: Option<String>,
+}
+
+/// One node.
+#[derive(Serialize, Clone, Debug, PartialEq, Eq)]
+#[serde(rename_all = "camelCase")]
+pub struct Node {
+    /// The pod.
+    pub pod: String,
+    /// The host id.
+    #[serde(rename = "hostID")]
+    pub host_id: Option<String>,
+    /// The present step of the node.
+    pub step: String,
+    /// Since when.
+    pub since: Option<Timestamp>,
+    /// The upgrade state.
+    pub state: Option<String>,
+    /// How far the topology of a ScyllaDB node has moved.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub topology: Option<String>,
+    /// The role in group 0: leader, voter or learner. Absent without a group.
+    pub role: Option<&'static str>,
+    /// The reason why the node waits.
+    pub waits_for: Option<String>,
+}
+
+impl View {
+    /// The upgrade at this moment.
+    pub fn new(object: &Group0Upgrade, now: Timestamp) -> Self {
+        let status = object.status.clone().unwrap_or_default();
+        let cluster = &object.spec.cluster_ref;
+        let (waits_for, result) = (wait(&status), result(&status));
+        let is_only_waiting = status.step == waiting_for(status.reason());
+        Self {
+            namespace: object.namespace().unwrap_or_default(),
+            name: object.name_any(),
+            dialect: cluster.dialect,
+            stateful_sets: cluster.stateful_sets.clone(),
+            phase: status.phase,
+            since: since(&status),
+            progress: progress(&status, cluster.dialect),
+            eta: status.eta.as_ref().map(|eta| eta.0).filter(|eta| *eta > now),
+            lacks_quorum: lacks_quorum(&status),
+            doing: if is_only_waiting { String::new() } else { status.step.clone() },
+            waits_for,
+            findings: status
+                .findings
+                .iter()
+                .skip(status.blocking_finding().iter().len())
+                .cloned()
+                .collect(),
+            stall: status.stall.as_ref().map(|stall| stall.class.clone()),
+            evidence: status.stall.as_ref().map(|stall| stall.evidence.clone()),
+            stalls_at: status.deadline_at.as_ref().map(|at| at.0).filter(|at| *at > now),
+            result,
+            advice: advice::of(object, now),
+            doubts: doubts(object, &status),
+            nodes: status.nodes.iter().map(node).collect(),
+        }
+    }
+}
+
+fn wait(status: &Group0UpgradeStatus) -> Option<Wait> {
+    let reason = Some(status.reason()).filter(|reason| !reason.is_empty())?;
+    let node = status.nodes.iter().find(|node| node.blocked_by == reason);
+    Some(Wait {
+        reason: reason.to_owned(),
+        message: status.message.clone(),
+        node: node.map(|node| node.pod_name.clone()),
+    })
+}
+
+/// The message of an upgrade that has nothing left to do.
+fn result(status: &Group0UpgradeStatus) -> Option<String> {
+    let is_over = status.phase == Phase::Complete && status.blocked_by.is_empty();
+    is_over.then(|| status.message.clone())
+}
+
+/// Since when nothing has changed. The end of a run is the last change, even if a node restarts
+/// later.
+fn since(status: &Group0UpgradeStatus) -> Option<Timestamp> {
+    let ended = match status.phase {
+        Phase::Complete if status.blocked_by.is_empty() => &status.completed_at,
+        Phase::Cancelled => &status.cancelled_at,
+        _ => &None,
+    };
+    let stalled = status.stall.as_ref().map(|stall| &stall.since);
+    ended.as_ref().or(stalled).or(status.last_progress_at.as_ref()).map(|at| at.0)
+}
+
+fn progress(status: &Group0UpgradeStatus, dialect: Dialect) -> Option<Progress> {
+    let (done, total) = status.progress.split_once('/')?;
+    let is_final = status.point_of_no_return_at.is_some() || status.phase == Phase::Complete;
+    let means = profile(dialect).done_means[usize::from(is_final)];
+    Some(Progress { done: done.parse().ok()?, total: total.parse().ok()?, means })
+}
+
+fn doubts(object: &Group0Upgrade, status: &Group0UpgradeStatus) -> Vec<String> {
+    let generation = object.metadata.generation.unwrap_or_default();
+    if status.observed_generation < 1 {
+        return vec![
+            "no operator has reconciled this upgrade yet: check that group0-operator runs and \
+             watches this namespace"
+                .into(),
+        ];
+    }
+    let is_behind = status.observed_generation < generation;
+    let text = "the operator has not reconciled the last change of spec yet";
+    is_behind.then(|| text.to_owned()).into_iter().collect()
+}
+
+fn node(node: &NodeStatus) -> Node {
+    let role = node.raft.as_ref().map(|raft| match (raft.leader, raft.voter) {
+        (true, _) => "leader",
+        (false, true) => "voter",
+        (false, false) => "learner",
+    });
+    Node {
+        pod: node.pod_name.clone(),
+        host_id: node.host_id.clone(),
+        step: node.step.clone(),
+        since: node.since.as_ref().map(|since| since.0),
+        state: node.upgrade_state.clone(),
+        topology: node.topology_state.clone(),
+        role,
+        waits_for: Some(node.blocked_by.clone()).filter(|reason| !reason.is_empty()),
+    }
+}

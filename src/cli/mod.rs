@@ -1,0 +1,7 @@
+//! The commands of `group0-operator` and of the plugin `kubectl group0`, and all text for a terminal.
+
+pub mod args;
+pub mod check;
+pub mod kubectl;
+pub mod local;
+pub mod terminal;

@@ -1,0 +1,160 @@
+//! Text for terminals: lines of a limited width, colours, and a screen that is drawn again in place.
+
+use crate::model::text::printable;
+use clap::ValueEnum;
+use console::{Term, truncate_str};
+use std::{
+    env,
+    io::{self, IsTerminal as _, Write as _},
+};
+
+/// The width of text that is not written to a terminal, in columns.
+pub const WIDTH: usize = 96;
+/// The narrowest text. On a smaller terminal, its lines are cut or wrapped by the terminal.
+const WIDTH_MIN: usize = 40;
+
+/// Breaks a text into lines of at most `width` columns, unless a word is longer. The first line
+/// gets the prefix `first`, and all other lines get the prefix `rest`. Control codes in the text are
+/// shown as escapes, because it may come from a server or another user.
+pub fn wrapped(text: &str, first: &str, rest: &str, width: usize) -> String {
+    let options = textwrap::Options::new(width)
+        .initial_indent(first)
+        .subsequent_indent(rest)
+        // People copy words: host ids, flags and paths.
+        .break_words(false)
+        .word_splitter(textwrap::WordSplitter::NoHyphenation);
+    textwrap::fill(&printable(text), options) + "\n"
+}
+
+/// Returns the width for text on standard output: the terminal's width, but at most [`WIDTH`].
+/// Returns [`WIDTH`] if standard output is not a terminal.
+pub fn text_width() -> usize {
+    if io::stdout().is_terminal() { size().0.clamp(WIDTH_MIN, WIDTH) } else { WIDTH }
+}
+
+/// Columns and rows of the terminal, or `usize::MAX` if they are not known.
+fn size() -> (usize, usize) {
+    let size = Term::stdout().size_checked();
+    size.map_or((usize::MAX, usize::MAX), |(rows, columns)| (columns.into(), rows.into()))
+}
+
+/// How a piece of text is shown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Style {
+    /// A heading.
+    Strong,
+    /// Something is as it should be.
+    Good,
+    /// Something waits, or needs attention.
+    Waiting,
+    /// Something is wrong.
+    Bad,
+}
+
+/// Whether text has colours.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Colours {
+    /// It has.
+    On,
+    /// It has none.
+    Off,
+}
+
+impl Colours {
+    /// Colours are on if standard output is a terminal and the variable `NO_COLOR` is not set.
+    pub fn of_stdout() -> Self {
+        let is_unwanted = env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
+        if io::stdout().is_terminal() && !is_unwanted { Self::On } else { Self::Off }
+    }
+
+    /// The text in this style.
+    pub fn paint(self, style: Style, text: &str) -> String {
+        let plain = console::Style::new().force_styling(self == Self::On && !text.is_empty());
+        let style = match style {
+            Style::Strong => plain.bold(),
+            Style::Good => plain.green(),
+            Style::Waiting => plain.yellow(),
+            Style::Bad => plain.red(),
+        };
+        style.apply_to(text).to_string()
+    }
+}
+
+/// A text on a terminal that later texts replace.
+#[derive(Debug, Default)]
+pub struct Screen {
+    /// The number of lines that are on the terminal.
+    drawn: usize,
+}
+
+impl Screen {
+    /// Replaces the former text. Cuts it to the size of the terminal, because longer text could not
+    /// be replaced.
+    pub fn draw(&mut self, text: &str) {
+        let (columns, rows) = size();
+        let text = fitted(text, columns, rows);
+        let up = if self.drawn > 0 { format!("\x1b[{}F\x1b[J", self.drawn) } else { String::new() };
+        self.drawn = text.lines().count();
+        write(&format!("{up}{text}"));
+    }
+}
+
+/// Writes to standard output. The reader may be gone, which is no reason to stop.
+pub fn write(text: &str) {
+    let mut out = io::stdout().lock();
+    let _ = out.write_all(text.as_bytes()).and_then(|()| out.flush());
+}
+
+/// Cuts each line to the width of the terminal, because the next redraw would not clear the extra
+/// rows of a wrapped line. Drops the lines that exceed the terminal's height, and leaves one row
+/// free for the cursor. Colour codes do not count towards the width.
+fn fitted(text: &str, columns: usize, rows: usize) -> String {
+    text.lines()
+        .take(rows.saturating_sub(1).max(1))
+        .map(|line| truncate_str(line, columns, "").into_owned() + "\n")
+        .collect()
+}
+
+/// The format of the output.
+#[derive(ValueEnum, Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Output {
+    /// For people: a table, or lines.
+    Text,
+    /// For programs: JSON. `local` prints the whole status on one line whenever it changes.
+    Json,
+}
+
+/// How text is shown.
+#[derive(Clone, Copy, Debug)]
+pub struct Layout {
+    /// The width in columns.
+    pub width: usize,
+    /// Whether there are colours.
+    pub colours: Colours,
+}
+
+impl Layout {
+    /// The look for standard output.
+    pub fn of_stdout() -> Self {
+        Self { width: text_width(), colours: Colours::of_stdout() }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_lines_are_cut_to_the_terminal_and_keep_their_colours() {
+        assert_eq!(fitted("abcdef\ngh\n", 4, usize::MAX), "abcd\ngh\n");
+        assert_eq!(fitted("a\nb\nc\nd\n", 4, 3), "a\nb\n");
+        let red = Colours::On.paint(Style::Bad, "abcdef");
+        assert_eq!(fitted(&format!("x{red}yz"), 3, 9), "x\x1b[31mab\x1b[0m\n");
+    }
+
+    #[test]
+    fn a_text_is_broken_between_words() {
+        assert_eq!(wrapped("one two three", "- ", "  ", 9), "- one two\n  three\n");
+        assert_eq!(Colours::Off.paint(Style::Good, "x"), "x");
+    }
+}

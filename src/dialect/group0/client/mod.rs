@@ -1,0 +1,5 @@
+//! Speaks to a node through its Admin service.
+
+pub mod admin;
+pub mod status;
+pub(crate) mod stream;

@@ -1,0 +1,4 @@
+//! The safety rules for plans on ScyllaDB. They use none of the planner's conclusions.
+
+pub(super) mod recovery;
+pub(super) mod topology;

@@ -1,0 +1,165 @@
+//! Checks the recovery of ScyllaDB clusters. A wrong recovery task can destroy a working cluster,
+//! or leave a node without any group 0. [`crate::dialect::scylla::recovery`] explains what the *former group 0*
+//! is, and what it means to *forget* it.
+
+use crate::{
+    dialect::scylla::{
+        node::Observation,
+        readiness::facts::{Facts, Migration},
+        recovery::writes::is_in_recovery_mode,
+    },
+    model::{
+        crd::{Dialect, Group0UpgradeSpec},
+        journal::{Action, DatabaseRecovery, DatabaseTask, Write},
+        observe::{NodeFacts as _, Part, PodName},
+        plan::Plan,
+    },
+};
+use std::{collections::BTreeSet, time::Duration};
+use uuid::Uuid;
+
+/// The audit counts a node as alive if the node's last answer is at most this old. The planner
+/// accepts older answers, so it also counts each of these nodes as alive.
+const ALIVE: Duration = Dialect::ScyllaDb.poll_every();
+
+/// The rules that the plan breaks.
+pub(in crate::dialect::scylla) fn audit(
+    spec: &Group0UpgradeSpec,
+    observed: &Observation,
+    plan: &Plan,
+) -> Vec<String> {
+    let mut tasks = plan.actions.iter().filter_map(|action| match action {
+        Action::RecoverDatabase { node, task } => Some((node, task)),
+        _ => None,
+    });
+    let Some((node, task)) = tasks.next() else { return Vec::new() };
+    if plan.actions.len() > 1 {
+        return vec!["to begin several actions at once in a recovery".into()];
+    }
+    let Some(recovery) = plan.journal.active_database_recovery() else {
+        return vec!["to recover the cluster without a recovery in the journal".into()];
+    };
+    let audit = Audit { spec, observed, recovery };
+    [
+        audit.approved(),
+        audit.without_majority(),
+        audit.lost_are_silent(),
+        audit.all_survivors_answer(),
+        audit.harmless(node, task),
+    ]
+    .into_iter()
+    .flatten()
+    .collect()
+}
+
+struct Audit<'a> {
+    spec: &'a Group0UpgradeSpec,
+    observed: &'a Observation,
+    recovery: &'a DatabaseRecovery,
+}
+
+impl Audit<'_> {
+    /// The facts of each node that answered and that is not lost.
+    fn survivors(&self) -> impl Iterator<Item = (&PodName, &Facts)> {
+        let nodes = self.observed.nodes.iter();
+        nodes
+            .filter_map(|(name, view)| Some((name, view.node.known()?)))
+            .filter(|(_, node)| !self.recovery.lost.contains(&node.host()))
+            .map(|(name, node)| (name, &node.facts))
+    }
+
+    fn has_forgotten(&self) -> bool {
+        let is_in_the_former = |facts: &Facts| facts.group == Some(self.recovery.group.0);
+        self.survivors().any(|(_, facts)| !is_in_the_former(facts))
+    }
+
+    fn approved(&self) -> Option<String> {
+        let is_approved = self.spec.recovery.carry_out
+            && self.spec.recovery.approved_plan_hash.as_ref() == Some(&self.recovery.plan_hash);
+        (!is_approved && !self.recovery.is_irreversible)
+            .then(|| "to recover the cluster without approval".into())
+    }
+
+    /// Returns a violation if the plan recovers the cluster although a majority of the voters
+    /// answers. Such a recovery would create a second group 0 and split the cluster. There are two
+    /// exceptions, in which the recovery is allowed:
+    ///
+    /// - A member was lost while the schema or the topology was moving to Raft. Only a recovery can
+    ///   end that move.
+    /// - A survivor has already deleted its data of the former group 0, so the recovery has to be
+    ///   completed.
+    fn without_majority(&self) -> Option<String> {
+        let is_moving = |progress: &Migration| matches!(progress, Migration::Moving(_));
+        let is_stuck =
+            |facts: &Facts| is_moving(&facts.schema) || is_moving(&facts.stored_topology);
+        let reporting = self.survivors().map(|(_, facts)| facts).filter(|it| !it.voters.is_empty());
+        let newest =
+            reporting.max_by_key(|it| (it.commit_index, it.joint.is_some(), it.voters.len()))?;
+        let answers = |host: &&Uuid| self.survivors().any(|(_, facts)| facts.host_id == **host);
+        let is_majority = |set: &BTreeSet<Uuid>| set.iter().filter(answers).count() * 2 > set.len();
+        let sets = newest.joint.as_ref().map_or(std::slice::from_ref(&newest.voters), |sets| sets);
+        let has_majority = sets.iter().all(is_majority);
+        (has_majority && !self.has_forgotten() && !self.survivors().any(|(_, it)| is_stuck(it)))
+            .then(|| "to recover the cluster although a majority of its voters answers".into())
+    }
+
+    /// Returns a violation if a host answers although it is declared lost. This rule no longer
+    /// applies after a survivor has deleted its data of the former group 0, because the recovery
+    /// must then be completed.
+    fn lost_are_silent(&self) -> Option<String> {
+        let mut answering = self.observed.nodes.values().filter_map(|view| match &view.node {
+            Part::Known { value, age } if age.unsigned_abs() <= ALIVE => Some(value.host()),
+            _ => None,
+        });
+        let alive = answering.find(|host| self.recovery.lost.contains(host));
+        alive.filter(|_| !self.has_forgotten()).map(|host| {
+            format!("to recover the cluster although host {host}, which is declared lost, answers")
+        })
+    }
+
+    /// Returns a violation if a member does not answer and is not declared lost. The recovery would
+    /// leave such a member out, and the member would keep its former group 0 forever.
+    fn all_survivors_answer(&self) -> Option<String> {
+        let answers = |host| self.survivors().any(|(_, facts)| facts.host_id == host);
+        let mut members = self.survivors().flat_map(|(_, facts)| &facts.members);
+        let silent = members.find_map(|member| {
+            let host = member.host_id?;
+            let is_lost = self.recovery.lost.iter().any(|lost| lost.0 == host);
+            (!is_lost && !answers(host)).then_some(host)
+        });
+        silent.map(|host| {
+            format!(
+                "to recover the cluster although host {host} does not answer and is not declared \
+                 lost"
+            )
+        })
+    }
+
+    fn harmless(&self, node: &PodName, task: &DatabaseTask) -> Option<String> {
+        let Some((_, facts)) = self.survivors().find(|(name, _)| *name == node) else {
+            return Some(format!("to recover {node}, which is lost or does not answer"));
+        };
+        let all_have_forgotten =
+            || self.survivors().all(|(_, facts)| facts.group != Some(self.recovery.group.0));
+        let is_safe = match task {
+            DatabaseTask::Write { write: Write::OrderRecovery, .. } => {
+                facts.group == Some(self.recovery.group.0)
+            }
+            DatabaseTask::Write { write: Write::ForgetGroup, .. }
+            | DatabaseTask::RemoveHost { .. } => is_in_recovery_mode(facts),
+            DatabaseTask::Write { write: Write::LeaveRecovery, .. } => {
+                is_in_recovery_mode(facts) && all_have_forgotten()
+            }
+            // The restart must lead into recovery mode, or out of it when every survivor is ready.
+            DatabaseTask::RestartPod { .. } => {
+                facts.schema == Migration::Recovery || all_have_forgotten()
+            }
+        };
+        (!is_safe).then(|| {
+            format!(
+                "to carry out this step although {node} is not ready for it: {}",
+                Action::RecoverDatabase { node: node.clone(), task: task.clone() }
+            )
+        })
+    }
+}

@@ -1,0 +1,113 @@
+//! Checks plans for ScyllaDB clusters. In such a cluster the operator may do only two things: ask a
+//! node to move the topology to Raft, and carry out a recovery. This file checks the request to
+//! move the topology: a person must have approved it, and every member must be alive. The file
+//! `recovery.rs` checks the recovery.
+
+use crate::{
+    dialect::scylla::{
+        node::{NodeView, Observation, ScyllaNode},
+        readiness::facts::{Facts, Migration},
+    },
+    model::{
+        crd::{Dialect, Group0UpgradeSpec},
+        journal::{Action, Journal},
+        observe::{HostId, Part},
+        plan::Plan,
+    },
+};
+use k8s_openapi::jiff::SignedDuration;
+use std::collections::BTreeSet;
+
+/// The maximum age of an answer that proves members alive.
+const PROOF_MAX: SignedDuration = SignedDuration::from_secs(10);
+
+/// Returns the rules that the plan breaks.
+pub(in crate::dialect::scylla) fn audit(
+    spec: &Group0UpgradeSpec,
+    observed: &Observation,
+    before: &Journal,
+    plan: &Plan,
+) -> Vec<String> {
+    let requests = plan
+        .actions
+        .iter()
+        .filter(|action| matches!(action, Action::UpgradeTopology { .. }))
+        .count();
+    if spec.cluster_ref.dialect != Dialect::ScyllaDb {
+        return vec!["to act on ScyllaDB nodes, although spec names another dialect".into()];
+    }
+    let is_allowed = |action: &&Action| {
+        matches!(
+            action,
+            Action::Own { .. }
+                | Action::Disown { .. }
+                | Action::TouchSet { .. }
+                | Action::UpgradeTopology { .. }
+                | Action::RecoverDatabase { .. }
+        )
+    };
+    let forbidden = plan.actions.iter().find(|action| !is_allowed(action));
+    let forbidden = forbidden.map(|action| {
+        format!(
+            "to {action}, although in a ScyllaDB cluster the operator may only move the topology \
+             to Raft or carry out a recovery"
+        )
+    });
+    let rash = if requests == 0 { None } else { rash(spec, observed, before, requests) };
+    forbidden.into_iter().chain(rash).collect()
+}
+
+fn is_ready(facts: &Facts) -> bool {
+    let is_before = facts.schema == Migration::Raft && facts.topology == Migration::NotYet;
+    is_before && !facts.forces_gossip && facts.unread.is_empty()
+}
+
+/// Returns why the operator must not request the move of the topology to Raft now.
+fn rash(
+    spec: &Group0UpgradeSpec,
+    observed: &Observation,
+    before: &Journal,
+    requests: usize,
+) -> Option<String> {
+    if spec.cancel || spec.approved_run_id.as_ref() != Some(&before.run_id) {
+        return Some(
+            "to move the topology to Raft without approval, or after spec.cancel was set".into(),
+        );
+    }
+    if requests > 1 {
+        return Some("to ask more than one node to move the topology to Raft".into());
+    }
+    let answer = |view: &NodeView| view.node.known().cloned();
+    let is_waiting = |it: &ScyllaNode| {
+        let is_up = it.api.mode.as_deref() == Some("NORMAL");
+        is_up && is_ready(&it.facts)
+    };
+    let unready =
+        observed.nodes.iter().find(|(_, view)| !answer(view).is_some_and(|it| is_waiting(&it)));
+    if let Some((name, _)) = unready {
+        return Some(format!("to move the topology to Raft while {name} is not ready for it"));
+    }
+    let read = observed.all_answers().filter(|it| is_ready(&it.facts));
+    let read: BTreeSet<_> = read.map(|it| it.facts.host_id).collect();
+    let mut listed = observed
+        .all_answers()
+        .flat_map(|it| it.facts.in_group().copied().chain(it.facts.member_ids()));
+    if let Some(host) = listed.find(|host| !read.contains(host)) {
+        return Some(format!(
+            "to move the topology to Raft while host {host} is not known to be ready"
+        ));
+    }
+    let is_recent =
+        |view: &&NodeView| matches!(&view.node, Part::Known { age, .. } if *age <= PROOF_MAX);
+    let recent: Vec<_> = observed.nodes.values().filter(is_recent).filter_map(answer).collect();
+    let all = observed.nodes.values().filter_map(answer);
+    let mut members = all.flat_map(|it| it.facts.members).filter_map(|member| member.host_id);
+    let unresponsive = members.find(|host| {
+        !recent
+            .iter()
+            .any(|it| it.heartbeats.as_ref().is_some_and(|pair| pair.is_alive(HostId(*host))))
+    });
+    unresponsive.map(|host| {
+        format!("to move the topology to Raft although host {host} has sent no recent heartbeats")
+    })
+}

@@ -1,0 +1,283 @@
+//! Reads facts from one ScyllaDB node through CQL. Also uses the node's REST API if it is
+//! reachable. Changes nothing on the node.
+
+use super::{
+    cql::{Connection, Failure, Login, Results},
+    error::Error,
+    gossip::{self, Endpoint},
+    rest,
+    route::Route,
+    tls::Tls,
+};
+use crate::{
+    dialect::scylla::{
+        node::Heartbeats,
+        readiness::{
+            facts::{Answers, Facts, Migration, Query, Table, Unread},
+            may_read_cluster_status,
+            questions::{CLUSTER_STATUS, harmless, version, without_lists},
+            release::Behavior,
+            rows::kept,
+            verdict::{Api, Node, ReadFailure},
+        },
+    },
+    model::text::shortened,
+};
+use cassandra_protocol::frame::message_error::ErrorType;
+use serde_json::Value;
+use std::time::Duration;
+use uuid::Uuid;
+
+/// The rows of each table that are enough to decide what else to read.
+const FIRST_ROWS: usize = 64;
+
+/// The settings for connections to the nodes of a cluster.
+pub struct Access {
+    /// The role and its password, if the nodes ask for a login.
+    pub login: Option<Login>,
+    /// The TLS settings, if the CQL port is encrypted.
+    pub tls: Option<Tls>,
+    /// The port of CQL.
+    pub cql_port: u16,
+    /// The port of REST.
+    pub api_port: u16,
+    /// The timeout for each connection and for each answer.
+    pub limit: Duration,
+}
+
+/// The connections to one node.
+pub struct Session {
+    pub(super) cql: Connection,
+    /// The connection to the REST API, or the reason why there is none. Many nodes offer this API
+    /// only on their loopback address.
+    rest: Result<rest::Connection, Error>,
+    /// Whether that connection goes to 127.0.0.1 instead of the node's address.
+    is_rest_local: bool,
+    /// Whether the REST API is known to be that of the node behind `cql`.
+    is_rest_matched: bool,
+    user: String,
+}
+
+impl Access {
+    /// Connects to the node on this route and reads its facts.
+    pub async fn ask(&self, route: &Route) -> Node {
+        let asked = async {
+            let mut session = self.open(route).await?;
+            let facts = session.partial_facts().await?;
+            let api = session.api(&facts).await;
+            Ok((facts, api))
+        };
+        let (answer, api) = match asked.await {
+            Ok((facts, api)) => (Ok(facts), api),
+            Err(why) => (Err(why), Api::default()),
+        };
+        Node {
+            name: route.to_string(),
+            host_id: answer.as_ref().ok().map(|facts: &Facts| facts.host_id),
+            answer,
+            api,
+        }
+    }
+
+    /// Connects and logs in.
+    pub async fn open(&self, route: &Route) -> Result<Session, ReadFailure> {
+        let (cql, (rest, is_rest_local)) =
+            tokio::try_join!(self.open_cql(route), async { Ok(self.open_rest(route).await) })?;
+        let user = self.login.as_ref().map_or("anonymous", |login| &login.user).to_owned();
+        Ok(Session { cql, rest, is_rest_local, is_rest_matched: false, user })
+    }
+
+    async fn open_cql(&self, route: &Route) -> Result<Connection, ReadFailure> {
+        let port = route.cql_port().unwrap_or(self.cql_port);
+        let mut stream = route
+            .open(port, self.limit)
+            .await
+            .map_err(|why| ReadFailure::Other(why.to_string()))?;
+        let opened = async {
+            if let Some(tls) = &self.tls {
+                stream = tls.handshake(stream, &route.names(self.limit).await, self.limit).await?;
+            }
+            Connection::open(stream, self.login.as_ref(), self.limit).await
+        };
+        opened.await.map_err(|failure| {
+            let Failure::Broken(why) = failure else { return unanswered(failure) };
+            let cause = Tls::cause_of_close(self.tls.as_ref());
+            match route {
+                // A port-forward accepts a connection even if nothing listens in the pod.
+                Route::Pod { .. } => ReadFailure::Other(format!("port {port}: {why} ({cause})")),
+                _ => ReadFailure::Refused(format!("port {port} is open, but {why}; {cause}")),
+            }
+        })
+    }
+
+    /// Connects to the REST API. Also returns whether it was found at 127.0.0.1, where a node on
+    /// this machine offers it by default.
+    async fn open_rest(&self, route: &Route) -> (Result<rest::Connection, Error>, bool) {
+        let open = async |route: &Route| {
+            let stream = route.open(self.api_port, self.limit).await?;
+            rest::Connection::start(stream, self.limit).await
+        };
+        let rest = open(route).await;
+        if rest.is_err()
+            && route.is_this_machine().await
+            && let Ok(local) = open(&Route::Direct("127.0.0.1".into())).await
+        {
+            return (Ok(local), true);
+        }
+        (rest, false)
+    }
+}
+
+/// Tells a node that does not answer from one that answers with a refusal.
+fn unanswered(failure: Failure) -> ReadFailure {
+    match failure {
+        Failure::Unreachable(_) | Failure::Broken(_) => ReadFailure::Other(failure.to_string()),
+        other => ReadFailure::Refused(other.to_string()),
+    }
+}
+
+impl Session {
+    /// Reads the system tables of the node. Fails unless the node returns all of them.
+    pub async fn facts(&mut self) -> Result<Facts, ReadFailure> {
+        let facts = self.partial_facts().await?;
+        facts.unread.values().next().cloned().map(ReadFailure::Refused).map_or(Ok(facts), Err)
+    }
+
+    /// Reads the system tables of the node, as far as it returns them.
+    pub(crate) async fn partial_facts(&mut self) -> Result<Facts, ReadFailure> {
+        let mut questions = harmless();
+        let mut results = self.send(&questions).await;
+        let (mut first, unread) = self.sort(&questions, &results, FIRST_ROWS)?;
+        let own = first.get(&Table::Local).and_then(|rows| rows.first()?.get("host_id")?.as_str());
+        self.match_rest(own.and_then(|id| id.parse().ok())).await;
+        let avoids_table = version(&first).and_then(|it| Behavior::ClusterStatusCanAbort.of(it));
+        let gossip = if avoids_table == Some(false) { None } else { self.endpoints().await.ok() };
+        first.extend(gossip.is_some().then(|| (Table::Gossip, Vec::new())));
+        if may_read_cluster_status(&first, &unread) {
+            results.extend(self.send(&[CLUSTER_STATUS]).await);
+            questions.push(CLUSTER_STATUS);
+        }
+        let (mut answers, unread) = self.sort(&questions, &results, usize::MAX)?;
+        answers.extend(gossip.map(|all| (Table::Gossip, all.iter().map(Endpoint::row).collect())));
+        Facts::read_partly(&answers, unread).map_err(ReadFailure::Refused)
+    }
+
+    /// Reads only what the node says of itself. The lists of hosts in the result are incomplete.
+    pub(crate) async fn own_facts(&mut self) -> Result<Facts, ReadFailure> {
+        let questions = without_lists();
+        let results = self.send(&questions).await;
+        let (answers, unread) = self.sort(&questions, &results, FIRST_ROWS)?;
+        let facts = Facts::read_partly(&answers, unread).map_err(ReadFailure::Refused)?;
+        self.match_rest(Some(facts.host_id)).await;
+        Ok(facts)
+    }
+
+    /// Runs these statements and returns their rows by table. If an optional statement reads a
+    /// table that the node's release does not have, the result omits that table.
+    pub async fn answers(&mut self, questions: &[Query]) -> Result<Answers, ReadFailure> {
+        let results = self.send(questions).await;
+        let (answers, unread) = self.sort(questions, &results, usize::MAX)?;
+        unread.into_values().next().map(ReadFailure::Refused).map_or(Ok(answers), Err)
+    }
+
+    async fn send(&mut self, questions: &[Query]) -> Results {
+        let statements: Vec<_> = questions.iter().map(|question| question.statement).collect();
+        self.cql.select_all(&statements).await
+    }
+
+    /// Decodes at most `most` rows of each table, and tells the tables that were returned from those
+    /// that were not. Fails if the node cannot be identified, or if the role lacks a permission.
+    fn sort(
+        &self,
+        questions: &[Query],
+        results: &Results,
+        most: usize,
+    ) -> Result<(Answers, Unread), ReadFailure> {
+        // These tables can be large, and only their first row matters.
+        let is_sample = |table| matches!(table, Table::Tablets | Table::History);
+        let rows = results.rows(|number| if is_sample(questions[number].table) { 1 } else { most });
+        let (mut answers, mut unread) = (Answers::new(), Unread::new());
+        for (&Query { table, optional, .. }, rows) in questions.iter().zip(rows) {
+            let failure = match rows {
+                Ok(rows) => {
+                    answers.insert(table, rows);
+                    continue;
+                }
+                Err(failure) => failure,
+            };
+            match (table, failure) {
+                (_, Failure::Refused { code: ErrorType::Invalid, .. }) if optional => {}
+                (
+                    Table::Permission,
+                    Failure::Refused { code: ErrorType::Unauthorized, message },
+                ) => {
+                    return Err(ReadFailure::NoWriteRights { user: self.user.clone(), message });
+                }
+                (_, Failure::Refused { code: ErrorType::Unauthorized, .. }) => {
+                    return Err(ReadFailure::NoRights(self.user.clone()));
+                }
+                (Table::Versions, Failure::Refused { code: ErrorType::Invalid, message }) => {
+                    let why = format!("it speaks CQL but is no ScyllaDB ({message})");
+                    return Err(ReadFailure::Refused(why));
+                }
+                (Table::Versions | Table::Local, failure) => return Err(unanswered(failure)),
+                (_, failure) => {
+                    unread.insert(table, format!("{table} cannot be read: {failure}"));
+                }
+            }
+        }
+        Ok((answers, unread))
+    }
+
+    /// Stops using the REST API if it is another node's. That happens if several nodes share an
+    /// address, each with a CQL port of its own.
+    async fn match_rest(&mut self, own: Option<Uuid>) {
+        let Some(rest) = self.rest.as_mut().ok().filter(|_| !self.is_rest_matched) else { return };
+        let answer = rest.read("/storage_service/hostid/local").await;
+        self.is_rest_matched = true;
+        let other = answer.ok().and_then(|id| id.as_str()?.parse::<Uuid>().ok());
+        if other != own && (other.is_some() || self.is_rest_local) {
+            self.rest = Err(Error::OtherServer);
+        }
+    }
+
+    pub(super) fn rest(&mut self) -> Result<&mut rest::Connection, Error> {
+        self.rest.as_mut().map_err(|why| Error::NoRest(Box::new(why.clone())))
+    }
+
+    async fn endpoints(&mut self) -> Result<Vec<Endpoint>, Error> {
+        gossip::endpoints(self.rest()?).await
+    }
+
+    /// Returns the last heartbeat that this node has received from each host.
+    pub(crate) async fn last_heartbeats(&mut self) -> Result<Heartbeats, Error> {
+        self.endpoints().await.map(gossip::heartbeats)
+    }
+
+    /// Whether the CQL connection can carry further statements.
+    pub(crate) const fn is_usable(&self) -> bool {
+        self.cql.is_usable()
+    }
+
+    /// Reads facts from the REST API of the node. Asks for the leader of group 0 only if the node
+    /// has started and runs group 0. Otherwise, this request would raise an internal error.
+    pub async fn api(&mut self, facts: &Facts) -> Api {
+        let Ok(rest) = &mut self.rest else { return Api::default() };
+        let mode = match rest.read("/storage_service/operation_mode").await {
+            Ok(Value::String(mode)) => kept(&mode),
+            Ok(other) => return odd(&format!("operation_mode is {other}")),
+            Err(why) => return odd(&why.to_string()),
+        };
+        let is_up = mode == "NORMAL" && facts.schema != Migration::Recovery;
+        let runs_group = is_up && !facts.voters.is_empty();
+        let leader = if runs_group { rest.read("/raft/leader_host").await.ok() } else { None };
+        let leader =
+            leader.and_then(|leader| leader.as_str().and_then(|id| id.parse::<Uuid>().ok()));
+        Api { mode: Some(mode), leader, complaint: None, is_local: self.is_rest_local }
+    }
+}
+
+fn odd(why: &str) -> Api {
+    let complaint = format!("its REST API gives no usable answer: {}", shortened(why, 200));
+    Api { complaint: Some(complaint), ..Api::default() }
+}

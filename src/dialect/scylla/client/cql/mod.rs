@@ -1,0 +1,315 @@
+//! A CQL connection to one node. It sends several statements at once, follows their pages, and
+//! limits the time and the memory that a server can make it spend.
+
+mod decode;
+#[cfg(test)]
+mod tests;
+
+pub use super::error::Failure;
+use super::{route::Stream, tls};
+use crate::dialect::scylla::readiness::facts::Row;
+use cassandra_protocol::{
+    authenticators::{SaslAuthenticatorProvider as _, StaticPasswordAuthenticatorProvider},
+    compression::Compression,
+    frame::{Envelope, Flags, Version, message_error::ErrorType, message_query::BodyReqQuery},
+    query::QueryParams,
+    types::CBytes,
+};
+use decode::{Budget, Page};
+use std::{collections::BTreeMap, io, time::Duration};
+use tokio::{
+    io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader},
+    sync::{Semaphore, SemaphorePermit},
+    time::{Instant, timeout, timeout_at},
+};
+
+/// The first byte of a response in version 4 of the protocol.
+const RESPONSE: u8 = 0x84;
+/// The first byte of a TLS alert.
+const TLS_ALERT: u8 = 0x15;
+const ERROR: u8 = 0;
+const READY: u8 = 2;
+const AUTHENTICATE: u8 = 3;
+const RESULT: u8 = 8;
+const AUTH_SUCCESS: u8 = 16;
+
+/// The number of rows that a server is asked to put into one page.
+const PAGE_ROWS: i32 = 5_000;
+/// The most pages of one statement. A server may send empty pages while it skips deleted rows.
+const PAGES_MAX: usize = 1_000;
+/// The most bytes in the answers to the statements that are sent together. A node of a cluster with
+/// 1,000 members sends about 300 kB.
+const BYTES_MAX: usize = 8 << 20;
+/// Statements that are sent together may take this many times the limit for one answer.
+const ANSWERS_IN_A_ROW: u32 = 3;
+/// The bytes of such answers that need no share of [`MEMORY`], so that other nodes cannot keep a
+/// node of a small cluster from being read.
+const BYTES_FREE: usize = 64 << 10;
+/// The bytes of undecoded answers that all connections of this process may hold together.
+static MEMORY: Semaphore = Semaphore::const_new(48 << 20);
+
+/// A user of the database.
+#[derive(Clone)]
+pub struct Login {
+    /// The name of the role.
+    pub user: String,
+    /// Its password.
+    pub password: String,
+}
+
+/// A connection that is ready for statements.
+pub struct Connection {
+    stream: BufReader<Stream>,
+    limit: Duration,
+    /// The stream id of the last request. An answer that comes after its time limit has an id for
+    /// which nobody waits, and is skipped.
+    last_id: i16,
+    /// Why the connection cannot be used, if it ended within a frame.
+    broken: Option<Failure>,
+}
+
+/// A response, and its share of [`MEMORY`].
+struct Frame {
+    id: i16,
+    flags: u8,
+    opcode: u8,
+    body: Vec<u8>,
+    _share: SemaphorePermit<'static>,
+}
+
+/// The undecoded answers to several statements. Decoded rows need ten times the memory, so a caller
+/// keeps this value while it waits, and decodes last.
+pub(crate) struct Results(Vec<Result<Vec<Page>, Failure>>);
+
+impl Results {
+    /// Returns the first `most` rows of each statement, or why there are none.
+    pub fn rows(&self, most: impl Fn(usize) -> usize) -> Vec<Result<Vec<Row>, Failure>> {
+        let mut budget = Budget::default();
+        let each = self.0.iter().enumerate().map(|(number, pages)| {
+            let pages = pages.as_ref().map_err(Failure::clone)?;
+            decode::rows(pages, most(number), &mut budget)
+                .map_err(|why| Failure::Foreign(format!("its rows cannot be read: {why}")))
+        });
+        each.collect()
+    }
+
+    /// Adds the answers to further statements.
+    pub fn extend(&mut self, more: Self) {
+        self.0.extend(more.0);
+    }
+}
+
+impl Connection {
+    /// Starts the protocol on a new connection. No answer may take longer than `limit`.
+    pub async fn open(
+        stream: Stream,
+        login: Option<&Login>,
+        limit: Duration,
+    ) -> Result<Self, Failure> {
+        let mut connection =
+            Self { stream: BufReader::new(stream), limit, last_id: 0, broken: None };
+        match connection.call(Envelope::new_req_startup(None, Version::V4)).await? {
+            READY => Ok(connection),
+            AUTHENTICATE => connection.log_in(login).await,
+            other => Err(unexpected(other)),
+        }
+    }
+
+    async fn log_in(mut self, login: Option<&Login>) -> Result<Self, Failure> {
+        let Login { user, password } = login.ok_or_else(|| {
+            Failure::Login(
+                "the server asks for a login: give --user and --password-file, or set \
+                 spec.clusterRef.scylla.credentialsSecretRef in the Group0Upgrade"
+                    .into(),
+            )
+        })?;
+        let token = StaticPasswordAuthenticatorProvider::new(user, password)
+            .create_authenticator()
+            .initial_response();
+        match self.call(Envelope::new_req_auth_response(token, Version::V4)).await {
+            Ok(AUTH_SUCCESS) => Ok(self),
+            Ok(other) => Err(unexpected(other)),
+            Err(Failure::Refused { code: ErrorType::Authentication, message }) => {
+                Err(Failure::Login(format!(
+                    "the login of '{user}' was refused: {message}. Check the role and its password"
+                )))
+            }
+            Err(other) => Err(other),
+        }
+    }
+
+    /// Runs a SELECT and returns its rows.
+    pub async fn select(&mut self, statement: &str) -> Result<Vec<Row>, Failure> {
+        self.select_all(&[statement]).await.rows(|_| usize::MAX).swap_remove(0)
+    }
+
+    /// Runs a statement that writes. The result does not tell whether the statement's condition was
+    /// met.
+    pub async fn execute(&mut self, statement: &str) -> Result<(), Failure> {
+        let query = BodyReqQuery { query: statement.to_owned(), ..BodyReqQuery::default() };
+        match self.call(Envelope::new_query(query, Flags::empty(), Version::V4)).await? {
+            RESULT => Ok(()),
+            other => Err(unexpected(other)),
+        }
+    }
+
+    /// Sends these statements at once. One that fails or hangs does not affect the others.
+    pub(crate) async fn select_all(&mut self, statements: &[&str]) -> Results {
+        let mut results: Vec<_> = statements.iter().map(|_| Ok(Vec::new())).collect();
+        let mut open = BTreeMap::new();
+        let mut due: Vec<_> = (0..statements.len()).map(|number| (number, None)).collect();
+        let end = after(self.limit.saturating_mul(ANSWERS_IN_A_ROW));
+        let mut held = 0;
+        let failure = loop {
+            let pages = due.drain(..).map(|(number, state)| {
+                let id = self.next_id();
+                open.insert(id, number);
+                Envelope { stream_id: id, ..page_request(statements[number], state) }
+            });
+            let requests: Vec<_> = pages.collect();
+            if open.is_empty() {
+                return Results(results);
+            }
+            let frame = match self.send_and_receive(&requests, held, end).await {
+                Ok(frame) => frame,
+                Err(failure) => break failure,
+            };
+            let Some(number) = open.remove(&frame.id) else { continue };
+            let (size, result) = (frame.body.len(), &mut results[number]);
+            match (Page::read(frame), &mut *result) {
+                (Ok(_), Ok(pages)) if pages.len() >= PAGES_MAX => {
+                    let why = format!("its answer has more than {PAGES_MAX} pages");
+                    *result = Err(Failure::Foreign(why));
+                }
+                (Ok(page), Ok(pages)) => {
+                    due.extend(page.next().map(|state| (number, Some(state))));
+                    held += size;
+                    pages.push(page);
+                }
+                (Err(failure), _) => *result = Err(failure),
+                (Ok(_), Err(_)) => {}
+            }
+        };
+        for number in open.into_values() {
+            results[number] = Err(failure.clone());
+        }
+        Results(results)
+    }
+
+    /// Whether a further request could be answered.
+    pub(crate) const fn is_usable(&self) -> bool {
+        self.broken.is_none()
+    }
+
+    fn next_id(&mut self) -> i16 {
+        self.last_id = self.last_id.checked_add(1).unwrap_or(1);
+        self.last_id
+    }
+
+    /// Sends one request, and returns the opcode of its answer.
+    async fn call(&mut self, request: Envelope) -> Result<u8, Failure> {
+        let (id, end) = (self.next_id(), after(self.limit));
+        let mut requests = vec![Envelope { stream_id: id, ..request }];
+        loop {
+            let frame = self.send_and_receive(&std::mem::take(&mut requests), 0, end).await?;
+            // A server that refuses the protocol may not know the id of the request.
+            if frame.id == id || frame.id == 0 {
+                return decode::refusal(&frame).map_or(Ok(frame.opcode), Err);
+            }
+        }
+    }
+
+    /// Sends these requests, and returns the next response to any request. `held` is the size of the
+    /// responses that the caller keeps.
+    async fn send_and_receive(
+        &mut self,
+        requests: &[Envelope],
+        held: usize,
+        end: Instant,
+    ) -> Result<Frame, Failure> {
+        let seconds = self.limit.as_secs_f32();
+        let late = || Failure::Unreachable(format!("no answer within {seconds} s"));
+        if let Some(failure) = &self.broken {
+            return Err(failure.clone());
+        }
+        let end = end.min(after(self.limit));
+        let sent = timeout(self.limit, self.send(requests)).await.unwrap_or_else(|_| Err(late()));
+        sent.inspect_err(|failure| self.broken = Some(failure.clone()))?;
+        // Until the first byte arrives, giving up leaves the connection usable.
+        let begun = timeout_at(end, self.stream.fill_buf()).await.map(|read| read.map(drop));
+        let frame = match begun {
+            Ok(Ok(())) if Instant::now() < end => timeout_at(end, self.receive(held)).await,
+            Ok(Err(error)) => Ok(Err(broken(&error))),
+            _ => return Err(late()),
+        };
+        frame.unwrap_or_else(|_| Err(late())).inspect_err(|it| self.broken = Some(it.clone()))
+    }
+
+    async fn send(&mut self, requests: &[Envelope]) -> Result<(), Failure> {
+        let mut bytes = Vec::new();
+        for request in requests {
+            bytes.extend(request.encode_with(Compression::None).map_err(|error| {
+                Failure::Foreign(format!("the request cannot be encoded: {error}"))
+            })?);
+        }
+        self.stream.write_all(&bytes).await.map_err(|error| broken(&error))?;
+        self.stream.flush().await.map_err(|error| broken(&error))
+    }
+
+    async fn receive(&mut self, held: usize) -> Result<Frame, Failure> {
+        let foreign = |why: &str| Err(Failure::Foreign(why.into()));
+        match self.stream.read_u8().await.map_err(|error| broken(&error))? {
+            RESPONSE => {}
+            TLS_ALERT => {
+                return foreign(
+                    "it requires TLS; give the CA that issued its certificate with --ca, or set \
+                     spec.clusterRef.tlsSecretRef in the Group0Upgrade",
+                );
+            }
+            _ => return foreign("the server does not speak CQL; check the port"),
+        }
+        let mut header = [0; 8];
+        self.stream.read_exact(&mut header).await.map_err(|error| broken(&error))?;
+        let [flags, high, low, opcode, length @ ..] = header;
+        let length = u32::from_be_bytes(length);
+        let size = usize::try_from(length).unwrap_or(usize::MAX);
+        if held.saturating_add(size) > BYTES_MAX {
+            return foreign(&format!(
+                "the server announces an answer of {length} bytes, but this client accepts at most \
+                 {BYTES_MAX} bytes"
+            ));
+        }
+        let share = MEMORY.acquire_many(if held + size > BYTES_FREE { length } else { 0 });
+        let Ok(share) = share.await else { return foreign("the program is ending") };
+        let mut body = vec![0; size];
+        self.stream.read_exact(&mut body).await.map_err(|error| broken(&error))?;
+        Ok(Frame { id: i16::from_be_bytes([high, low]), flags, opcode, body, _share: share })
+    }
+}
+
+/// Returns the moment after this time. More than a year counts as a year.
+fn after(time: Duration) -> Instant {
+    Instant::now() + time.min(Duration::from_hours(24 * 365))
+}
+
+fn page_request(statement: &str, state: Option<Vec<u8>>) -> Envelope {
+    let query_params = QueryParams {
+        page_size: Some(PAGE_ROWS),
+        paging_state: state.map(CBytes::new),
+        ..QueryParams::default()
+    };
+    let query = BodyReqQuery { query: statement.to_owned(), query_params };
+    Envelope::new_query(query, Flags::empty(), Version::V4)
+}
+
+fn broken(error: &io::Error) -> Failure {
+    // With TLS 1.3, a server refuses the client's certificate only after the handshake.
+    tls::refusal(error).map_or_else(
+        || Failure::Broken(format!("the connection broke: {error}")),
+        |why| Failure::Login(format!("TLS: {why}")),
+    )
+}
+
+fn unexpected(opcode: u8) -> Failure {
+    Failure::Foreign(format!("the server's answer does not fit the request: opcode {opcode}"))
+}

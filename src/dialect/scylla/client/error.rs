@@ -1,0 +1,80 @@
+//! Why a port, the REST API or the CQL server of a node gives no answer.
+
+use cassandra_protocol::frame::message_error::ErrorType;
+use std::time::Duration;
+
+/// A failure outside of CQL, which has [its own](Failure).
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum Error {
+    /// Nothing was sent.
+    #[error("port {port}: {why}")]
+    Connect { port: u16, why: String },
+    #[error("the HTTP connection failed: {0}")]
+    Handshake(String),
+    /// The server at the node's REST port has another host id.
+    #[error("another server answers at that port")]
+    OtherServer,
+    /// The session has no connection to the REST API, for this reason.
+    #[error("its REST API cannot be reached: {0}")]
+    NoRest(Box<Self>),
+    /// The connection broke, or the answer exceeds a limit. The request may have taken effect.
+    #[error("{path}: the request failed: {why}")]
+    Broken { path: String, why: String },
+    /// The request may have taken effect, or may still do so.
+    #[error("{path}: no answer within {} s", limit.as_secs_f32())]
+    Timeout { path: String, limit: Duration },
+    /// The server has refused the request. `message` is its own text.
+    #[error("{path}: status {status}")]
+    Status { path: String, status: u16, message: Option<String> },
+    #[error("{path}: the answer is no JSON")]
+    NoJson { path: String },
+}
+
+impl From<Error> for crate::model::act::Failure {
+    /// Says whether a request that changes something may have taken effect.
+    fn from(error: Error) -> Self {
+        match error {
+            Error::Status { message: Some(message), .. } => Self::Refused(message),
+            Error::Broken { .. } | Error::Timeout { .. } | Error::NoJson { .. } => {
+                Self::Unknown(error.to_string())
+            }
+            Error::Connect { .. }
+            | Error::Handshake(_)
+            | Error::OtherServer
+            | Error::NoRest(_)
+            | Error::Status { .. } => Self::Refused(error.to_string()),
+        }
+    }
+}
+
+impl From<Error> for crate::dialect::scylla::readiness::verdict::ReadFailure {
+    /// The node has answered through CQL before, so starting it would not help.
+    fn from(error: Error) -> Self {
+        Self::Refused(error.to_string())
+    }
+}
+
+/// The reason why a node did not return rows.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Failure {
+    /// There is no connection, or the answer took too long.
+    #[error("{0}")]
+    Unreachable(String),
+    /// The server closed the connection, or the network did.
+    #[error("{0}")]
+    Broken(String),
+    /// The server refused the login, or requires one that is missing.
+    #[error("{0}")]
+    Login(String),
+    /// The server answered the statement with an error.
+    #[error("{message}")]
+    Refused {
+        /// The error code.
+        code: ErrorType,
+        /// The server's message.
+        message: String,
+    },
+    /// The server does not speak CQL, or its answer does not fit the request.
+    #[error("{0}")]
+    Foreign(String),
+}

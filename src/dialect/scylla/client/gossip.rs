@@ -1,0 +1,116 @@
+//! Reads what a node knows of other hosts through gossip, from its REST API. Unlike
+//! `system.cluster_status`, this route does not depend on the topology, so no state makes it fail.
+
+use super::{error::Error, rest::Connection};
+use crate::{
+    dialect::scylla::{
+        node::{Heartbeat, Heartbeats},
+        readiness::{facts::Row, rows::kept},
+    },
+    model::observe::HostId,
+};
+use serde::Deserialize;
+use serde_json::json;
+use std::net::IpAddr;
+use uuid::Uuid;
+
+/// The numbers of `STATUS` and `HOST_ID` among the application states that gossip spreads.
+const STATUS: i64 = 0;
+const HOST_ID: i64 = 12;
+
+#[derive(Deserialize)]
+struct Listed {
+    addrs: String,
+    /// -1 for a host that is excluded.
+    generation: i64,
+    version: i64,
+    is_alive: bool,
+    #[serde(default)]
+    application_state: Vec<State>,
+}
+
+#[derive(Deserialize)]
+struct State {
+    application_state: i64,
+    value: String,
+}
+
+/// One host, as the gossip of a node knows it.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Endpoint {
+    address: Option<IpAddr>,
+    host: Option<Uuid>,
+    status: String,
+    is_alive: bool,
+    heartbeat: Heartbeat,
+}
+
+impl From<Listed> for Endpoint {
+    fn from(listed: Listed) -> Self {
+        let state = |number| {
+            let state = listed.application_state.iter().find(|it| it.application_state == number);
+            state.map(|state| state.value.as_str())
+        };
+        // A token or a time may follow the status.
+        let status = state(STATUS).and_then(|it| it.split(',').next()).unwrap_or("UNKNOWN");
+        Self {
+            address: listed.addrs.parse().ok(),
+            host: state(HOST_ID).and_then(|id| id.parse().ok()),
+            status: kept(status),
+            is_alive: listed.is_alive,
+            heartbeat: Heartbeat {
+                generation: listed.generation.try_into().unwrap_or_default(),
+                version: listed.version.try_into().unwrap_or_default(),
+            },
+        }
+    }
+}
+
+impl Endpoint {
+    /// Returns the row that `system.cluster_status` would have for this host.
+    pub fn row(&self) -> Row {
+        let address = self.address.unwrap_or(IpAddr::from([0; 4]));
+        let cells = [
+            ("peer", json!(address)),
+            ("host_id", json!(self.host)),
+            ("status", json!(self.status)),
+            ("up", json!(self.is_alive)),
+        ];
+        cells.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
+    }
+}
+
+const ENDPOINTS: &str = "/failure_detector/endpoints/";
+
+/// Returns every host that the gossip of a node knows.
+pub(super) async fn endpoints(rest: &mut Connection) -> Result<Vec<Endpoint>, Error> {
+    rest.list::<Listed, _>(ENDPOINTS, Endpoint::from).await
+}
+
+/// Returns the last heartbeat that a node has received from each host.
+pub(super) fn heartbeats(mut endpoints: Vec<Endpoint>) -> Heartbeats {
+    // Gossip may list a host under a former address, too. The last entry wins.
+    endpoints.sort_by_key(|endpoint| endpoint.heartbeat.generation);
+    endpoints.iter().filter_map(|it| Some((HostId(it.host?), it.heartbeat))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn endpoints_are_read_as_the_server_writes_them() {
+        let host = "c2c2396e-ff9f-43e2-ab47-a7070fbe7b9e";
+        let read = |generation: i64| {
+            let states = json!([{"application_state": 0, "value": "NORMAL,-1", "version": 3},
+                {"application_state": 12, "value": host, "version": 2}]);
+            let listed = json!({"addrs": "127.0.77.3", "generation": generation, "version": 63,
+                "update_time": 1, "is_alive": true, "application_state": states});
+            Endpoint::from(serde_json::from_value::<Listed>(listed).unwrap())
+        };
+        let row = json!({"peer": "127.0.77.3", "host_id": host, "status": "NORMAL", "up": true});
+        assert_eq!(json!(read(7).row()), row);
+        assert_eq!(read(7).heartbeat, Heartbeat { generation: 7, version: 63 });
+        assert_eq!(read(-1).heartbeat.generation, 0, "an excluded host has sent none");
+    }
+}

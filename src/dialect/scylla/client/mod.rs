@@ -1,0 +1,17 @@
+//! Reads the state of ScyllaDB nodes. [`ask`] reads tables through [`cql`], and further facts
+//! through [`rest`]. [`route`] connects to the ports of a node.
+//!
+//! The tables of the keyspace `system` contain different rows on each node, so this client connects
+//! to each node separately.
+
+pub mod ask;
+pub mod cql;
+pub(crate) mod error;
+mod gossip;
+mod json;
+pub(crate) mod poll;
+pub mod recovery;
+pub mod rest;
+pub mod route;
+pub mod tls;
+pub mod topology;

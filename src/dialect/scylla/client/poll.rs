@@ -1,0 +1,263 @@
+//! Polls one ScyllaDB node, and keeps its last answer.
+
+use super::{
+    ask::{Access, Session},
+    route::Route,
+};
+use crate::{
+    dialect::{
+        follow::{Follow, StatusSource},
+        scylla::{
+            node::{HeartbeatLog, ScyllaNode},
+            readiness::{
+                facts::{Facts, Table},
+                verdict::ReadFailure,
+            },
+            recovery::{
+                rehearsal::{self, Rehearsal},
+                survivors::{Details, questions, suggest_recovery},
+            },
+        },
+    },
+    model::crd::{Dialect, MAX_NODES},
+};
+use k8s_openapi::jiff::Timestamp;
+use std::{
+    fmt::{self, Write as _},
+    hash::{DefaultHasher, Hasher as _},
+    net::IpAddr,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::{Duration, Instant},
+};
+use tokio::sync::Notify;
+use uuid::Uuid;
+
+/// The pause between two polls of a member without a pod.
+const POLL_REMOTE_EVERY: Duration = Duration::from_secs(5);
+/// The time between two rehearsals of a recovery on each node.
+const REHEARSE_EVERY: Duration = Duration::from_hours(1);
+/// The same after a failed rehearsal, so that the status soon shows a granted permission.
+const REHEARSE_AGAIN_AFTER: Duration = Duration::from_mins(1);
+
+/// Whether the last poll of a node has failed for another reason than an outage.
+#[derive(Clone, Default)]
+pub struct Refuses(Arc<AtomicBool>);
+
+impl Refuses {
+    pub fn get(&self) -> bool {
+        self.0.load(Ordering::Relaxed)
+    }
+}
+
+/// Polls the node of a pod.
+pub fn pod(
+    access: Arc<Access>,
+    route: Route,
+    changed: Arc<Notify>,
+) -> (Refuses, Follow<ScyllaNode>) {
+    let poll = Poll::new(access, vec![route], None);
+    (poll.refuses.clone(), Follow::poll(poll, Dialect::ScyllaDb.poll_every(), changed))
+}
+
+/// Polls a member at the first of these addresses at which this very host answers. A member of a
+/// large cluster is asked only about itself, because the work would grow with the square of the
+/// members.
+pub fn remote(
+    access: Arc<Access>,
+    (host, at): (Uuid, &[IpAddr]),
+    is_large: bool,
+    changed: Arc<Notify>,
+) -> (Refuses, Follow<ScyllaNode>) {
+    let routes = at.iter().map(|address| Route::Direct(address.to_string())).collect();
+    let poll = Poll { is_brief: is_large, ..Poll::new(access, routes, Some(host)) };
+    (poll.refuses.clone(), Follow::poll(poll, POLL_REMOTE_EVERY, changed))
+}
+
+struct Poll {
+    access: Arc<Access>,
+    routes: Vec<Route>,
+    /// The host that must answer, if the node runs in no pod.
+    remote: Option<Uuid>,
+    /// Whether the node is asked only about itself.
+    is_brief: bool,
+    /// The connections of the last poll, and their route. The next poll reuses them, because logging
+    /// in puts more load on the server than all the queries of one poll.
+    session: Option<(Session, Route)>,
+    refuses: Refuses,
+    /// The moment from which the times in `heartbeats` are measured.
+    since: Instant,
+    heartbeats: HeartbeatLog,
+    /// The digest of the last answer without its heartbeats, and the number of this answer.
+    last: Option<(u64, u64)>,
+    /// The last rehearsal of a recovery, and when it took place.
+    rehearsed: Option<(Rehearsal, Instant)>,
+}
+
+impl StatusSource<ScyllaNode> for Poll {
+    async fn ask(&mut self) -> Result<ScyllaNode, String> {
+        let answer = self.poll().await;
+        let refuses = !matches!(answer, Ok(_) | Err(ReadFailure::Other(_)));
+        self.refuses.0.store(refuses, Ordering::Relaxed);
+        answer.map_err(|why| why.to_string())
+    }
+}
+
+impl Poll {
+    fn new(access: Arc<Access>, routes: Vec<Route>, remote: Option<Uuid>) -> Self {
+        Self {
+            access,
+            routes,
+            remote,
+            is_brief: false,
+            session: None,
+            refuses: Refuses::default(),
+            since: Instant::now(),
+            heartbeats: HeartbeatLog::default(),
+            last: None,
+            rehearsed: None,
+        }
+    }
+
+    async fn poll(&mut self) -> Result<ScyllaNode, ReadFailure> {
+        // The server may have closed the idle connection, so a failure is repeated with a new one.
+        if let Some((session, route)) = self.session.take()
+            && let Ok(node) = self.read(session, route).await
+        {
+            return Ok(node);
+        }
+        let mut failure = None;
+        for route in self.routes.clone() {
+            let read = match self.access.open(&route).await {
+                Ok(session) => self.read(session, route).await,
+                Err(why) => Err(why),
+            };
+            match read {
+                Ok(node) => return Ok(node),
+                Err(why) => drop(failure.get_or_insert(why)),
+            }
+        }
+        Err(failure.unwrap_or_else(|| ReadFailure::Other("it has no address".into())))
+    }
+
+    async fn read(
+        &mut self,
+        mut session: Session,
+        route: Route,
+    ) -> Result<ScyllaNode, ReadFailure> {
+        let facts =
+            if self.is_brief { session.own_facts().await } else { session.partial_facts().await };
+        let mut facts = facts?;
+        self.is_brief |= self.remote.is_some() && facts.members.len() > MAX_NODES;
+        if self.is_brief {
+            forget_others(&mut facts);
+        }
+        if self.remote.is_some_and(|host| host != facts.host_id) {
+            return Err(ReadFailure::Other(format!(
+                "another node answers, host {}",
+                facts.host_id
+            )));
+        }
+        let api = session.api(&facts).await;
+        let (mut reading, mut under_way) = (None, Vec::new());
+        if self.remote.is_none() {
+            if let Some(why) = api.complaint {
+                return Err(ReadFailure::Refused(why));
+            }
+            let now = self.since.elapsed();
+            reading = Some((now, session.last_heartbeats().await?));
+            self.rehearse(&route).await;
+        }
+        if api.mode.is_some() {
+            under_way = session.work(&facts).await?;
+        }
+        let mut details = None;
+        if !self.is_brief && suggest_recovery(&facts) {
+            let answers = session.answers(&questions()).await.map_err(|why| why.to_string());
+            match answers.and_then(|answers| Details::read(&answers)) {
+                Ok(read) => details = Some(read),
+                Err(why) => drop(facts.unread.insert(Table::Keyspaces, why)),
+            }
+        }
+        let rehearsal = self.rehearsed.as_ref().map(|(rehearsal, _)| rehearsal.clone());
+        let node =
+            ScyllaNode { sequence: 0, facts, api, heartbeats: None, under_way, rehearsal, details };
+        // A REST API that does not answer now may do so on a new connection.
+        let is_whole = node.api.complaint.is_none() && session.is_usable();
+        self.session = is_whole.then_some((session, route));
+        let digest = digest(&node);
+        let sequence = match self.last {
+            Some((last, sequence)) if last == digest => sequence,
+            // The number of a status is the present time, so that numbers also grow across restarts
+            // of the operator.
+            _ => u64::try_from(Timestamp::now().as_microsecond()).unwrap_or_default(),
+        };
+        self.last = Some((digest, sequence));
+        let heartbeats = reading.and_then(|(now, after)| self.heartbeats.add(now, after));
+        Ok(ScyllaNode { sequence, heartbeats, ..node })
+    }
+
+    /// Checks with a new login whether a recovery would be possible, if that is due. Changes nothing.
+    async fn rehearse(&mut self, route: &Route) {
+        let is_due = |(last, at): &(Rehearsal, Instant)| {
+            let has_failed = last.has_tablets.is_err();
+            at.elapsed() >= if has_failed { REHEARSE_AGAIN_AFTER } else { REHEARSE_EVERY }
+        };
+        if self.rehearsed.as_ref().is_none_or(is_due) {
+            let answers =
+                async { self.access.open(route).await?.answers(&rehearsal::QUESTIONS).await };
+            let answers = answers.await.map_err(|why| why.to_string());
+            let role = self.access.login.as_ref().map(|login| login.user.clone());
+            self.rehearsed = Some((Rehearsal::new(role, answers), Instant::now()));
+        }
+    }
+}
+
+/// Keeps only what a node says of itself. In a large cluster, the lists of all members from all
+/// members would not fit into the operator's memory. The nodes in pods supply these lists.
+fn forget_others(facts: &mut Facts) {
+    let own = facts.host_id;
+    facts.members = facts.members.iter().filter(|it| it.host_id == Some(own)).cloned().collect();
+    (facts.peers, facts.joiners, facts.lacks_gossip) = (Vec::new(), Vec::new(), true);
+    // One host of each list shows that the node has a topology on Raft, and that it runs group 0.
+    // Without a commit index, this configuration never counts.
+    facts.in_topology = facts.in_topology.iter().copied().take(1).collect();
+    facts.voters = facts.in_group().copied().take(1).collect();
+    facts.removed.clear();
+    facts.non_voters.clear();
+    (facts.joint, facts.commit_index) = (None, None);
+}
+
+/// Returns a number that changes with the answer, so that no second copy of it has to be kept.
+fn digest(node: &ScyllaNode) -> u64 {
+    struct Digest(DefaultHasher);
+    impl fmt::Write for Digest {
+        fn write_str(&mut self, text: &str) -> fmt::Result {
+            self.0.write(text.as_bytes());
+            Ok(())
+        }
+    }
+    let mut digest = Digest(DefaultHasher::new());
+    let _ = write!(digest, "{node:?}");
+    digest.0.finish()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::dialect::scylla::readiness::{judge, recorded::recorded};
+
+    #[test]
+    fn the_verdict_needs_the_lists_of_only_some_nodes() {
+        for state in ["a-legacy-healthy", "e-done"] {
+            let mut nodes = recorded(state);
+            let whole = judge(&nodes);
+            for node in &mut nodes[2..] {
+                forget_others(node.answer.as_mut().unwrap());
+            }
+            assert_eq!(judge(&nodes), whole, "{state}");
+        }
+    }
+}

@@ -1,0 +1,66 @@
+//! Carries out the tasks of a recovery on one ScyllaDB node. Each task first reads the state of the
+//! node again, and refuses to run if the task is unsafe in that state.
+
+use super::{
+    ask::{Access, Session},
+    route::Route,
+};
+use crate::{
+    dialect::scylla::recovery::writes::{is_in_recovery_mode, removal_path},
+    model::{
+        act::Failure,
+        journal::{DatabaseTask, Write},
+    },
+};
+use uuid::Uuid;
+
+/// Substrings of the error that ScyllaDB returns when asked to remove a host that is no longer a
+/// member: `Node … not found in the cluster`. The similar error `Host ID … not found` has a
+/// different meaning: a host in `ignore_nodes` is no longer a member.
+const REMOVED: [&str; 2] = ["Node ", "not found"];
+
+impl Access {
+    /// Carries out this task on the node. After [`Failure::Unknown`] the task may still take effect.
+    pub async fn recover(&self, route: &Route, task: &DatabaseTask) -> Result<(), Failure> {
+        let refused = |why: String| Failure::Refused(format!("{route}: {why}"));
+        let mut session = self.open(route).await.map_err(|why| refused(why.to_string()))?;
+        match task {
+            DatabaseTask::Write { write, group } => session.write(*write, group.0).await,
+            DatabaseTask::RemoveHost { host, ignore } => {
+                let facts = session.facts().await.map_err(|why| refused(why.to_string()))?;
+                if !is_in_recovery_mode(&facts) {
+                    // Without a quorum, the request would hang, and block all later ones.
+                    return Err(refused("the node does not run in recovery mode".into()));
+                }
+                let ignore: Vec<_> = ignore.iter().map(|host| host.0).collect();
+                let mut rest = self.loopback(route).await?;
+                match rest.order(&removal_path(&host.0, &ignore)).await.map_err(Failure::from) {
+                    Err(Failure::Refused(why)) if REMOVED.iter().all(|it| why.contains(it)) => {
+                        Ok(())
+                    }
+                    Err(Failure::Refused(why)) => Err(refused(why)),
+                    other => other,
+                }
+            }
+            DatabaseTask::RestartPod { .. } => {
+                Err(refused("only Kubernetes can restart the pod".into()))
+            }
+        }
+    }
+}
+
+impl Session {
+    async fn write(&mut self, write: Write, group: Uuid) -> Result<(), Failure> {
+        let facts = self.facts().await.map_err(|why| Failure::Refused(why.to_string()))?;
+        if let Some(why) = write.objection(&facts, group) {
+            return Err(Failure::Refused(why));
+        }
+        for statement in write.statements(&facts) {
+            self.cql
+                .execute(&statement)
+                .await
+                .map_err(|failure| Failure::Unknown(format!("{statement}: {failure}")))?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,115 @@
+//! Sends requests to the REST API of a ScyllaDB node. By default a node offers this API only on
+//! 127.0.0.1, so other machines often cannot reach it.
+
+use super::{error::Error, json::Splitter, route::Stream};
+use bytes::Bytes;
+use http_body_util::{BodyExt as _, Empty};
+use hyper::{
+    Method, Request,
+    client::conn::http1::{self, SendRequest},
+    header,
+};
+use hyper_util::rt::TokioIo;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use std::time::Duration;
+use tokio::{task::JoinHandle, time::timeout};
+
+/// The most items of a list: more than the hosts that gossip knows in a cluster of 1,000 nodes.
+const ITEMS_MAX: usize = crate::dialect::scylla::readiness::rows::HOSTS_MAX;
+
+/// The most bytes that wait for the splitter, and the limit for the headers of an answer.
+const BUFFER_BYTES: usize = 64 << 10;
+
+/// A connection that carries one request at a time.
+pub struct Connection {
+    sender: SendRequest<Empty<Bytes>>,
+    task: JoinHandle<()>,
+    limit: Duration,
+}
+
+impl Drop for Connection {
+    fn drop(&mut self) {
+        self.task.abort();
+    }
+}
+
+impl Connection {
+    /// Starts HTTP on a new connection. No answer may take longer than `limit`.
+    pub(crate) async fn start(stream: Stream, limit: Duration) -> Result<Self, Error> {
+        let (sender, connection) = http1::Builder::new()
+            .max_buf_size(BUFFER_BYTES)
+            .handshake(TokioIo::new(stream))
+            .await
+            .map_err(|error| Error::Handshake(error.to_string()))?;
+        // If the connection fails, the next request returns an error.
+        let task = tokio::spawn(async move { drop(connection.await) });
+        Ok(Self { sender, task, limit })
+    }
+
+    /// Sends `GET path` and returns the JSON answer, with long strings cut.
+    pub(crate) async fn read(&mut self, path: &str) -> Result<Value, Error> {
+        let body = self.answer(Method::GET, path, Splitter::default(), |_| Ok(())).await?;
+        serde_json::from_slice(&body).map_err(|_| Error::NoJson { path: path.into() })
+    }
+
+    /// Sends `GET path`, whose answer is a list. Keeps only what `read` returns for each item.
+    pub(super) async fn list<Item: DeserializeOwned, T>(
+        &mut self,
+        path: &str,
+        read: impl Fn(Item) -> T,
+    ) -> Result<Vec<T>, Error> {
+        let mut items = Vec::new();
+        let item = |bytes: &[u8]| {
+            if items.len() >= ITEMS_MAX {
+                return Err(format!("the list has more than {ITEMS_MAX} items"));
+            }
+            items.push(read(serde_json::from_slice(bytes).map_err(|error| error.to_string())?));
+            Ok(())
+        };
+        self.answer(Method::GET, path, Splitter::of_list(), item).await?;
+        Ok(items)
+    }
+
+    /// Sends `POST path`.
+    pub(crate) async fn order(&mut self, path: &str) -> Result<(), Error> {
+        self.answer(Method::POST, path, Splitter::default(), |_| Ok(())).await.map(drop)
+    }
+
+    /// Sends a request. Returns what the splitter leaves of the body.
+    async fn answer(
+        &mut self,
+        method: Method,
+        path: &str,
+        splitter: Splitter,
+        mut item: impl FnMut(&[u8]) -> Result<(), String>,
+    ) -> Result<Vec<u8>, Error> {
+        let exchange = async {
+            self.sender.ready().await?;
+            let request = Request::builder().method(method).uri(path);
+            let request = request.header(header::HOST, "localhost").body(Empty::new())?;
+            let response = self.sender.send_request(request).await?;
+            let status = response.status().as_u16();
+            let mut splitter = if status == 200 { splitter } else { Splitter::default() };
+            let mut body = response.into_body();
+            while let Some(frame) = body.frame().await {
+                splitter.feed(&frame?.into_data().unwrap_or_default(), &mut item)?;
+            }
+            Ok::<_, Box<dyn std::error::Error + Send + Sync>>((status, splitter.finish()?))
+        };
+        let (answer, path) = (timeout(self.limit, exchange).await, path.to_owned());
+        match answer {
+            Ok(Ok((200, body))) => Ok(body),
+            Ok(Ok((status, body))) => {
+                let body = serde_json::from_slice::<Value>(&body).unwrap_or_default();
+                Err(Error::Status {
+                    path,
+                    status,
+                    message: body["message"].as_str().map(Into::into),
+                })
+            }
+            Ok(Err(why)) => Err(Error::Broken { path, why: why.to_string() }),
+            Err(_) => Err(Error::Timeout { path, limit: self.limit }),
+        }
+    }
+}

@@ -1,0 +1,177 @@
+//! Connects to the ports of a node, either directly or by port-forwarding to the node's pod through
+//! the Kubernetes API server.
+
+use super::error::Error;
+use crate::model::error::api_error_text;
+use k8s_openapi::api::core::v1::Pod;
+use kube::{Api, ResourceExt as _, api::ListParams};
+use std::{
+    fmt, io,
+    net::{IpAddr, SocketAddr, UdpSocket},
+    time::Duration,
+};
+use tokio::{
+    io::{AsyncRead, AsyncWrite},
+    net::TcpStream,
+    time::timeout,
+};
+
+/// A stream of bytes in both directions.
+pub trait Duplex: AsyncRead + AsyncWrite + Send + Unpin {}
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Duplex for T {}
+
+/// A connection to a port: plain TCP, a port-forward, or TLS over either.
+pub type Stream = Box<dyn Duplex>;
+
+/// The way to one node.
+#[derive(Clone)]
+pub enum Route {
+    /// Directly, to this IP address or host name.
+    Direct(String),
+    /// Directly, to a node whose CQL port differs from that of others.
+    Port {
+        /// The IP address or host name.
+        host: String,
+        /// The CQL port.
+        cql_port: u16,
+    },
+    /// Through `pods/portforward`. This also reaches a port that listens only on the pod's loopback
+    /// address.
+    Pod {
+        /// The pods of its namespace.
+        pods: Api<Pod>,
+        /// The name of the pod.
+        name: String,
+        /// The pod's address, which is tried first. It works only within the same Kubernetes
+        /// cluster.
+        address: Option<IpAddr>,
+    },
+}
+
+impl Route {
+    /// Connects to a port of the node within `limit`.
+    pub(crate) async fn open(&self, port: u16, limit: Duration) -> Result<Stream, Error> {
+        let connected = async {
+            match self {
+                Self::Direct(host) | Self::Port { host, .. } => {
+                    direct(host, port).await.map_err(|error| describe(&error))
+                }
+                Self::Pod { pods, name, address: None } => forwarded(pods, name, port).await,
+                Self::Pod { pods, name, address: Some(address) } => {
+                    // Give the direct connection only a quarter of the time limit. If a network
+                    // policy drops its packets, the port-forward needs the remaining time.
+                    let refused = match timeout(limit / 4, direct(&address.to_string(), port)).await
+                    {
+                        Ok(Ok(stream)) => return Ok(stream),
+                        Ok(Err(error)) => describe(&error),
+                        Err(_) => "no connection".into(),
+                    };
+                    let both = |why| format!("{refused} at {address}; by port-forward: {why}");
+                    forwarded(pods, name, port).await.map_err(both)
+                }
+            }
+        };
+        let no_answer = || Err(format!("no connection within {} s", limit.as_secs_f32()));
+        timeout(limit, connected)
+            .await
+            .unwrap_or_else(|_| no_answer())
+            .map_err(|why| Error::Connect { port, why })
+    }
+
+    /// Returns the names against which the node's certificate is verified. If the pod cannot be
+    /// read within `limit`, returns only the pod's name and its known address.
+    pub async fn names(&self, limit: Duration) -> Vec<String> {
+        let Self::Pod { pods, name, address } = self else { return vec![self.to_string()] };
+        // The operator has the permission to list pods, but not to get one.
+        let only = ListParams::default().fields(&format!("metadata.name={name}"));
+        match timeout(limit, pods.list(&only)).await {
+            Ok(Ok(found)) if !found.items.is_empty() => found.iter().flat_map(names_of).collect(),
+            _ => std::iter::once(name.clone()).chain(address.map(|ip| ip.to_string())).collect(),
+        }
+    }
+
+    /// Returns the CQL port of the node, if it is not the usual one of its cluster.
+    pub(crate) const fn cql_port(&self) -> Option<u16> {
+        if let Self::Port { cql_port, .. } = self { Some(*cql_port) } else { None }
+    }
+
+    /// Whether the route leads to a network address of this machine, other than a loopback address.
+    pub(super) async fn is_this_machine(&self) -> bool {
+        let (Self::Direct(host) | Self::Port { host, .. }) = self else { return false };
+        let addresses = tokio::net::lookup_host((host.as_str(), 0)).await;
+        // Only an address of this machine can be bound.
+        let is_own = |it: SocketAddr| !it.ip().is_loopback() && UdpSocket::bind(it).is_ok();
+        addresses.is_ok_and(|mut addresses| addresses.any(is_own))
+    }
+
+    /// Whether this is the route to a pod that is known to have this address.
+    pub(crate) fn leads_to(&self, wanted: IpAddr) -> bool {
+        matches!(self, Self::Pod { address: Some(address), .. } if *address == wanted)
+    }
+
+    /// Returns the route to the node's loopback address. A pod's loopback address is reachable only
+    /// through the port-forward. A direct route is returned unchanged.
+    pub fn to_loopback(&self) -> Self {
+        match self {
+            Self::Pod { pods, name, .. } => {
+                Self::Pod { pods: pods.clone(), name: name.clone(), address: None }
+            }
+            Self::Direct(_) | Self::Port { .. } => self.clone(),
+        }
+    }
+}
+
+impl fmt::Display for Route {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Direct(host) | Self::Port { host, .. } => f.write_str(host),
+            Self::Pod { name, .. } => f.write_str(name),
+        }
+    }
+}
+
+/// Returns a pod's name, its DNS names and its IP address. The DNS names come from two Services:
+/// the headless Service of the StatefulSet, and a Service named after the pod.
+pub(super) fn names_of(pod: &Pod) -> Vec<String> {
+    let (name, namespace) = (pod.name_any(), pod.namespace().unwrap_or_default());
+    let service = pod.spec.as_ref().and_then(|spec| spec.subdomain.as_ref());
+    let below = service.map(|service| format!("{name}.{service}"));
+    let forms = |host: String| {
+        let long = ["", ".svc", ".svc.cluster.local"].map(|end| format!("{host}.{namespace}{end}"));
+        std::iter::once(host).chain(long)
+    };
+    let address = pod.status.as_ref().and_then(|status| status.pod_ip.clone());
+    std::iter::once(name).chain(below).flat_map(forms).chain(address).collect()
+}
+
+async fn direct(host: &str, port: u16) -> io::Result<Stream> {
+    let mut failed = io::Error::new(io::ErrorKind::NotFound, "the name has no address");
+    for address in tokio::net::lookup_host((host, port)).await?.collect::<Vec<SocketAddr>>() {
+        match TcpStream::connect(address).await {
+            Ok(stream) => {
+                stream.set_nodelay(true)?;
+                return Ok(Box::new(stream));
+            }
+            Err(error) => failed = error,
+        }
+    }
+    Err(failed)
+}
+
+/// Returns a short text for frequent errors, and the text of the operating system for others.
+fn describe(error: &io::Error) -> String {
+    match error.kind() {
+        io::ErrorKind::ConnectionRefused => "connection refused".into(),
+        io::ErrorKind::HostUnreachable | io::ErrorKind::NetworkUnreachable => {
+            "no route to it".into()
+        }
+        _ => error.to_string(),
+    }
+}
+
+async fn forwarded(pods: &Api<Pod>, name: &str, port: u16) -> Result<Stream, String> {
+    let mut forwarder =
+        pods.portforward(name, &[port]).await.map_err(|error| api_error_text(&error))?;
+    let stream = forwarder.take_stream(port).ok_or("the port was not forwarded")?;
+    Ok(Box::new(stream))
+}

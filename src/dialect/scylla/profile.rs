@@ -1,0 +1,29 @@
+//! What platforms and commands need to know of ScyllaDB.
+
+use crate::model::rules::Profile;
+
+/// The container in which scylla-operator runs the database.
+pub(crate) const CONTAINER: &str = "scylla";
+
+pub(crate) const PROFILE: Profile = Profile {
+    software: "ScyllaDB",
+    fallback_container: Some(CONTAINER),
+    progress_route: |cluster| {
+        let port = cluster.scylla.clone().unwrap_or_default().api_port;
+        (port, "/storage_service/raft_topology/upgrade")
+    },
+    not_local: Some(
+        "ScyllaDB clusters are upgraded in Kubernetes only. Use `group0-operator run` there. To see \
+         what the cluster needs, run `group0-operator check`",
+    ),
+    has_guards: false,
+    done_means: ["have moved their topology to Raft"; 2],
+    after_approval: "The operator asks one node to move the topology to Raft. This cannot be \
+                     undone. During the move, do not add or remove nodes, do not run repairs, and \
+                     do not let applications change the schema.",
+    after_cancel: |_| "The run ends. No node was changed, and none is restarted.".into(),
+    awaits_approval: |spec, _| spec.recovery.carry_out,
+    before_recovery: Some(
+        "Cut the lost nodes off from the network before you approve: see the first step of the plan.",
+    ),
+};

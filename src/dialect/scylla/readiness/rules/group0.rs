@@ -1,0 +1,172 @@
+//! Findings about the schema and group 0. These rules hold on every release.
+
+use super::{Cluster, if_named, todo};
+use crate::{
+    dialect::scylla::readiness::{
+        facts::{Facts, Migration, Table},
+        quorum::created,
+        release::Behavior,
+    },
+    model::{
+        finding::{Code, Finding},
+        quorum::Quorum,
+    },
+};
+use std::collections::BTreeSet;
+use uuid::Uuid;
+
+/// The statement that takes the stored state `recovery` back.
+pub(crate) const RESET_STATE: &str = "UPDATE system.scylla_local SET value = \
+                                      'use_post_raft_procedures' WHERE key = \
+                                      'group0_upgrade_state' IF value = 'recovery'";
+
+impl Cluster<'_> {
+    /// Checks the schema and group 0.
+    pub fn group0(&self) -> Vec<Finding> {
+        let moving = "The schema is not on Raft yet. It moves automatically when all nodes are up \
+                      and run the same ScyllaDB release. Check again in a minute. It does not move \
+                      while any node has consistent_cluster_management: false in scylla.yaml.";
+        let no_group = "The node says that its schema is on Raft, but it has no group 0 and will \
+                        not get one by itself. Recover group 0 by ScyllaDB's manual procedure.";
+        let unfinished = "The node's roles and permissions are on Raft, but its schema is not. \
+                          This means that a manual recovery of group 0 was begun and not finished. \
+                          Finish it: `group0-operator recovery-plan` shows the steps that are \
+                          left.";
+        let is_moving = |node: &Facts| {
+            matches!(node.schema, Migration::NotYet | Migration::Moving(_))
+                && !node.has(Behavior::StartConditions)
+        };
+        let is_led = self.facts().any(|node| node.recovery_leader.is_some());
+        let lacks_group = |node: &Facts| node.schema == Migration::Raft && node.group.is_none();
+        let findings = [
+            self.removed(),
+            self.if_any(
+                Code::InRecovery,
+                |node| is_moving(node) && node.auth == Migration::Raft,
+                unfinished,
+            ),
+            self.if_any(
+                Code::SchemaNotOnRaft,
+                |node| is_moving(node) && node.auth != Migration::Raft,
+                moving,
+            ),
+            self.if_any(Code::NoGroup0, |node| lacks_group(node) && !is_led, no_group),
+            self.other_group().filter(|_| !is_led),
+            self.lost_quorum(),
+        ];
+        self.recovery().chain(findings.into_iter().flatten()).chain(self.ghosts()).collect()
+    }
+
+    /// Returns the findings about nodes that take part in a recovery, or are prepared for one.
+    fn recovery(&self) -> impl Iterator<Item = Finding> {
+        let in_mode = "The node is in recovery mode, for a manual recovery of group 0. Finish that \
+                       recovery first: `group0-operator recovery-plan` shows the steps that are \
+                       left.";
+        let fatal = format!(
+            "The node has the state `recovery` stored. With it, a node of this release never \
+             starts again. Do not restart the node. Run on it in cqlsh, as a superuser: \
+             {RESET_STATE};"
+        );
+        let led = "recovery_leader is set, so a recovery of group 0 is under way or was not \
+                   cleaned up. Do not stop a survivor because it is still in the former group. \
+                   Continue with the plan that `group0-operator recovery-plan` has printed, which \
+                   also clears the setting.";
+        let is_stored = |node: &Facts, is_fatal| {
+            node.schema == Migration::Recovery && node.has(Behavior::StartConditions) == is_fatal
+        };
+        let findings = [
+            self.if_any(Code::InRecovery, |node| is_stored(node, true), &fatal),
+            self.if_any(Code::InRecovery, |node| is_stored(node, false), in_mode),
+            self.if_any(Code::InRecovery, |node| node.recovery_leader.is_some(), led),
+        ];
+        findings.into_iter().flatten()
+    }
+
+    fn lost_quorum(&self) -> Option<Finding> {
+        // A node in recovery mode does not run group 0, on purpose.
+        let is_paused = |node: &Facts| {
+            node.schema == Migration::Recovery
+                && (node.voters.is_empty() || !node.has(Behavior::RecoveryLeader))
+        };
+        let lost = self.quorum.filter(|it| !it.is_majority() && !self.facts().any(is_paused));
+        let Some(Quorum { up, voters }) = lost else {
+            let told: Vec<_> = self.nodes.iter().filter_map(|node| node.api.leader).collect();
+            let message = "No node knows a leader of group 0, so schema and topology cannot \
+                           change. Check again in a minute.";
+            let is_leaderless = !told.is_empty() && told.iter().all(Uuid::is_nil);
+            return is_leaderless.then(|| todo(Code::QuorumLost, vec![], message));
+        };
+        let joint = if self.furthest.is_some_and(|facts| facts.joint.is_some()) {
+            " The voters are changing, so the former and the new voters each need a majority."
+        } else {
+            ""
+        };
+        let doubt = if self.gossip.is_known() {
+            ""
+        } else {
+            " No REST API answers, so a voter that this check cannot reach counts as down: \
+             `nodetool status` on a node shows whether it is."
+        };
+        let message = format!(
+            "Only {up} of {voters} voters of group 0 are up, which is not a majority: schema and \
+             topology cannot change.{joint} Start the nodes that are down. If they are permanently \
+             lost, `group0-operator recovery-plan` says what to do.{doubt}"
+        );
+        Some(todo(Code::QuorumLost, vec![], message))
+    }
+
+    /// Returns a finding if the nodes are not all in the same group 0. The finding names the nodes
+    /// outside the newest group.
+    fn other_group(&self) -> Option<Finding> {
+        let newest = self.facts().filter_map(|it| it.group).max_by_key(|it| created(*it))?;
+        let message = "The node belongs to an older group 0 than other nodes do. If somebody has \
+                       recovered group 0 without this node, or has removed it, the node's data is \
+                       outdated: stop the node. Otherwise, do not stop any node, and ask \
+                       ScyllaDB's support why there are two groups.";
+        self.if_any(Code::OtherGroup0, |it| it.group.is_some_and(|id| id != newest), message)
+    }
+
+    /// Returns a finding about the nodes that run although other nodes have removed them.
+    fn removed(&self) -> Option<Finding> {
+        let message = "The node was removed from the cluster, but it still runs, with old data. \
+                       Stop it.";
+        let by_others =
+            self.facts().flat_map(|by| by.removed.iter().filter(|it| **it != by.host_id));
+        let removed: BTreeSet<_> = by_others.collect();
+        self.if_any(Code::Removed, |node| removed.contains(&node.host_id), message)
+    }
+
+    /// Returns a finding about each member of group 0 that is no member of the cluster. A failed
+    /// join or removal leaves such a host behind.
+    fn ghosts(&self) -> Vec<Finding> {
+        let lists = [Table::Peers, Table::TopologyNodes, Table::ClusterStatus, Table::Gossip];
+        let is_whole = |facts: &&Facts| lists.iter().all(|it| !facts.unread.contains_key(it));
+        let Some(facts) = self.furthest.filter(is_whole) else { return Vec::new() };
+        let is_ghost = |host: &&Uuid| {
+            !self.members.contains_key(&Some(**host))
+                && !self.names.contains_key(host)
+                && !facts.joiners.iter().any(|it| it.host_id == Some(**host) && it.up)
+        };
+        let finding = |host: &Uuid| {
+            let remedy = match facts.stored_topology {
+                Migration::Moving(_) => format!(
+                    "The move of the topology to Raft waits for it, and ScyllaDB refuses to remove \
+                     it during the move. If the host is permanently gone, only a recovery helps: \
+                     `group0-operator recovery-plan --lost {host}` prints it."
+                ),
+                Migration::Raft => "This is normal for a moment while a node leaves. If it stays, \
+                                   ask ScyllaDB's support."
+                    .into(),
+                _ => format!(
+                    "A move of the topology to Raft would wait for it and never end. Make sure \
+                     that no node is joining, then run on a node: nodetool removenode {host}"
+                ),
+            };
+            let message = format!(
+                "This host is a member of group 0, but no node of the cluster has its id. {remedy}"
+            );
+            if_named(todo(Code::GhostInGroup0, vec![host.to_string()], message))
+        };
+        facts.in_group().filter(is_ghost).filter_map(finding).collect()
+    }
+}

@@ -1,0 +1,242 @@
+//! Plans the manual recovery of group 0 in a ScyllaDB cluster that has permanently lost the
+//! majority of its voters. The plan is computed from the answers of the nodes and from the hosts
+//! that a person has declared lost. Making a plan changes nothing. If the procedure uses recovery
+//! mode, the plan can be recomputed at any point of the recovery. The recomputed plan marks the
+//! steps that are already done.
+//!
+//! The *former group 0* is the one that has lost its majority. A survivor *forgets* this group by
+//! deleting the group's id and data. Only then can the survivor join the new group 0.
+//!
+//! [`survivors`] reads the progress of each surviving node. [`refusal`] explains why no plan can be
+//! made. [`losses`] says which replicas are gone, and [`steps`] and [`leader`] list the commands.
+//! [`procedure`] chooses between these two. If the operator
+//! carries out the plan, [`mod@next`] chooses the operator's next task.
+
+mod leader;
+pub mod losses;
+pub(crate) mod next;
+pub mod pods;
+mod procedure;
+pub mod refusal;
+pub mod rehearsal;
+pub mod steps;
+pub mod survivors;
+pub(crate) mod text;
+pub mod writes;
+
+#[cfg(test)]
+mod tests;
+
+use super::readiness::{
+    facts::Migration,
+    verdict::{Node, ReadFailure},
+};
+use crate::model::{finding::RefusalCode as Code, text::shell_word};
+use losses::ReplicaLoss;
+use refusal::Refusal;
+use serde::Serialize;
+use std::collections::{BTreeMap, BTreeSet};
+use steps::Step;
+use survivors::{Details, RecoveryStage, Survivor};
+use uuid::Uuid;
+
+/// The facts from which a plan is made.
+#[derive(Clone, Debug, Default)]
+pub struct RecoveryInput {
+    /// All nodes of the cluster that are known, whether they answered or not.
+    pub nodes: Vec<Node>,
+    /// More facts about the nodes that answered, by host id.
+    pub details: BTreeMap<Uuid, Details>,
+    /// The hosts that a person has declared permanently lost.
+    pub lost: BTreeSet<Uuid>,
+    /// Whether a person has declared that no host is lost.
+    pub none_lost: bool,
+    /// Reasons outside of the database that forbid a plan.
+    pub obstacles: Vec<Refusal>,
+}
+
+/// The procedure that fits the cluster. It follows from where the topology is stored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub enum Procedure {
+    /// The survivors restart in recovery mode, remove the lost nodes through gossip, and form a new
+    /// group 0.
+    RecoveryState,
+    /// One survivor creates a new group 0, and the others join it. The lost nodes are removed
+    /// afterwards.
+    RecoveryLeader,
+    /// No node is lost, but some are in recovery mode. They return to the present group 0.
+    LeaveRecovery,
+}
+
+/// The plan for one cluster.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Plan {
+    /// The procedure.
+    pub procedure: Procedure,
+    /// The id of the group 0 that the survivors were in. The plan is wrong for any other group.
+    pub group: Option<Uuid>,
+    /// The permanently lost hosts. Each has the address under which the survivors know it.
+    pub lost: BTreeMap<Uuid, String>,
+    /// The replicas that are lost, at worst.
+    pub losses: Vec<ReplicaLoss>,
+    /// The steps, in their order.
+    pub steps: Vec<Step>,
+    /// The work that remains after the last step.
+    pub afterwards: Vec<String>,
+}
+
+/// Returns the plan, or all reasons why there is none.
+pub fn plan(situation: &RecoveryInput) -> Result<Plan, Vec<Refusal>> {
+    let survivors = survivors::of(situation);
+    let Some(first) = survivors.first() else {
+        let names = situation.nodes.iter().map(|node| node.name.clone()).collect();
+        let message = format!(
+            "No node can be read: {}. Start at least one node, or fix this error.",
+            reasons(situation)
+        );
+        return Err(vec![Refusal::new(Code::NoSurvivor, names, message)]);
+    };
+    let known = survivors::members(&survivors);
+    let procedure = refusal::procedure(situation, &survivors, &known)?;
+    let lost: BTreeMap<Uuid, String> = situation
+        .lost
+        .iter()
+        .map(|host| {
+            (*host, known.get(host).map_or_else(|| host.to_string(), |at| at.address.clone()))
+        })
+        .collect();
+    let lost_names = names_of_the_lost(situation, &lost);
+    let former = survivors.iter().filter(|node| node.reached != RecoveryStage::Joined);
+    let group = former.filter_map(|node| node.facts.group).min();
+    // A survivor that lags may lack keyspaces.
+    let newest = leader::choose(&survivors).unwrap_or(first);
+    let mut members = known;
+    members.retain(|host, _| !newest.details.without_tokens.contains(host));
+    let mut keyspaces = newest.details.keyspaces.clone();
+    if newest.facts.auth == Migration::Raft {
+        // Every node then has the roles, and this keyspace is not used.
+        keyspaces.remove("system_auth");
+    }
+    let mut afterwards = steps::afterwards(procedure, &survivors, lost.len());
+    let steps = match procedure {
+        Procedure::RecoveryState => steps::recovery_state(&survivors, &lost, &lost_names),
+        Procedure::RecoveryLeader => {
+            // The steps of this procedure include the new nodes and the repair.
+            afterwards.truncate(1);
+            afterwards.push("Restore from a backup the data whose replicas were all lost.".into());
+            let lost = lost.keys().copied().zip(lost_names).collect();
+            let hosts = leader::Hosts { survivors: &survivors, members: &members, lost };
+            group.map(|group| leader::steps(&hosts, group)).unwrap_or_default()
+        }
+        Procedure::LeaveRecovery => steps::leave_recovery(&survivors),
+    };
+    Ok(Plan {
+        procedure,
+        group,
+        losses: losses::of(&keyspaces, &members, &situation.lost),
+        afterwards,
+        lost,
+        steps,
+    })
+}
+
+/// Returns the distinct reasons why nodes cannot be read. An unreadable node is not necessarily
+/// down: after the loss of a majority, a login may fail even on a running node.
+fn reasons(situation: &RecoveryInput) -> String {
+    let failed = situation.nodes.iter().filter_map(|node| node.answer.as_ref().err());
+    let answered = situation.nodes.iter().filter_map(|node| node.answer.as_ref().ok());
+    let unread = answered.filter_map(|facts| facts.unread.values().next().cloned());
+    let reasons: BTreeSet<_> = failed.map(ToString::to_string).chain(unread).collect();
+    reasons.into_iter().collect::<Vec<_>>().join("; ")
+}
+
+/// Whether every survivor is in a group 0 without the lost hosts, and has none of them in its
+/// topology, so that the recovery is over.
+pub fn is_over(situation: &RecoveryInput) -> bool {
+    let survivors = survivors::of(situation);
+    let is_done = |node: &Survivor<'_>| {
+        node.reached == RecoveryStage::Joined && node.facts.in_topology.is_disjoint(&situation.lost)
+    };
+    !survivors.is_empty() && survivors.iter().all(is_done)
+}
+
+/// Whether every voter answers and has its schema on Raft. ScyllaDB lists the voters of a new group 0
+/// seconds earlier. Until then it changes the schema through gossip, or refuses changes.
+pub fn is_on_raft(situation: &RecoveryInput) -> bool {
+    let survivors = survivors::of(situation);
+    let has_moved = |host: &Uuid| {
+        let mut all = survivors.iter().map(|node| node.facts);
+        all.any(|facts| facts.host_id == *host && facts.schema == Migration::Raft)
+    };
+    survivors
+        .iter()
+        .all(|node| has_moved(&node.facts.host_id) && node.facts.voters.iter().all(has_moved))
+}
+
+/// Returns instructions for the manual work that remains once [`is_over`] is true. They end with
+/// the commands that replace one lost pod, provided that `namespace` is given and every remaining
+/// member answers. While a member does not answer, a pod that seems lost could belong to a survivor
+/// or a joining node, and the commands would delete its data.
+pub fn remaining_work(situation: &RecoveryInput, namespace: Option<&str>) -> Vec<String> {
+    let place = namespace.map(|namespace| ("kubectl".to_owned(), shell_word(namespace)));
+    let (tasks, commands) = remaining(situation, place);
+    [tasks, commands].concat()
+}
+
+/// The same, with the commands apart. `place` has `kubectl` with its options, and the namespace.
+pub(crate) fn remaining(
+    situation: &RecoveryInput,
+    place: Option<(String, String)>,
+) -> (Vec<String>, Vec<String>) {
+    let survivors = survivors::of(situation);
+    let is_on_raft = survivors.iter().all(|node| node.facts.stored_topology == Migration::Raft);
+    let procedure = if is_on_raft { Procedure::RecoveryLeader } else { Procedure::RecoveryState };
+    let mut lines = steps::afterwards(procedure, &survivors, situation.lost.len());
+    let answers = |host: &Uuid| survivors.iter().any(|node| node.facts.host_id == *host);
+    let is_complete = survivors::members(&survivors).keys().all(answers)
+        && survivors.iter().flat_map(|node| &node.facts.voters).all(answers);
+    let lost = situation.nodes.iter().find(|node| {
+        let is_lost = node.host_id.is_none_or(|host| situation.lost.contains(&host));
+        is_lost && node.answer.is_err() && pods::is_pod(&node.name)
+    });
+    let (true, Some((kubectl, namespace)), Some(Node { name, .. })) = (is_complete, place, lost)
+    else {
+        return (lines, Vec::new());
+    };
+    lines.push(format!(
+        "The node in pod {name} is lost. Unless a new node is already starting in that pod, run the \
+         commands below, which delete the data of the lost node. They assume that the volume claim \
+         template is named 'data'. Under scylla-operator, do not set the label scylla/replace: the \
+         host was removed, so a node that replaces it would not start."
+    ));
+    (lines, pods::replacement(&kubectl, &namespace, name))
+}
+
+/// Whether any survivor has forgotten its former group 0. Then the recovery must be finished.
+pub fn is_irreversible(situation: &RecoveryInput) -> bool {
+    survivors::of(situation).iter().any(|node| node.reached >= RecoveryStage::Forgot)
+}
+
+/// Returns a display name for each lost host. Uses the name of the node with that host id, if there
+/// is one. Otherwise assumes that the host ran on an unresponsive node whose host id is unknown,
+/// and uses that node's name. The last resort is the host's address.
+fn names_of_the_lost(situation: &RecoveryInput, lost: &BTreeMap<Uuid, String>) -> Vec<String> {
+    let is_silent = |node: &&Node| !matches!(node.answer, Ok(_) | Err(ReadFailure::NoMember(_)));
+    let silent = || situation.nodes.iter().filter(is_silent);
+    let mut unnamed = silent().filter(|node| node.host_id.is_none()).map(|node| node.name.clone());
+    let name = |(host, address): (&Uuid, &String)| {
+        let known =
+            silent().find(|node| node.host_id == Some(*host) && node.name != host.to_string());
+        known
+            .map(|node| node.name.clone())
+            .or_else(|| unnamed.next())
+            .unwrap_or_else(|| address.clone())
+    };
+    lost.iter().map(name).collect()
+}
+
+/// Returns the names of these survivors.
+fn names<'a>(survivors: impl IntoIterator<Item = &'a Survivor<'a>>) -> Vec<String> {
+    survivors.into_iter().map(|node| node.name.to_owned()).collect()
+}

@@ -1,0 +1,68 @@
+//! The commands by which people isolate and replace the pod of a lost node. The operator never runs
+//! them.
+
+use crate::model::text::shell_word;
+use std::net::{IpAddr, SocketAddr};
+use uuid::Uuid;
+
+/// Whether this node name is a pod name. If a node's pod is unknown, the node is named by its IP
+/// address or its host id instead.
+pub fn is_pod(name: &str) -> bool {
+    name.parse::<IpAddr>().is_err()
+        && name.parse::<SocketAddr>().is_err()
+        && name.parse::<Uuid>().is_err()
+}
+
+/// Returns the command that creates a NetworkPolicy to block all traffic to and from a pod. The
+/// policy takes effect only if the network plugin enforces such policies.
+///
+/// The command still works if a terminal wraps it inside the policy's JSON. For that purpose, the
+/// JSON comes last and contains spaces at which the line can break.
+pub fn isolation(namespace: &str, pod: &str) -> String {
+    isolation_by("kubectl", &shell_word(namespace), pod)
+}
+
+/// The same with `kubectl` and its options, and the namespace as a word of the shell. Kubernetes
+/// allows no character in the name of a pod that JSON or the shell would act on.
+pub(crate) fn isolation_by(kubectl: &str, namespace: &str, pod: &str) -> String {
+    let kind = r#""apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy""#;
+    let pods = format!(r#"{{"matchLabels": {{"statefulset.kubernetes.io/pod-name": "{pod}"}}}}"#);
+    let spec = format!(r#"{{"podSelector": {pods}, "policyTypes": ["Ingress", "Egress"]}}"#);
+    let policy = format!(r#"{{{kind}, "metadata": {{"name": "lost-{pod}"}}, "spec": {spec}}}"#);
+    format!("{kubectl} apply -n {namespace} -f - <<<'{policy}'")
+}
+
+/// Returns the commands that start a new node in this pod. The NetworkPolicy that isolates the pod
+/// is deleted last, because the lost node can return as long as its volume claim exists.
+pub(super) fn replacement(kubectl: &str, namespace: &str, pod: &str) -> Vec<String> {
+    let delete = format!("{kubectl} delete -n {namespace} pvc/data-{pod} pod/{pod}");
+    vec![delete, end_of_isolation(kubectl, namespace, pod)]
+}
+
+/// Returns the command that deletes the NetworkPolicy of [`isolation`].
+pub(crate) fn end_of_isolation(kubectl: &str, namespace: &str, pod: &str) -> String {
+    format!("{kubectl} delete -n {namespace} networkpolicy/lost-{pod} --ignore-not-found")
+}
+
+/// Returns the line of `scylla.yaml` by which a new node ignores these lost hosts, if there are any.
+pub(crate) fn ignore_setting(hosts: &[Uuid]) -> Option<String> {
+    let ids: Vec<_> = hosts.iter().map(Uuid::to_string).collect();
+    (!ids.is_empty()).then(|| format!("ignore_dead_nodes_for_replace: {}", ids.join(",")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cli::terminal::wrapped;
+
+    #[test]
+    fn a_lost_pod_is_cut_off_in_both_directions() {
+        let command = wrapped(&isolation("scylla", "db-1"), "", "  ", 60);
+        let text = command.strip_prefix("kubectl apply -n scylla -f - <<<'").unwrap();
+        let policy: serde_json::Value =
+            serde_json::from_str(text.strip_suffix("'\n").unwrap()).unwrap();
+        assert_eq!(policy["spec"]["policyTypes"], serde_json::json!(["Ingress", "Egress"]));
+        let labels = &policy["spec"]["podSelector"]["matchLabels"];
+        assert_eq!(labels["statefulset.kubernetes.io/pod-name"], "db-1", "{command}");
+    }
+}

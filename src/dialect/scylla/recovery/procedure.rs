@@ -1,0 +1,155 @@
+//! Chooses the recovery procedure that fits the release and the topology of the survivors.
+
+use super::{
+    Procedure, leader, names,
+    refusal::{Refusal, SafetyChecks},
+    survivors::{RecoveryStage, Survivor},
+};
+use crate::{
+    dialect::scylla::readiness::{
+        RESET_STATE,
+        facts::Migration,
+        release::{Behavior, Release, Rule},
+    },
+    model::finding::RefusalCode as Code,
+};
+use std::collections::BTreeSet;
+
+impl SafetyChecks<'_> {
+    /// Chooses the procedure according to whether the topology is on Raft or on gossip. Ignores
+    /// survivors in recovery mode, because they may already have emptied `system.topology`, even if
+    /// they still store the id of their former group 0.
+    pub(super) fn by_topology(&self) -> Result<Procedure, Refusal> {
+        let release = self.release()?;
+        if let Some(refusal) = self.unknown_state().or_else(|| self.wrong_procedure(release)) {
+            return Err(refusal);
+        }
+        let remembers = |node: &&Survivor<'_>| node.reached < RecoveryStage::InRecovery;
+        let (on_raft, not): (Vec<_>, Vec<_>) = self
+            .survivors
+            .iter()
+            .filter(remembers)
+            .partition(|node| node.facts.stored_topology == Migration::Raft);
+        if !on_raft.is_empty() && !not.is_empty() {
+            let message = "These survivors have their topology on Raft, and the others do not. No \
+                           known recovery procedure covers this case. Ask ScyllaDB's support.";
+            return Err(Refusal::new(Code::TopologyDiffers, names(on_raft), message));
+        }
+        let has_begun = self.survivors.iter().any(|node| node.reached != RecoveryStage::Nothing);
+        if !on_raft.is_empty() && release >= Behavior::RecoveryLeader.since() && !has_begun {
+            return self.leader_can_be_chosen().map_or(Ok(Procedure::RecoveryLeader), Err);
+        }
+        if release >= Behavior::StartConditions.since() {
+            let message = "This release recovers only a cluster whose schema and topology are on \
+                           Raft, but these survivors lack a marker of that. Do not restart them, \
+                           and ask ScyllaDB's support.";
+            return Err(Refusal::new(Code::TopologyDiffers, names(self.survivors), message));
+        }
+        let tablets = self.those(|node| node.details.has_tablets);
+        if !tablets.is_empty() {
+            let message = "Some tables use tablets. After a recovery through the state `recovery`, \
+                           the cluster would look healthy but crash at the next CREATE TABLE. \
+                           The other procedure needs release 2025.2, and survivors that have not \
+                           begun this one. Copy the data out while it can be read, and ask \
+                           ScyllaDB's support.";
+            return Err(Refusal::new(Code::Tablets, tablets, message));
+        }
+        Ok(Procedure::RecoveryState)
+    }
+
+    /// Refuses a stored state that no release writes, because its meaning is unknown.
+    fn unknown_state(&self) -> Option<Refusal> {
+        let is_unknown = |node: &Survivor<'_>| matches!(&node.facts.schema, Migration::Moving(state) if state != "synchronize");
+        let message = "group0_upgrade_state in system.scylla_local has a value that ScyllaDB does \
+                       not write. Find out who has changed it, and ask ScyllaDB's support.";
+        self.if_any(Code::UnknownState, is_unknown, message)
+    }
+
+    /// Refuses to continue with the state `recovery` where the other procedure is the right one, as
+    /// long as nothing was deleted. From 2026.2 on, a node with that state does not start.
+    fn wrong_procedure(&self, release: Release) -> Option<Refusal> {
+        let stored = self.those(|node| node.facts.schema == Migration::Recovery);
+        let is_intact = |node: &Survivor<'_>| {
+            node.facts.stored_topology == Migration::Raft
+                && node.reached <= RecoveryStage::InRecovery
+                && self.situation.lost.iter().all(|host| self.members.contains_key(host))
+        };
+        let is_wrong = release >= Behavior::StartConditions.since()
+            || (release >= Behavior::RecoveryLeader.since()
+                && self.survivors.iter().all(is_intact));
+        let restart = if self.survivors.iter().any(|node| node.reached == RecoveryStage::InRecovery)
+        {
+            " Then restart those that run in recovery mode."
+        } else {
+            ""
+        };
+        let message = format!(
+            "The node has the state `recovery` stored, which is the wrong procedure for this \
+             cluster. Do not restart the node with it. Run on each of these nodes in cqlsh: \
+             {RESET_STATE};{restart} Afterwards, this command prints the right plan."
+        );
+        (is_wrong && !stored.is_empty()).then(|| Refusal::new(Code::AlreadyBegun, stored, message))
+    }
+
+    /// Refuses a new plan while a recovery with `recovery_leader` is unfinished. The state `recovery`
+    /// clears the topology on every survivor; that procedure does not.
+    pub(super) fn led_already(&self) -> Option<Refusal> {
+        let is_new = |node: &Survivor<'_>| {
+            node.reached == RecoveryStage::Joined
+                && !node.facts.in_topology.is_disjoint(&self.situation.lost)
+        };
+        let message = "The node is already in a new group 0, and lost hosts are still in its \
+                       topology. Continue with the recovery plan that was printed earlier. Keep \
+                       the lost nodes off, and do not stop a survivor that has not joined yet.";
+        let has_leader = |node: &Survivor<'_>| node.facts.has(Behavior::RecoveryLeader);
+        self.if_any(Code::AlreadyBegun, |node| has_leader(node) && is_new(node), message)
+    }
+
+    /// Refuses to choose a recovery leader unless every survivor reports its commit index. A
+    /// missing index may mean that a recovery is already under way and has deleted that survivor's
+    /// group 0 data. The leader of that recovery must not change.
+    fn leader_can_be_chosen(&self) -> Option<Refusal> {
+        let is_unknown = |node: &Survivor<'_>| {
+            node.facts.group.is_none_or(|group| !node.details.committed.contains_key(&group))
+        };
+        let message = "The node does not report its group 0 commit index, so no recovery leader \
+                       can be chosen. If a recovery is under way, continue with the plan that was \
+                       printed earlier, because the recovery leader must not change.";
+        let applying = "One survivor has the highest commit index, and another the newest history. \
+                        A node is still applying its log. Try again in a minute. If nothing has \
+                        changed by then, restart the survivors one after the other.";
+        let is_applying = leader::choose(self.survivors).is_none();
+        self.if_any(Code::AlreadyBegun, is_unknown, message)
+            .or_else(|| is_applying.then(|| Refusal::new(Code::SurvivorUnstable, vec![], applying)))
+    }
+
+    fn release(&self) -> Result<Release, Refusal> {
+        let versions: BTreeSet<_> =
+            self.survivors.iter().map(|node| node.facts.version.as_str()).collect();
+        let releases: BTreeSet<_> = versions.iter().map(|text| text.parse::<Release>()).collect();
+        match releases.into_iter().collect::<Vec<_>>().as_slice() {
+            [Ok(release)]
+                if !matches!(release.rule(), None | Some(Rule::Move { topology: false, .. })) =>
+            {
+                Ok(*release)
+            }
+            [_] => {
+                let message = format!(
+                    "This program has no recovery procedure for release {}. It supports 6.0 to \
+                     6.2, and 2024.2 and later. Follow ScyllaDB's manual for your release.",
+                    versions.into_iter().collect::<Vec<_>>().join(", ")
+                );
+                Err(Refusal::new(Code::UnknownRelease, vec![], message))
+            }
+            _ => {
+                let message = format!(
+                    "The survivors run different releases: {}. Install the same release on all of \
+                     them first, because a restart during the recovery must not change a node's \
+                     release.",
+                    versions.into_iter().collect::<Vec<_>>().join(", ")
+                );
+                Err(Refusal::new(Code::MixedReleases, vec![], message))
+            }
+        }
+    }
+}

@@ -1,0 +1,446 @@
+//! Finds the reasons against a recovery. A wrong recovery can destroy a working cluster, so this
+//! module refuses in case of doubt.
+
+use super::{
+    Procedure, RecoveryInput,
+    losses::Location,
+    names, reasons,
+    survivors::{RecoveryStage, Survivor},
+};
+use crate::{
+    dialect::scylla::readiness::{
+        facts::{Member, Migration},
+        quorum::{self, Gossip, is_settled},
+        release::{Behavior, Release},
+        verdict::{Node, ReadFailure},
+    },
+    model::{finding::RefusalCode as Code, quorum::Quorum},
+};
+use serde::Serialize;
+use std::collections::{BTreeMap, BTreeSet};
+use uuid::Uuid;
+
+/// One reason why there is no plan.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Refusal {
+    /// Its class.
+    pub code: Code,
+    /// The nodes that it concerns. Empty if it concerns the whole cluster.
+    pub nodes: Vec<String>,
+    /// The reason, and what to do, as text for people.
+    pub message: String,
+}
+
+impl Refusal {
+    /// Creates a refusal.
+    pub fn new(code: Code, nodes: Vec<String>, message: impl Into<String>) -> Self {
+        Self { code, nodes, message: message.into() }
+    }
+}
+
+/// A pod that a recovery may have to recreate.
+pub(crate) struct RestartedPod {
+    pub name: String,
+    /// Its StatefulSet and its ordinal.
+    pub place: (String, i64),
+    /// Whether its node answers as a survivor.
+    pub answers: bool,
+    /// Whether its StatefulSet has another template now.
+    pub is_outdated: bool,
+    /// Whether its StatefulSet recreates it only while all pods with lower ordinals are ready.
+    pub is_ordered: bool,
+}
+
+/// Returns the reasons against recreating the pods of the survivors.
+pub(crate) fn against_restarts(pods: &[RestartedPod]) -> Vec<Refusal> {
+    let names = |holds: &dyn Fn(&RestartedPod) -> bool| {
+        pods.iter().filter(|pod| pod.answers && holds(pod)).map(|pod| pod.name.clone()).collect()
+    };
+    let is_blocked = |pod: &RestartedPod| {
+        let is_before =
+            |other: &&RestartedPod| other.place.0 == pod.place.0 && other.place.1 < pod.place.1;
+        pod.is_ordered && pods.iter().filter(is_before).any(|other| !other.answers)
+    };
+    of_pods(names(&|pod| pod.is_outdated), names(&is_blocked))
+}
+
+/// Returns a refusal for each kind of pod that must not be restarted. Kubernetes would recreate the
+/// `outdated` pods from a changed template. It would not recreate the `blocked` pods at all.
+pub fn of_pods(outdated: Vec<String>, blocked: Vec<String>) -> Vec<Refusal> {
+    let outdated_message = "The template of the StatefulSet has changed since the pod was created, \
+                            so a restart would also change its release or settings. Undo that \
+                            change first (kubectl rollout undo statefulset NAME).";
+    let blocked_message = "The recovery must restart this pod, but Kubernetes would not recreate \
+                           it. A pod with a lower ordinal is lost, and the StatefulSet has \
+                           podManagementPolicy OrderedReady. Delete the StatefulSet but keep its \
+                           pods: kubectl delete statefulset NAME --cascade=orphan. Then create it \
+                           again with podManagementPolicy Parallel. scylla-operator would undo that: \
+                           for its pods, follow `group0-operator recovery-plan --namespace`, which \
+                           restarts containers and keeps the pods.";
+    [
+        (Code::TemplatePending, outdated, outdated_message),
+        (Code::OrderedPods, blocked, blocked_message),
+    ]
+    .into_iter()
+    .filter(|(_, nodes, _)| !nodes.is_empty())
+    .map(|(code, nodes, message)| Refusal::new(code, nodes, message))
+    .collect()
+}
+
+/// Returns the refusal for a StatefulSet whose nodes scylla-operator may replace by itself.
+pub(crate) fn replaced(set: &str, remedy: &str) -> Refusal {
+    let message = format!("scylla-operator may replace lost nodes by itself: {remedy}");
+    Refusal::new(Code::NodesReplaced, vec![set.to_owned()], message)
+}
+
+/// How nodes return from recovery mode to their group 0.
+const WAY_BACK: &str = "These nodes are in recovery mode, or will enter it at their next start. If \
+                        the cluster has never finished moving its schema to Raft, follow \
+                        ScyllaDB's manual. Otherwise, to return them to their group 0, run this \
+                        statement on each node: UPDATE system.scylla_local SET value = \
+                        'use_post_raft_procedures' WHERE key = 'group0_upgrade_state' IF value = \
+                        'recovery'; then restart them, one after the other.";
+
+/// The first release that recovers with the setting `recovery_leader`.
+pub const RECOVERY_LEADER_FROM: Release = Behavior::RecoveryLeader.since();
+
+/// Returns the procedure that fits, or all reasons against a recovery.
+pub(super) fn procedure(
+    situation: &RecoveryInput,
+    survivors: &[Survivor<'_>],
+    members: &BTreeMap<Uuid, Location>,
+) -> Result<Procedure, Vec<Refusal>> {
+    let gossip = Gossip::of(survivors.iter().map(|node| node.facts));
+    let judge = SafetyChecks { situation, survivors, members, gossip };
+    if let Some(begun) = judge.led_already() {
+        return Err(vec![begun]);
+    }
+    let mut refusals = judge.silent();
+    if let Some(needless) = judge.majority(refusals.is_empty()) {
+        return Err(vec![needless]);
+    }
+    if situation.lost.is_empty() && refusals.is_empty() {
+        return judge.without_loss();
+    }
+    refusals.extend(judge.unknown());
+    refusals.extend(judge.alive());
+    refusals.extend(judge.survivors_in_order());
+    refusals.extend(judge.left_too_early());
+    refusals.extend(situation.obstacles.iter().cloned());
+    match judge.by_topology() {
+        Ok(procedure) if refusals.is_empty() => Ok(procedure),
+        Ok(_) => Err(refusals),
+        Err(refusal) => {
+            refusals.push(refusal);
+            Err(refusals)
+        }
+    }
+}
+
+pub(super) struct SafetyChecks<'a> {
+    pub situation: &'a RecoveryInput,
+    pub survivors: &'a [Survivor<'a>],
+    pub members: &'a BTreeMap<Uuid, Location>,
+    gossip: Gossip,
+}
+
+impl SafetyChecks<'_> {
+    pub fn those(&self, holds: impl Fn(&Survivor<'_>) -> bool) -> Vec<String> {
+        names(self.survivors.iter().filter(|node| holds(node)))
+    }
+
+    pub fn if_any(
+        &self,
+        code: Code,
+        holds: impl Fn(&Survivor<'_>) -> bool,
+        message: &str,
+    ) -> Option<Refusal> {
+        let nodes = self.those(holds);
+        (!nodes.is_empty()).then(|| Refusal::new(code, nodes, message))
+    }
+
+    fn has_forgotten(&self) -> bool {
+        self.survivors.iter().any(|node| node.reached >= RecoveryStage::Forgot)
+    }
+
+    /// Refuses a recovery if some members did not answer and nobody has declared them lost. Such a
+    /// member may be alive behind a broken network. A member that shows a sign of life is never
+    /// offered as lost.
+    fn silent(&self) -> Vec<Refusal> {
+        let answered: BTreeSet<_> = self.survivors.iter().map(|node| node.facts.host_id).collect();
+        let voters = self.survivors.iter().flat_map(|node| &node.facts.voters);
+        let known: BTreeSet<_> = self.members.keys().chain(voters).copied().collect();
+        let is_silent =
+            |host: &&Uuid| !answered.contains(*host) && !self.situation.lost.contains(*host);
+        let (living, silent): (Vec<_>, Vec<_>) =
+            known.iter().filter(is_silent).partition(|host| self.is_unreadable(**host));
+        let without_rights: Vec<_> = self
+            .situation
+            .nodes
+            .iter()
+            .filter(|node| matches!(node.answer, Err(ReadFailure::NoRights(_))))
+            .collect();
+        let mut refusals = Vec::new();
+        if let Some(Node { answer: Err(why), .. }) = without_rights.first() {
+            let nodes = without_rights.iter().map(|node| node.name.clone()).collect();
+            let message = format!("The node cannot be read: {why}");
+            refusals.push(Refusal::new(Code::MissingRights, nodes, message));
+            return refusals;
+        }
+        let name = |host: &&Uuid| {
+            let at = self.members.get(*host).map(|member| format!(" ({})", member.address));
+            format!("{host}{}", at.unwrap_or_default())
+        };
+        let why = reasons(self.situation);
+        let why = if why.is_empty() { why } else { format!(" ({why})") };
+        if !living.is_empty() {
+            let message = format!(
+                "These members cannot be read{why}, but they answer, or the survivors see them up. \
+                 Do not declare them lost. If they have just stopped, try again in half a minute. \
+                 Otherwise fix the error, or give an address at which they answer."
+            );
+            let nodes = living.iter().map(name).collect();
+            refusals.push(Refusal::new(Code::SurvivorUnreadable, nodes, message));
+        }
+        if !silent.is_empty() {
+            let ids: Vec<_> = silent.iter().map(ToString::to_string).collect();
+            let message = format!(
+                "These members do not answer{why}, but they may be alive or able to restart. Try \
+                 to bring them back: group 0 works again as soon as a majority of its voters is \
+                 up. Declare them lost only if their disks or machines are permanently gone. To do \
+                 so, add their host ids to --lost, or to spec.recovery.confirmDead in the \
+                 Group0Upgrade: {}",
+                ids.join(",")
+            );
+            let nodes = silent.iter().map(name).collect();
+            refusals.push(Refusal::new(Code::NotDeclaredLost, nodes, message));
+        }
+        refusals
+    }
+
+    /// Whether a host that is no readable survivor shows a sign of life.
+    fn is_unreadable(&self, host: Uuid) -> bool {
+        let answers = |node: &Node| {
+            node.host_id == Some(host)
+                && matches!(node.answer, Ok(_) | Err(ReadFailure::Refused(_)))
+        };
+        self.gossip.all_see(host) || self.situation.nodes.iter().any(answers)
+    }
+
+    /// Returns the declared hosts that answer, or that a survivor sees up. A host that is cut off
+    /// from the survivors may still answer this program. Such a host does no harm once the survivors
+    /// have forgotten the former group 0.
+    fn living(&self) -> Vec<String> {
+        let answers = |host: &Uuid| {
+            let mut nodes = self.situation.nodes.iter();
+            nodes.any(|node| node.host_id == Some(*host) && node.answer.is_ok())
+        };
+        let is_seen = |host: &Uuid| self.gossip.others(*host).0 > 0;
+        let is_alive = |host: &&Uuid| is_seen(host) || (!self.has_forgotten() && answers(host));
+        self.situation.lost.iter().filter(is_alive).map(ToString::to_string).collect()
+    }
+
+    /// Refuses to call a recovery unnecessary while group 0 visibly does not work.
+    fn leaderless(&self) -> Option<Refusal> {
+        let mut told = self.situation.nodes.iter().filter_map(|node| node.api.leader).peekable();
+        let message = "Enough voters are left for a majority, but no node knows a leader of group \
+                       0. Start the voters that are down, and try again in a minute. If nothing has \
+                       changed by then, check the network between the voters, and their logs.";
+        let is_leaderless = told.peek().is_some() && told.all(|leader| leader.is_nil());
+        is_leaderless.then(|| Refusal::new(Code::NoLeader, vec![], message))
+    }
+
+    /// Decides for a cluster in which every member answers.
+    fn without_loss(&self) -> Result<Procedure, Vec<Refusal>> {
+        let refuse = |code, nodes, message: &str| Err(vec![Refusal::new(code, nodes, message)]);
+        let begun = self.those(|node| node.reached != RecoveryStage::Nothing);
+        if begun.is_empty() {
+            let message = "Every member answers, so there is nothing to recover. If schema changes \
+                           fail, run `group0-operator check`.";
+            return Err(vec![self.leaderless().unwrap_or(Refusal::new(
+                Code::NotNeeded,
+                vec![],
+                message,
+            ))]);
+        }
+        let groups: BTreeSet<_> = self.survivors.iter().map(|node| node.facts.group).collect();
+        let has_one_group = groups.len() == 1 && !groups.contains(&None) && !self.has_forgotten();
+        if self.situation.none_lost && has_one_group {
+            return Ok(Procedure::LeaveRecovery);
+        }
+        let message = "Every member answers, but this node is in recovery mode, is about to enter \
+                       it, or has just left it. If a recovery is under way, repeat this command \
+                       with the --lost value that you used to start it. If no node was lost, and \
+                       recovery mode was requested by mistake, repeat this command with --lost \
+                       none.";
+        refuse(Code::AlreadyBegun, begun, message)
+    }
+
+    fn unknown(&self) -> Option<Refusal> {
+        let removed: BTreeSet<_> =
+            self.survivors.iter().flat_map(|node| &node.facts.removed).collect();
+        let voters: BTreeSet<_> =
+            self.survivors.iter().flat_map(|node| node.facts.in_group()).collect();
+        let is_unknown = |host: &&Uuid| {
+            !self.members.contains_key(host) && !removed.contains(host) && !voters.contains(host)
+        };
+        // A survivor that has restarted no longer lists the hosts that were removed before.
+        let unknown: Vec<_> = self.situation.lost.iter().filter(is_unknown).collect();
+        let has_begun = self.survivors.iter().any(|node| node.reached > RecoveryStage::Ordered);
+        (!unknown.is_empty() && !has_begun).then(|| {
+            let members: Vec<_> = self
+                .members
+                .iter()
+                .map(|(host, location)| format!("{host} ({})", location.address))
+                .collect();
+            let message = format!(
+                "No survivor knows this host. Correct the host id in --lost, or in \
+                 spec.recovery.confirmDead in the Group0Upgrade. The members are: {}",
+                members.join(", ")
+            );
+            let nodes = unknown.into_iter().map(ToString::to_string).collect();
+            Refusal::new(Code::UnknownHost, nodes, message)
+        })
+    }
+
+    /// Refuses a recovery if a host is declared lost but shows a sign of life. After the first lost
+    /// host has been removed, the recovery cannot be undone, so the other lost hosts must stay off.
+    fn alive(&self) -> Option<Refusal> {
+        let lost = &self.situation.lost;
+        let is_removed = |host: &Uuid| !self.members.contains_key(host);
+        // Before the recovery begins, a declared host that is no member is only a mistake.
+        let has_begun = self.survivors.iter().any(|node| node.reached >= RecoveryStage::InRecovery);
+        let is_final = self.has_forgotten() || (has_begun && lost.iter().any(is_removed));
+        let alive = self.living();
+        let message = if is_final {
+            "The host is declared lost, but it answers, or a survivor sees it up. The recovery can \
+             no longer be undone: switch this host off, and keep it off."
+        } else {
+            "The host is declared lost, but it answers, or a survivor sees it up. If it has just \
+             stopped, try again in half a minute. If it is running, keep it running, do not start \
+             a recovery, and withdraw the declaration. On the command line, remove its host id \
+             from --lost. In a Group0Upgrade, remove its host id from spec.recovery.confirmDead, \
+             and delete spec.recovery.approvedPlanHash."
+        };
+        (!alive.is_empty()).then(|| Refusal::new(Code::LostNodeAlive, alive, message))
+    }
+
+    /// Refuses a recovery if group 0 still has a majority of its voters. Normally, every voter that
+    /// is not declared lost counts toward that majority. If some member is unresponsive but not
+    /// declared lost (`is_known` is false), only the voters that answer count. Nobody knows whether
+    /// such a member can come back.
+    ///
+    /// As an exception, a recovery is allowed despite a majority while the schema or the topology
+    /// is moving to Raft. A lost member blocks such a move, and only a recovery can unblock it.
+    fn majority(&self, is_known: bool) -> Option<Refusal> {
+        let lost = &self.situation.lost;
+        let entered = self.those(|node| {
+            matches!(node.reached, RecoveryStage::Ordered | RecoveryStage::InRecovery)
+        });
+        let is_stuck = |node: &Survivor<'_>| {
+            let is_moving = |progress: &Migration| matches!(progress, Migration::Moving(_));
+            is_moving(&node.facts.stored_topology) || is_moving(&node.facts.schema)
+        };
+        if self.survivors.iter().any(is_stuck) || (lost.is_empty() && is_known) {
+            return None;
+        }
+        let have_joined = self.survivors.iter().all(|node| node.reached == RecoveryStage::Joined);
+        let reports = |node: &&Survivor<'_>| have_joined || node.reached <= RecoveryStage::Ordered;
+        let reporting = self.survivors.iter().filter(reports).map(|node| node.facts);
+        let Some(furthest) = quorum::furthest(reporting) else {
+            return self.entered_with_majority();
+        };
+        let answered: BTreeSet<_> = self.survivors.iter().map(|node| node.facts.host_id).collect();
+        let counts = |host| if is_known { !lost.contains(&host) } else { answered.contains(&host) };
+        let left = Some(quorum::count(furthest, counts)).filter(|left| left.is_majority())?;
+        if !entered.is_empty() {
+            let message =
+                format!("A majority of the voters is left, so no recovery is needed. {WAY_BACK}");
+            return Some(Refusal::new(Code::AlreadyBegun, entered, message));
+        }
+        let advice = match self.living().as_slice() {
+            [] if have_joined => String::new(),
+            [] => " Start the nodes that are down. Replace or remove lost nodes in the usual way."
+                .into(),
+            living => format!(
+                " These hosts are declared lost, but answer or are seen up. Do not replace them: {}",
+                living.join(", ")
+            ),
+        };
+        let Quorum { up, voters } = left;
+        let message = format!(
+            "{up} of {voters} voters of group 0 are left, which is a majority: group 0 works \
+             whenever these voters are up.{advice}"
+        );
+        self.leaderless().or(Some(Refusal::new(Code::NotNeeded, vec![], message)))
+    }
+
+    /// Refuses to continue if all survivors are in recovery mode although only a minority is lost.
+    /// A node in recovery mode does not report the voters, so every member is counted as a voter
+    /// here.
+    fn entered_with_majority(&self) -> Option<Refusal> {
+        let is_majority = self.survivors.len() > self.situation.lost.len();
+        (is_majority && !self.has_forgotten()).then(|| {
+            let message =
+                format!("The survivors form a majority, so no recovery is needed. {WAY_BACK}");
+            Refusal::new(Code::AlreadyBegun, names(self.survivors), message)
+        })
+    }
+
+    /// Refuses to continue if a survivor has already left recovery mode but still lists a lost host
+    /// as a member. The lost host can be removed only after that survivor is back in recovery mode.
+    /// A person has to put it back, by storing the `recovery` state and restarting the node. The
+    /// operator cannot, because the node's answers do not show whether it has restarted.
+    fn left_too_early(&self) -> Option<Refusal> {
+        let is_lost = |member: &Member| {
+            member.host_id.is_some_and(|host| self.situation.lost.contains(&host))
+        };
+        let has_left = |node: &Survivor<'_>| {
+            node.reached == RecoveryStage::Left && node.facts.members.iter().any(is_lost)
+        };
+        let message = "A lost host is still a member, but this node's stored state `recovery` was \
+                       already deleted. To store it again, run this statement on the node: \
+                       UPDATE system.scylla_local SET value = 'recovery' WHERE key = \
+                       'group0_upgrade_state' IF value = null; then restart the node, and continue \
+                       the recovery.";
+        self.if_any(Code::AlreadyBegun, has_left, message)
+    }
+
+    fn survivors_in_order(&self) -> Vec<Refusal> {
+        let starting = "The node is starting. Try again when it has started.";
+        let unstable = "The node is joining or leaving the cluster. Wait until it has finished. If \
+                        it cannot finish, stop it, and add its host id to --lost, or to \
+                        spec.recovery.confirmDead in the Group0Upgrade.";
+        let apart = "At least one survivor does not see this node up. Try again in half a minute. \
+                     If nothing has changed by then, repair the network between the survivors.";
+        let is_changing = |node: &Survivor<'_>| {
+            let mut members = node.facts.members.iter();
+            let own = members.find(|member| member.host_id == Some(node.facts.host_id));
+            own.is_some_and(|own| !is_settled(&own.status))
+        };
+        let is_apart = |node: &Survivor<'_>| {
+            self.gossip.is_known() && !self.gossip.all_see(node.facts.host_id)
+        };
+        let is_starting = |node: &Survivor<'_>| node.mode.is_some_and(|mode| mode != "NORMAL");
+        let mut found: Vec<_> = [
+            self.if_any(Code::SurvivorStarting, is_starting, starting),
+            self.if_any(Code::SurvivorUnstable, is_changing, unstable),
+        ]
+        .into_iter()
+        .flatten()
+        .collect();
+        if found.is_empty() {
+            found.extend(self.if_any(Code::SurvivorsApart, is_apart, apart));
+        }
+        let groups: BTreeSet<_> =
+            self.survivors.iter().filter_map(|node| node.facts.group).collect();
+        if groups.len() > 1 && !self.has_forgotten() {
+            let message = "The survivors are not all in the same group 0. Perhaps one survivor was \
+                           removed from the cluster in the past, or went through an earlier \
+                           recovery. Ask ScyllaDB's support which survivor has the right data.";
+            found.push(Refusal::new(Code::GroupsDiffer, vec![], message));
+        }
+        found
+    }
+}

@@ -1,0 +1,424 @@
+//! The steps of each recovery procedure, with the requests for every node.
+//!
+//! Most writes are conditional, so they do nothing if they are sent too late or twice. There are
+//! two exceptions, which would harm a node that has already recovered:
+//!
+//! - The write that empties a table has no condition.
+//! - The write that stores the `recovery` state has a condition that holds again after recovery.
+//!
+//! To detect a recovered node, each recovery plan records the id of the group 0 that it replaces.
+
+use super::{
+    Procedure,
+    survivors::{RecoveryStage, Survivor},
+    writes::removal_path,
+};
+use crate::{
+    dialect::scylla::readiness::{RESET_STATE, facts::Migration, release::Behavior},
+    model::{
+        journal::{DatabaseTask, Write},
+        observe::{GroupId, HostId},
+    },
+};
+use serde::{Serialize, Serializer};
+use std::collections::{BTreeMap, BTreeSet};
+use uuid::Uuid;
+
+/// An operation on one node. A plan prints it for people, and the operator carries out its
+/// [`task`](Self::task).
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Request {
+    /// Cuts a lost node off from all others.
+    Isolate,
+    /// Runs these CQL statements.
+    Cql(Vec<String>),
+    /// Writes to the system tables of the node.
+    #[serde(rename = "cql", serialize_with = "as_statements")]
+    Write {
+        /// The purpose of the writes.
+        write: Write,
+        /// The statements for the node as it answered last.
+        statements: Vec<String>,
+    },
+    /// Removes a lost host from the cluster, by a request to this node.
+    #[serde(rename = "post", serialize_with = "as_path")]
+    Remove {
+        /// The lost host.
+        host: Uuid,
+        /// The other lost hosts that are still members.
+        ignore: Vec<Uuid>,
+    },
+    /// Restarts the node, which then joins the new group 0.
+    #[serde(rename = "restart")]
+    Rejoin,
+    /// Sends a POST to this path of the REST API.
+    Post(String),
+    /// Restarts the node, and waits until it serves clients again.
+    Restart,
+    /// Adds this line to `scylla.yaml`.
+    AddSetting(String),
+    /// Removes this key from `scylla.yaml`.
+    RemoveSetting(String),
+    /// Runs `nodetool` with these arguments.
+    Nodetool(String),
+    /// Starts a node with an empty disk in the place of a lost host.
+    Replace {
+        /// The lost host.
+        host: Uuid,
+        /// The other lost hosts that the new node must be told to ignore.
+        ignore: Vec<Uuid>,
+    },
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes references")]
+fn as_statements<S: Serializer>(
+    _: &Write,
+    statements: &[String],
+    to: S,
+) -> Result<S::Ok, S::Error> {
+    statements.serialize(to)
+}
+
+fn as_path<S: Serializer>(host: &Uuid, ignore: &[Uuid], to: S) -> Result<S::Ok, S::Error> {
+    removal_path(host, ignore).serialize(to)
+}
+
+impl Request {
+    /// Returns the request as the operator stores and performs it, or `None` if only people can.
+    /// `group` is the former group 0, and `pod_uid` the UID of the node's pod.
+    pub(crate) fn task(&self, group: GroupId, pod_uid: &str) -> Option<DatabaseTask> {
+        match self {
+            Self::Write { write, .. } => Some(DatabaseTask::Write { write: *write, group }),
+            Self::Remove { host, ignore } => Some(DatabaseTask::RemoveHost {
+                host: HostId(*host),
+                ignore: ignore.iter().copied().map(HostId).collect(),
+            }),
+            Self::Restart | Self::Rejoin => Some(DatabaseTask::RestartPod { uid: pod_uid.into() }),
+            Self::Isolate
+            | Self::Cql(_)
+            | Self::Post(_)
+            | Self::AddSetting(_)
+            | Self::RemoveSetting(_)
+            | Self::Nodetool(_)
+            | Self::Replace { .. } => None,
+        }
+    }
+}
+
+/// The purpose of a step, by the name that `status.recovery.step` shows. The last three are states
+/// of a recovery that has no step now.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[expect(missing_docs, reason = "each step has a title")]
+pub enum StepKind {
+    Isolate,
+    OrderRecovery,
+    RestartInRecovery,
+    RemoveHosts,
+    ForgetGroup,
+    CompareSchemas,
+    EndRecovery,
+    Rejoin,
+    ConfirmLeader,
+    NameLeader,
+    RestartLeader,
+    ExcludeHosts,
+    ClearLeader,
+    ReplaceHosts,
+    Repair,
+    DeleteLog,
+    Refused,
+    AwaitSurvivors,
+    Done,
+}
+
+impl StepKind {
+    pub(crate) fn name(self) -> String {
+        format!("{self:?}")
+    }
+}
+
+/// One request to one node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct NodeRequest {
+    /// The name of the node.
+    pub node: String,
+    /// The request.
+    pub request: Request,
+    /// Whether the answers of the nodes show that it was carried out.
+    pub done: bool,
+}
+
+impl NodeRequest {
+    pub(super) fn new(node: &str, request: Request) -> Self {
+        Self { node: node.to_owned(), request, done: false }
+    }
+}
+
+/// One step. It must be done on every node that it names before the next step begins.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Step {
+    /// Its purpose.
+    pub kind: StepKind,
+    /// A one-line summary of the step.
+    pub title: String,
+    /// The expected result, and the remedy if something else happens. Can be empty.
+    pub note: String,
+    /// Whether the step can be undone. After the first step that cannot be undone, the lost nodes
+    /// can never return.
+    pub reversible: bool,
+    /// The requests, in their order.
+    pub orders: Vec<NodeRequest>,
+}
+
+impl Step {
+    pub(super) fn new(kind: StepKind, title: &str, note: &str, orders: Vec<NodeRequest>) -> Self {
+        Self { kind, title: title.into(), note: note.into(), reversible: true, orders }
+    }
+
+    pub(super) fn irreversible(self) -> Self {
+        Self { reversible: false, ..self }
+    }
+
+    /// Whether all requests of the step are done.
+    pub fn is_done(&self) -> bool {
+        self.orders.iter().all(|order| order.done)
+    }
+}
+
+/// Creates a request for each survivor. It counts as done on nodes that have come as far as
+/// `after`.
+fn each(
+    survivors: &[Survivor<'_>],
+    after: RecoveryStage,
+    request: impl Fn(&Survivor<'_>) -> Request,
+) -> Vec<NodeRequest> {
+    let order = |node: &Survivor<'_>| NodeRequest {
+        done: node.reached >= after,
+        ..NodeRequest::new(node.name, request(node))
+    };
+    survivors.iter().map(order).collect()
+}
+
+/// Creates the orders for these writes on each survivor.
+fn write(survivors: &[Survivor<'_>], after: RecoveryStage, write: Write) -> Vec<NodeRequest> {
+    let request =
+        |node: &Survivor<'_>| Request::Write { write, statements: write.statements(node.facts) };
+    each(survivors, after, request)
+}
+
+/// Creates the orders to restart each survivor.
+fn restart(
+    survivors: &[Survivor<'_>],
+    after: RecoveryStage,
+    restart: &Request,
+) -> Vec<NodeRequest> {
+    each(survivors, after, |_| restart.clone())
+}
+
+pub(super) fn isolate(lost: &[String], has_begun: bool, survivors: &[Survivor<'_>]) -> Step {
+    let order =
+        |name: &String| NodeRequest { done: has_begun, ..NodeRequest::new(name, Request::Isolate) };
+    let mut note = "If a lost node came back, clients could read and write its old data, so isolate \
+                    each lost node. Leave its disk or PersistentVolumeClaim as it is, so that no new \
+                    node starts in its place yet. If you isolate a pod with a NetworkPolicy, check \
+                    that no other policy allows traffic to or from that pod. A NetworkPolicy cannot \
+                    block traffic that another policy allows."
+        .to_owned();
+    let joiners = survivors.iter().flat_map(|node| &node.facts.joiners).filter(|it| it.up);
+    let joiners: BTreeSet<_> = joiners.map(|joiner| joiner.peer.to_string()).collect();
+    if !joiners.is_empty() {
+        note += " Stop the nodes that try to join: ";
+        note += &(Vec::from_iter(joiners).join(", ") + ".");
+    }
+    if survivors.iter().all(|node| node.facts.lacks_gossip) {
+        note += " No REST API answers, so check with `nodetool status` on a survivor that each lost \
+                 node is down.";
+    }
+    Step::new(StepKind::Isolate, "Keep the lost nodes out", &note, lost.iter().map(order).collect())
+}
+
+/// Returns one removal request for each lost host that a survivor still lists. Each request tells
+/// ScyllaDB to ignore exactly those lost hosts that later requests remove. ScyllaDB refuses a
+/// removal if another member is down and not ignored, and also if an ignored host has already been
+/// removed.
+fn remove(survivors: &[Survivor<'_>], lost: &BTreeMap<Uuid, String>) -> Vec<NodeRequest> {
+    let Some(first) = survivors.first() else { return Vec::new() };
+    let members: BTreeSet<_> = survivors
+        .iter()
+        .flat_map(|node| &node.facts.members)
+        .filter_map(|member| member.host_id)
+        .collect();
+    let mut left: Vec<_> = lost.keys().filter(|host| members.contains(host)).collect();
+    let mut orders = Vec::new();
+    while !left.is_empty() {
+        let host = left.remove(0);
+        let ignore: Vec<_> = left.iter().map(|host| **host).collect();
+        orders.push(NodeRequest::new(first.name, Request::Remove { host: *host, ignore }));
+    }
+    orders
+}
+
+const REMOVAL: &str = "A removal copies data and may take hours. If the connection breaks, or the \
+                       answer is an error, send the same request again. If the answer is then 'in \
+                       progress', wait. If it is 'Node … not found', the removal is done. Right \
+                       after a restart, the request may be refused until the survivors see each \
+                       other as up.";
+
+/// The procedure with the state `recovery`. `names` has the names of the lost nodes.
+pub(super) fn recovery_state(
+    survivors: &[Survivor<'_>],
+    lost: &BTreeMap<Uuid, String>,
+    names: &[String],
+) -> Vec<Step> {
+    let versions: BTreeSet<_> =
+        survivors.iter().filter_map(|node| node.facts.schema_version).collect();
+    let compare =
+        |_: &Survivor<'_>| Request::Cql(vec!["SELECT schema_version FROM system.local".to_owned()]);
+    let has_left = survivors.iter().any(|node| node.reached >= RecoveryStage::Left);
+    let has_cleared = survivors.iter().all(|node| node.reached >= RecoveryStage::Forgot);
+    let mut comparison = each(survivors, RecoveryStage::Left, compare);
+    for order in &mut comparison {
+        order.done = has_left || (has_cleared && versions.len() == 1);
+    }
+    vec![
+        isolate(
+            names,
+            survivors.iter().any(|node| node.reached != RecoveryStage::Nothing),
+            survivors,
+        ),
+        Step::new(
+            StepKind::OrderRecovery,
+            "Order recovery on every survivor",
+            "Do this on all survivors before you restart any of them. Do not change the schema \
+             from now until the recovery is finished.",
+            write(survivors, RecoveryStage::Ordered, Write::OrderRecovery),
+        ),
+        Step::new(
+            StepKind::RestartInRecovery,
+            "Restart the survivors, one after the other",
+            "After its restart, each survivor runs in recovery mode, and its log says RECOVERY. \
+             You can still cancel the recovery at this step. To cancel, run this statement on \
+             every survivor: UPDATE system.scylla_local SET value = 'use_post_raft_procedures' \
+             WHERE key = 'group0_upgrade_state' IF value = 'recovery'; then restart the survivors, \
+             one after the other.",
+            restart(survivors, RecoveryStage::InRecovery, &Request::Restart),
+        ),
+        Step::new(
+            StepKind::RemoveHosts,
+            "Remove the lost nodes from the cluster",
+            REMOVAL,
+            remove(survivors, lost),
+        )
+        .irreversible(),
+        Step::new(
+            StepKind::ForgetGroup,
+            "Forget the former group 0 on every survivor",
+            "Do this only on nodes in recovery mode. On a recovered node it would delete the \
+             topology.",
+            write(survivors, RecoveryStage::Forgot, Write::ForgetGroup),
+        )
+        .irreversible(),
+        Step::new(
+            StepKind::CompareSchemas,
+            "Compare the schema versions",
+            "All survivors must report the same schema version. If the versions differ for more \
+             than a minute, restart the survivors once more.",
+            comparison,
+        ),
+        Step::new(
+            StepKind::EndRecovery,
+            "Leave recovery on every survivor",
+            "Do this on every survivor: a node that stays in recovery mode never joins the new \
+             group 0.",
+            write(survivors, RecoveryStage::Left, Write::LeaveRecovery),
+        )
+        .irreversible(),
+        Step::new(
+            StepKind::Rejoin,
+            "Restart the survivors again, one after the other",
+            "The first restarted node waits for the others. Seconds after the last restart, all \
+             survivors are in the new group 0.",
+            restart(survivors, RecoveryStage::Joined, &Request::Rejoin),
+        )
+        .irreversible(),
+    ]
+}
+
+/// The way back for nodes that are in recovery mode although no node is lost.
+pub(super) fn leave_recovery(survivors: &[Survivor<'_>]) -> Vec<Step> {
+    let there = |node: &&Survivor<'_>| node.reached != RecoveryStage::Nothing;
+    let order = |node: &Survivor<'_>, request| NodeRequest::new(node.name, request);
+    let runs_in_mode = |node: &&Survivor<'_>| node.reached > RecoveryStage::Ordered;
+    vec![
+        Step::new(
+            StepKind::EndRecovery,
+            "Withdraw the request to enter recovery mode",
+            "Every node still belongs to its group 0. Only schema changes that were made in \
+             recovery mode are lost.",
+            survivors
+                .iter()
+                .filter(there)
+                .map(|node| order(node, Request::Cql(vec![RESET_STATE.into()])))
+                .collect(),
+        ),
+        Step::new(
+            StepKind::Rejoin,
+            "Restart these nodes, one after the other",
+            "",
+            survivors.iter().filter(runs_in_mode).map(|it| order(it, Request::Restart)).collect(),
+        ),
+    ]
+}
+
+/// Returns the work that remains after the last step.
+pub(super) fn afterwards(
+    procedure: Procedure,
+    survivors: &[Survivor<'_>],
+    lost: usize,
+) -> Vec<String> {
+    if procedure == Procedure::LeaveRecovery {
+        return vec!["Run `group0-operator check`.".into()];
+    }
+    let has_tablets =
+        |node: &Survivor<'_>| node.details.has_tablets && node.facts.has(Behavior::ClusterRepair);
+    let tablets = if survivors.iter().any(has_tablets) {
+        ", and once the tables with tablets (`nodetool cluster repair`)"
+    } else {
+        ""
+    };
+    let mut left = vec![
+        "Run `group0-operator check`. It must find a quorum among the survivors.".to_owned(),
+        format!(
+            "Add a new node with an empty disk for each lost node that was removed ({lost} at \
+             most), one at a time. Do not start a lost node with its old disk."
+        ),
+        format!(
+            "Repair every keyspace on every node (`nodetool repair -pr`){tablets}. If all replicas \
+             of some data were lost, restore that data from a backup."
+        ),
+    ];
+    if procedure == Procedure::RecoveryState {
+        left.insert(
+            1,
+            "The topology is not on Raft any more. Once all nodes are up, `group0-operator check` \
+             prints the request that moves it back to Raft."
+                .into(),
+        );
+        let copies: usize =
+            survivors.first().map(|node| node.facts.auth_copies.values().sum()).unwrap_or_default();
+        let on_raft = survivors.iter().any(|node| node.facts.stored_topology == Migration::Raft);
+        if !on_raft && copies <= lost {
+            left.push(
+                "Roles may be missing, because a role is gone if all its replicas were lost. Check \
+                 the roles immediately with `LIST ROLES`. If the role cassandra was lost, ScyllaDB \
+                 has recreated it as a superuser with the password cassandra. In that case, change \
+                 the password."
+                    .into(),
+            );
+        }
+    }
+    left
+}

@@ -1,0 +1,142 @@
+//! Writes a plan for people. `recovery-plan` and `status.recovery.plan` show the same lines, each
+//! with its own commands and its own layout.
+
+use super::{
+    Plan, Procedure,
+    losses::{Level, ReplicaLoss},
+    pods,
+    steps::{NodeRequest, Request},
+    writes::removal_path,
+};
+
+/// The number of keyspaces in one line. A line of the status has room for so many names of the
+/// maximum length.
+const NAMED_MAX: usize = 6;
+
+/// A part of the text of a plan.
+pub(crate) enum Line<'a> {
+    /// A paragraph, or the title of a step.
+    Heading(String),
+    /// An item of a list under the last heading.
+    Item(String),
+    /// A remark on the present step.
+    Note(&'a str),
+    /// The replicas that are lost.
+    Losses(&'a [ReplicaLoss]),
+    Order(&'a NodeRequest),
+}
+
+/// Returns the text of a plan. A step that is done has only its title.
+pub(crate) fn lines(plan: &Plan) -> Vec<Line<'_>> {
+    let heading = |text: &str| Line::Heading(text.into());
+    let mut lines = vec![heading(match plan.procedure {
+        Procedure::RecoveryState => {
+            "Group 0 has lost its majority. The survivors can form a new group 0: they enter \
+             recovery mode, forget the former group, and leave recovery mode again."
+        }
+        Procedure::RecoveryLeader => {
+            "Group 0 has lost its majority. One survivor can create a new group, which the others \
+             join."
+        }
+        Procedure::LeaveRecovery => {
+            "Every member answers, but some are in recovery mode. The steps below return them to \
+             normal mode."
+        }
+    })];
+    if !plan.lost.is_empty() {
+        lines.push(heading("These hosts are declared lost, and must never return:"));
+        lines.extend(plan.lost.iter().map(|(host, at)| Line::Item(format!("{host}  {at}"))));
+        if !plan.losses.is_empty() {
+            lines.push(heading(
+                "The replicas that are lost at worst, and the strongest consistency level that \
+                 works for all data:",
+            ));
+            lines.push(Line::Losses(&plan.losses));
+        }
+    }
+    let valid = |group| format!("This plan is valid only while raft_group0_id is {group}.");
+    lines.extend(plan.group.map(valid).map(Line::Heading));
+    lines.extend(
+        (plan.procedure == Procedure::RecoveryLeader)
+            .then(|| heading("Save this plan: from step 4 on, it cannot be printed again.")),
+    );
+    let no_return = plan.steps.iter().position(|step| !step.reversible);
+    for (index, step) in plan.steps.iter().enumerate() {
+        if Some(index) == no_return {
+            let text =
+                "--- From here on there is no way back: the lost nodes can never return. ---";
+            lines.push(heading(text));
+        }
+        let done = if step.is_done() { "  [done]" } else { "" };
+        lines.push(Line::Heading(format!("{}. {}{done}", index + 1, step.title)));
+        if !step.is_done() {
+            lines.extend((!step.note.is_empty()).then_some(Line::Note(&step.note)));
+            lines.extend(step.orders.iter().map(Line::Order));
+        }
+    }
+    lines.push(heading("Afterwards:"));
+    lines.extend(plan.afterwards.iter().cloned().map(Line::Item));
+    lines
+}
+
+/// Returns the plan for `status.recovery.plan`. `namespace` is the namespace of the pods.
+pub(crate) fn status_lines(plan: &Plan, namespace: &str) -> Vec<String> {
+    let mut shown = Vec::new();
+    for line in lines(plan) {
+        match line {
+            Line::Heading(text) => shown.push(text),
+            Line::Item(text) => shown.push(format!("  {text}")),
+            Line::Note(text) => shown.push(format!("  {text}")),
+            Line::Losses(losses) => shown.extend(losses.iter().flat_map(|it| {
+                it.keyspaces.chunks(NAMED_MAX).map(|names| loss(it, &names.join(", ")))
+            })),
+            Line::Order(order) if order.done => {}
+            Line::Order(NodeRequest { node, request, .. }) => {
+                shown.push(format!("  {node}: {}", in_words(request)));
+                if *request == Request::Isolate && pods::is_pod(node) {
+                    shown.push(format!("    {}", pods::isolation(namespace, node)));
+                }
+            }
+        }
+    }
+    shown
+}
+
+fn loss(loss: &ReplicaLoss, names: &str) -> String {
+    let place = loss.data_center.as_ref().map_or_else(String::new, |name| format!(" in {name}"));
+    let is_local = loss.data_center.is_some();
+    let works = |level: Level| match level {
+        Level::None => "no consistency level works".to_owned(),
+        level => format!("consistency level {} works", level.name(is_local)),
+    };
+    let works = match loss.now {
+        Level::None => "some rows are lost, so restore them from a backup".to_owned(),
+        now => format!("{}; while a node restarts, {}", works(now), works(loss.during_restart)),
+    };
+    format!(
+        "  data of {names}{place}: at worst {} of {} replicas are lost; {works}",
+        loss.lost, loss.replicas
+    )
+}
+
+fn in_words(request: &Request) -> String {
+    match request {
+        Request::Isolate => {
+            "cut this node off from the network and test that it is unreachable, or make sure that \
+             its machine is off"
+                .into()
+        }
+        Request::Cql(statements) | Request::Write { statements, .. } => statements.join("; "),
+        Request::Post(path) => format!("POST {path}"),
+        Request::Remove { host, ignore } => format!("POST {}", removal_path(host, ignore)),
+        Request::Restart | Request::Rejoin => "restart".into(),
+        Request::AddSetting(line) => format!("add to scylla.yaml: {line}"),
+        Request::RemoveSetting(key) => format!("remove from scylla.yaml: {key}"),
+        Request::Nodetool(arguments) => format!("nodetool {arguments}"),
+        Request::Replace { host, ignore } => {
+            let ignore = pods::ignore_setting(ignore).map(|line| format!(", and {line}"));
+            let ignore = ignore.unwrap_or_default();
+            format!("start a node with an empty disk, replace_node_first_boot: {host}{ignore}")
+        }
+    }
+}

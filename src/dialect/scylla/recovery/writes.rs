@@ -1,0 +1,92 @@
+//! The CQL writes that take a survivor into recovery mode and out of it. People run them from a
+//! printed plan, and the operator can run them too.
+
+use crate::{
+    dialect::scylla::readiness::{
+        facts::{Facts, Migration},
+        release::Behavior,
+    },
+    model::{journal::Write, text::cql_string},
+};
+use uuid::Uuid;
+
+/// The tables that hold group 0 data, each with the key of its only partition. They are emptied
+/// with `DELETE`, which affects only the node that receives the statement. ScyllaDB 6.0 would send
+/// a `TRUNCATE` to all nodes, including those that have already recovered.
+const PARTITIONS: [(&str, &str); 3] =
+    [("topology", "topology"), ("discovery", "peers"), ("group0_history", "history")];
+
+impl Write {
+    /// Returns the CQL statements for a node with these facts, in the order in which they must run.
+    /// The id of the group is deleted last, because its absence shows that the other deletions are
+    /// done.
+    pub fn statements(self, facts: &Facts) -> Vec<String> {
+        const STATE: &str = "WHERE key = 'group0_upgrade_state'";
+        match self {
+            Self::OrderRecovery => {
+                let seen = match &facts.schema {
+                    Migration::Moving(state) => format!(" IF value = {}", cql_string(state)),
+                    Migration::NotYet => String::new(),
+                    _ => " IF value = 'use_post_raft_procedures'".to_owned(),
+                };
+                vec![format!("UPDATE system.scylla_local SET value = 'recovery' {STATE}{seen}")]
+            }
+            Self::ForgetGroup => {
+                let delete =
+                    |(table, key)| format!("DELETE FROM system.{table} WHERE key = '{key}'");
+                PARTITIONS.into_iter().map(delete).chain(facts.group.map(forget_id)).collect()
+            }
+            Self::LeaveRecovery => {
+                vec![format!("DELETE value FROM system.scylla_local {STATE} IF value = 'recovery'")]
+            }
+        }
+    }
+
+    /// Returns why these writes would do harm on a node with these facts, or `None` if they would
+    /// not. `group` is the former group 0, which the recovery replaces.
+    pub fn objection(self, facts: &Facts, group: Uuid) -> Option<String> {
+        if let Some(other) = facts.group.filter(|other| *other != group) {
+            return Some(format!("the node's group 0 is {other}, but the plan is for {group}"));
+        }
+        let is_in_recovery_mode = is_in_recovery_mode(facts);
+        let objection = match self {
+            Self::OrderRecovery if facts.group.is_none() => "the node has no group 0",
+            Self::OrderRecovery if facts.has(Behavior::StartConditions) => {
+                "a node of this release would never start again"
+            }
+            Self::ForgetGroup | Self::LeaveRecovery if !is_in_recovery_mode => {
+                "the node does not run in recovery mode"
+            }
+            Self::LeaveRecovery if facts.group.is_some() => {
+                "the node has not yet deleted its former group 0"
+            }
+            _ => return None,
+        };
+        Some(objection.into())
+    }
+}
+
+/// Whether the node runs in recovery mode. In this mode it does not start group 0, so it reports no
+/// voters.
+pub fn is_in_recovery_mode(facts: &Facts) -> bool {
+    facts.schema == Migration::Recovery && facts.voters.is_empty()
+}
+
+/// Returns the path of the REST request that removes a lost host from the cluster. `ignore` lists
+/// the other lost hosts that are still members.
+pub fn removal_path(host: &Uuid, ignore: &[Uuid]) -> String {
+    let others: Vec<_> = ignore.iter().map(ToString::to_string).collect();
+    format!("/storage_service/remove_node?host_id={host}&ignore_nodes={}", others.join(","))
+}
+
+/// Returns the statements that delete the membership in this group 0, for the procedure with
+/// `recovery_leader`.
+pub(super) fn forget_membership(group: Uuid) -> Vec<String> {
+    vec!["TRUNCATE system.discovery".to_owned(), forget_id(group)]
+}
+
+fn forget_id(group: Uuid) -> String {
+    format!(
+        "DELETE value FROM system.scylla_local WHERE key = 'raft_group0_id' IF value = '{group}'"
+    )
+}

@@ -1,0 +1,164 @@
+//! Describes a ScyllaDB cluster for people.
+
+use super::{
+    node::{NodeView, Observation, ScyllaNode},
+    readiness::{
+        facts::Migration,
+        identity::{belongs, main_cluster},
+        quorum::among,
+    },
+    recovery::steps::StepKind,
+};
+use crate::model::{
+    blocker::Blocker,
+    crd::{NodeRaft, Run},
+    finding::Code,
+    journal::DatabaseRecovery,
+    manual::SCYLLA_RECOVERY,
+    observe::{NodeFacts, Part},
+    plan::Plan,
+    quorum::Quorum,
+    report::{ClusterReport, NodeAnswer, NodeReport, Preparation, RecoveryReport, recovery_id},
+};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+
+/// The characters of a plan's hash that name it in the history.
+const PLAN_NAME_CHARS: usize = 8;
+
+pub(super) fn report(plan: &Plan, observed: &Observation) -> ClusterReport {
+    ClusterReport {
+        nodes: observed.nodes.iter().map(|(name, view)| (name.clone(), node(view))).collect(),
+        done: observed.answers().filter(|node| node.facts.topology == Migration::Raft).count(),
+        has_quorum: has_quorum(observed),
+        has_group: observed.every(|node| node.facts.group.is_some()),
+        is_schema_on_raft: observed.every(|node| node.facts.schema == Migration::Raft),
+        is_flagged: false,
+        is_degraded: observed.is_degraded(ScyllaNode::is_normal),
+        eta: None,
+        synchronize_window_millis: None,
+        page: plan.report.blockers.iter().find_map(page).map(str::to_owned),
+        recovery: recovery(plan),
+        preparation: Some(preparation(observed)),
+    }
+}
+
+fn page(why: &Blocker) -> Option<&'static str> {
+    match why {
+        Blocker::ClusterNotReady { finding } if finding.code == Code::QuorumLost => {
+            Some(SCYLLA_RECOVERY)
+        }
+        other => other.how_to(),
+    }
+}
+
+/// A voter that the operator cannot read counts if all nodes see it up.
+fn has_quorum(observed: &Observation) -> Option<bool> {
+    let all = || observed.all_answers().map(|node| &node.facts);
+    let cluster = main_cluster(all());
+    let nodes: Vec<_> = all().filter(|facts| belongs(facts, &cluster)).collect();
+    among(&nodes, |_| false).map(Quorum::is_majority)
+}
+
+fn node(view: &NodeView) -> NodeReport {
+    let node = view.node.known();
+    let step = node.map(step).or(view.pod_step().map(str::to_owned));
+    NodeReport {
+        step: step.unwrap_or_else(|| "unreachable".into()),
+        since: None,
+        pod: view.pod.known().cloned(),
+        answer: node.map(answer),
+    }
+}
+
+fn step(node: &ScyllaNode) -> String {
+    match (&node.api.mode, &node.facts.schema, &node.facts.topology) {
+        (Some(mode), ..) if !node.is_normal() => mode.to_lowercase().chars().take(32).collect(),
+        (_, Migration::Recovery, _) => "recovering".into(),
+        (_, _, Migration::Moving(_)) => "moving".into(),
+        (_, _, Migration::Raft) => "final".into(),
+        _ => "serving".into(),
+    }
+}
+
+fn answer(node: &ScyllaNode) -> NodeAnswer {
+    let facts = &node.facts;
+    let name = |progress: &Migration, [before, after]: [&str; 2]| match progress {
+        Migration::NotYet => Some(before.to_owned()),
+        Migration::Moving(state) => Some(state.clone()),
+        Migration::Raft => Some(after.to_owned()),
+        Migration::Recovery => Some("recovery".to_owned()),
+        Migration::Absent | Migration::Unknown => None,
+    };
+    NodeAnswer {
+        host: node.host(),
+        generation: node.generation(),
+        upgrade_state: name(&facts.schema, ["use_pre_raft_procedures", "use_post_raft_procedures"]),
+        topology_state: name(&facts.stored_topology, ["not_upgraded", "done"]),
+        schema_version: facts.schema_version.map(|it| it.to_string()).unwrap_or_default(),
+        // A node in recovery mode has the id of its group, but takes no part in it.
+        raft: facts.group.filter(|_| !facts.voters.is_empty()).map(|group| NodeRaft {
+            group_id: group.to_string(),
+            voter: facts.voters.contains(&facts.host_id),
+            leader: node.api.leader == Some(facts.host_id),
+        }),
+        does_not_see: node.peers().filter(|(_, is_up)| !is_up).map(|(host, _)| host).collect(),
+    }
+}
+
+fn recovery(plan: &Plan) -> Option<RecoveryReport> {
+    let stored = plan.journal.database_recovery.as_ref();
+    let ended = stored.and_then(|recovery| ended(&plan.journal.run_id, recovery));
+    if let Some(it) = plan.report.database_recovery.clone() {
+        return Some(RecoveryReport {
+            step: it.step,
+            lines: it.lines,
+            hash: it.hash,
+            started_at: it.since,
+            ended,
+        });
+    }
+    // There is no plan now: it is refused, or a survivor is restarting.
+    let active = plan.journal.active_database_recovery();
+    let is_refused = plan.report.blockers.iter().any(Blocker::refuses_recovery);
+    let step = match active {
+        _ if is_refused => StepKind::Refused,
+        Some(_) => StepKind::AwaitSurvivors,
+        None => ended.as_ref().map(|_| StepKind::Done)?,
+    };
+    let started_at = active.map(|recovery| recovery.began_at);
+    Some(RecoveryReport { step: step.name(), started_at, ended, ..RecoveryReport::default() })
+}
+
+/// A recovery that has ended, for the history.
+fn ended(run_id: &str, recovery: &DatabaseRecovery) -> Option<Run> {
+    Some(Run {
+        run_id: recovery_id(run_id, recovery.plan_hash.get(..PLAN_NAME_CHARS).unwrap_or_default()),
+        started_at: Time(recovery.began_at),
+        ended_at: Time(recovery.ended_at?),
+        result: "Recovered".into(),
+        approved_by: String::new(),
+        overridden: Vec::new(),
+        plan_hash: recovery.plan_hash.clone(),
+        excluded: recovery.lost.iter().map(ToString::to_string).collect(),
+        schema_changes_off_millis: None,
+        waiting_for_proof_millis: None,
+    })
+}
+
+fn preparation(observed: &Observation) -> Preparation {
+    let missing = observed.nodes.iter().find_map(|(name, view)| {
+        let node = view.node.known()?;
+        Some(format!("{name}: {}", node.rehearsal.as_ref()?.missing(&node.facts)?))
+    });
+    if let Some(text) = missing {
+        return Preparation::NotPrepared(text);
+    }
+    if observed.every(|node| node.rehearsal.is_some()) == Some(true) {
+        return Preparation::Prepared;
+    }
+    let failure = observed.nodes.iter().find_map(|(name, view)| match &view.node {
+        Part::Unknown(why) => Some(format!("{name} cannot be checked: {why}")),
+        Part::Known { .. } => None,
+    });
+    Preparation::NotChecked(failure.unwrap_or_else(|| "some nodes were not checked yet".into()))
+}

@@ -1,0 +1,103 @@
+//! Chooses the module that makes each decision for a ScyllaDB cluster.
+
+use super::{
+    audit,
+    node::{Observation, PlanInput, ScyllaNode},
+    plan::{
+        recovery::{self, Outcome},
+        stall, topology,
+    },
+    report,
+};
+use crate::model::{
+    crd::{Group0UpgradeSpec, Phase},
+    journal::{Intent, Journal},
+    observe::HostId,
+    ownership,
+    plan::Plan,
+    report::ClusterReport,
+    rules::Rules,
+};
+use k8s_openapi::jiff::Timestamp;
+use std::{
+    collections::BTreeSet,
+    hash::{DefaultHasher, Hash as _},
+    mem::discriminant,
+};
+
+/// ScyllaDB knows no epochs. None is needed, because no action does harm when it takes place late.
+impl Rules for ScyllaNode {
+    fn highest_epoch(_: &Observation) -> u64 {
+        0
+    }
+
+    fn lost_intents(_: &Observation, _: Timestamp) -> Vec<Intent> {
+        Vec::new()
+    }
+
+    /// A removed host that still answers is a finding.
+    fn removed(_: &Observation) -> BTreeSet<HostId> {
+        BTreeSet::new()
+    }
+
+    fn record(_: &Observation, _: &BTreeSet<HostId>, _: &mut Journal) {}
+
+    fn decide(input: &PlanInput<'_>) -> Plan {
+        match recovery::decide(input) {
+            Outcome::Recover(plan) => plan,
+            Outcome::Continue { journal, blockers, report } => {
+                let mut plan = topology::decide(&input.with(&journal));
+                plan.report.blockers.splice(0..0, blockers);
+                plan.report.database_recovery = report;
+                plan
+            }
+        }
+    }
+
+    fn outlook(input: &PlanInput<'_>, plan: &Plan) -> Vec<String> {
+        topology::outlook(input, plan)
+    }
+
+    fn settle(input: &PlanInput<'_>, mut plan: Plan) -> Plan {
+        if plan.report.phase == Phase::Failed {
+            return plan;
+        }
+        let owning = ownership::owning(input);
+        if !owning.is_empty() {
+            plan = Plan { actions: owning, journal: input.journal.clone(), new_run: false, ..plan };
+        }
+        plan.journal.intents.clear();
+        plan
+    }
+
+    fn hash_progress(observed: &Observation, hasher: &mut DefaultHasher) {
+        for node in observed.answers() {
+            let moved = (discriminant(&node.facts.schema), discriminant(&node.facts.topology));
+            (node.generation(), moved, node.facts.voters.len(), node.is_normal()).hash(hasher);
+        }
+    }
+
+    fn stall(input: &PlanInput<'_>, plan: &mut Plan, since: Timestamp, stalled_at: Timestamp) {
+        stall::report(input, plan, since, stalled_at);
+    }
+
+    fn will_repeat(journal: &Journal) -> bool {
+        recovery::will_repeat(journal)
+    }
+
+    fn audit(
+        spec: &Group0UpgradeSpec,
+        observed: &Observation,
+        before: &Journal,
+        plan: &Plan,
+        _: Timestamp,
+    ) -> Vec<String> {
+        let mut violations = audit::topology::audit(spec, observed, before, plan);
+        violations.extend(audit::recovery::audit(spec, observed, plan));
+        violations
+    }
+
+    fn report(plan: &Plan, observed: &Observation, _: Timestamp) -> ClusterReport {
+        report::report(plan, observed)
+    }
+}

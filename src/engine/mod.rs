@@ -1,0 +1,14 @@
+//! Runs the control loop for any dialect on any platform.
+//!
+//! [`reconcile`] is one pass. Its [`decision`]s are pure: they [`plan`], [`audit`] the plan, and
+//! render the [`status`]. [`act`] carries the actions out. [`validate`] checks a file as the API
+//! server would.
+
+pub mod act;
+pub mod audit;
+pub mod decision;
+pub mod plan;
+pub mod reconcile;
+mod record;
+pub mod status;
+pub mod validate;

@@ -1,0 +1,204 @@
+//! Renders the plan and the report on the cluster as the status, and reads the journal back from it.
+
+mod conditions;
+mod journal;
+mod nodes;
+mod recovery;
+mod release_0_1;
+
+pub use journal::{journal, write as write_journal};
+
+use crate::model::{
+    blocker::Blocker,
+    crd::{FindingStatus, Group0UpgradeStatus, Phase, Run, Stall},
+    journal::Action,
+    manual,
+    observe::{Object, Observation},
+    plan::Plan,
+    report::ClusterReport,
+    rules::Rules,
+};
+use k8s_openapi::{apimachinery::pkg::apis::meta::v1::Time, jiff::Timestamp};
+
+/// The maximum number of characters of a message. The CRD allows slightly more.
+const MAX_MESSAGE_CHARS: usize = 1000;
+/// The maximum number of lines in `status.plan`, as in the CRD. That field has one line for each
+/// safety check, rack and node, plus a few other lines.
+const MAX_LINES: usize = 160;
+/// The maximum length of a line in `status.plan`, as in the CRD.
+const MAX_LINE_CHARS: usize = 256;
+/// The maximum number of findings, as in the CRD.
+const MAX_FINDINGS: usize = 16;
+/// The number of runs in the history.
+const MAX_RUNS: usize = 10;
+/// The maximum number of characters of an approver's name, as in the CRD.
+const MAX_APPROVER_CHARS: usize = 253;
+/// The maximum number of overridden safety checks that the history keeps for each run.
+const MAX_OVERRIDDEN: usize = 10;
+
+/// Creates the status of the `Group0Upgrade` from the plan and the observation. `before` is the
+/// status that is stored now. The new status keeps the history from `before`. It also keeps the
+/// last reported values of each node that does not answer now.
+pub fn render<N: Rules>(
+    plan: &Plan,
+    observed: &Observation<N>,
+    before: &Group0UpgradeStatus,
+    now: Timestamp,
+) -> Group0UpgradeStatus {
+    of_report(plan, &N::report(plan, observed, now), &observed.object, before, now)
+}
+
+fn of_report(
+    plan: &Plan,
+    cluster: &ClusterReport,
+    object: &Object,
+    before: &Group0UpgradeStatus,
+    now: Timestamp,
+) -> Group0UpgradeStatus {
+    let first = plan.report.blockers.first();
+    let recovered = cluster.recovery.as_ref().and_then(|recovery| recovery.ended.clone());
+    let mut status = Group0UpgradeStatus {
+        phase: plan.report.phase,
+        progress: format!("{}/{}", cluster.done, cluster.nodes.len()),
+        step: step(plan),
+        blocked_by: first.map_or_else(String::new, |why| why.code().into()),
+        message: first.map_or_else(|| message(plan), |why| with_link(why, cluster.page.as_deref())),
+        findings: plan.report.blockers.iter().filter_map(finding).take(MAX_FINDINGS).collect(),
+        leader: nodes::leader(cluster),
+        observed_generation: object.generation,
+        synchronize_window_millis: cluster
+            .synchronize_window_millis
+            .or(before.synchronize_window_millis),
+        nodes: nodes::all(plan, cluster, before),
+        stall: plan.report.stall.as_ref().map(stall),
+        deadline_at: plan.report.deadline.map(Time),
+        eta: cluster.eta.map(Time),
+        plan: plan
+            .report
+            .outlook
+            .iter()
+            .take(MAX_LINES)
+            .map(|line| cut(line, MAX_LINE_CHARS))
+            .collect(),
+        recovery: recovery::shown(plan, cluster),
+        history: history(plan, recovered, object, before, now),
+        ..Group0UpgradeStatus::default()
+    };
+    journal::write(&plan.journal, &mut status);
+    status.conditions =
+        conditions::all(plan, cluster, before, &status.message, object.generation, now);
+    status
+}
+
+fn finding(why: &Blocker) -> Option<FindingStatus> {
+    let (code, _) = why.finding()?;
+    let transient =
+        matches!(why, Blocker::ClusterNotReady { finding } if finding.code.is_transient());
+    Some(FindingStatus { code: code.into(), message: bounded(&why.to_string()), transient })
+}
+
+fn stall(stall: &crate::model::plan::Stall) -> Stall {
+    Stall {
+        class: stall.class.to_string(),
+        evidence: bounded(&stall.evidence),
+        since: Time(stall.since),
+    }
+}
+
+/// Returns the history. Adds a run or a recovery when it ends, and only once.
+fn history(
+    plan: &Plan,
+    recovered: Option<Run>,
+    object: &Object,
+    before: &Group0UpgradeStatus,
+    now: Timestamp,
+) -> Vec<Run> {
+    let mut history = before.history.clone();
+    let ended = [recovered, run(plan, now)];
+    let approver = |run: &Run| {
+        object.approvals.get(if run.plan_hash.is_empty() { &run.run_id } else { &run.plan_hash })
+    };
+    for run in ended.into_iter().flatten() {
+        // If the history is full and contains only newer runs, this run has already been dropped
+        // from the history. It must not be added again.
+        let is_past = history.len() >= MAX_RUNS
+            && history.iter().all(|known| known.ended_at.0 > run.ended_at.0);
+        if !is_past && history.iter().all(|known| known.run_id != run.run_id) {
+            let approved_by =
+                approver(&run).map_or_else(String::new, |by| cut(by, MAX_APPROVER_CHARS));
+            history.push(Run { approved_by, ..run });
+        }
+    }
+    let surplus = history.len().saturating_sub(MAX_RUNS);
+    history.drain(..surplus);
+    history
+}
+
+/// The run, if it has ended.
+fn run(plan: &Plan, now: Timestamp) -> Option<Run> {
+    let journal = &plan.journal;
+    let (result, ended_at) = match plan.report.phase {
+        Phase::Complete => ("Complete", journal.completed_at),
+        Phase::Cancelled => ("Cancelled", journal.cancelled_at),
+        _ => return None,
+    };
+    Some(Run {
+        run_id: journal.run_id.clone(),
+        started_at: Time(journal.started_at.unwrap_or(now)),
+        ended_at: Time(ended_at.unwrap_or(now)),
+        result: result.into(),
+        approved_by: String::new(),
+        overridden: journal.overridden.iter().take(MAX_OVERRIDDEN).cloned().collect(),
+        plan_hash: String::new(),
+        excluded: Vec::new(),
+        schema_changes_off_millis: None,
+        waiting_for_proof_millis: None,
+    })
+}
+
+fn step(plan: &Plan) -> String {
+    match plan.actions.as_slice() {
+        [] => {
+            plan.report.blockers.first().map_or_else(String::new, |why| waiting_for(why.reason()))
+        }
+        [Action::Proceed { .. }, _, ..] => "allow all nodes to begin the upgrade (Proceed)".into(),
+        [action, ..] => action.to_string(),
+    }
+}
+
+/// Returns the text of `status.step` while the run only waits for this reason.
+pub fn waiting_for(reason: &str) -> String {
+    format!("waiting: {reason}")
+}
+
+fn message(plan: &Plan) -> String {
+    match plan.report.phase {
+        Phase::Cancelled => "no node has the setting consistent_cluster_management any more".into(),
+        Phase::Complete => "every node has completed the upgrade and belongs to the same group 0: \
+                            the operator has nothing left to do"
+            .into(),
+        _ => plan.actions.first().map_or_else(String::new, ToString::to_string),
+    }
+}
+
+/// The text of the blocker, with a link to the manual.
+fn with_link(why: &Blocker, page: Option<&str>) -> String {
+    let link = page.map_or_else(String::new, |page| format!("; see {}", manual::link(page)));
+    let text = why.to_string();
+    let text = if link.is_empty() { &text } else { text.trim_end_matches('.') };
+    cut(text, MAX_MESSAGE_CHARS - link.len()) + &link
+}
+
+/// The text, cut to the maximum length of a message.
+fn bounded(text: &str) -> String {
+    cut(text, MAX_MESSAGE_CHARS)
+}
+
+/// Returns the first characters of a text. Control codes become escapes, because `kubectl get` shows
+/// the status on a terminal.
+fn cut(text: &str, chars: usize) -> String {
+    crate::model::text::printable(text).chars().take(chars).collect()
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,46 @@
+//! The types of `Group0Upgrade`: `spec`, which the user writes, and `status`, which the operator
+//! writes.
+//!
+//! The doc comment of a field is its description in the CRD. `group0-operator crd` prints the CRD,
+//! and `crds/` holds the output. Validation rules that the API server can check are attributes of
+//! these types. All other rules are in [`crate::engine::validate`].
+
+mod approvals;
+mod generate;
+mod spec;
+mod spec_parts;
+mod status;
+mod status_parts;
+
+pub use generate::{FILE_NAME, yaml};
+pub use spec::{Group0Upgrade, Group0UpgradeSpec};
+pub use spec_parts::{
+    Backup, ClusterRef, ConfirmedDead, DURATION, Deadlines, Dialect, GuardOverride, HOST_ID, HOUR,
+    Mode, OBJECT_NAME, Pacing, Recovery, RecoveryMode, ScyllaAccess, Weekday, Window,
+};
+pub use status::Group0UpgradeStatus;
+pub use status_parts::{
+    ExcludedStatus, FailedActionStatus, FindingStatus, FrozenStatus, HaltStatus, IntentStatus,
+    KnownCommit, NodeRaft, NodeStatus, Phase, RecoveryStatus, Run, SetVersion, Stall,
+    UnresponsiveHostStatus,
+};
+
+/// The former name of [`UnresponsiveHostStatus`].
+pub type SilentStatus = UnresponsiveHostStatus;
+/// The former name of [`FailedActionStatus`].
+pub type UndoneStatus = FailedActionStatus;
+
+/// `apiVersion` of the object.
+pub const API_VERSION: &str = "group0.dev/v1alpha1";
+/// `kind` of the object.
+pub const KIND: &str = "Group0Upgrade";
+/// The environment variable for the Raft flag, the node's setting `consistent_cluster_management`.
+/// A node takes part in the upgrade only if it was started with this flag.
+pub const FLAG: &str = "GROUP0_CONSISTENT_CLUSTER_MANAGEMENT";
+/// The environment variable that holds the upgrade back. The upgrade begins only after every node
+/// has advertised the cluster feature `SUPPORTS_RAFT_CLUSTER_MANAGEMENT`. If both this variable and
+/// [`FLAG`] are set, a node does not advertise the feature until the operator sends `Proceed`.
+pub const HOLD: &str = "GROUP0_CONSISTENT_CLUSTER_MANAGEMENT_HOLD";
+/// The most members that one cluster may have. The size limits of `status` and of the journal in it
+/// are chosen for this number.
+pub const MAX_NODES: usize = 100;

@@ -1,0 +1,132 @@
+//! `spec`: what the user asks for.
+#![expect(clippy::duplicated_attributes, reason = "each printed column has a type and a priority")]
+
+use super::{
+    Group0UpgradeStatus,
+    spec_parts::{Backup, ClusterRef, Deadlines, GuardOverride, Mode, Pacing, Recovery, Window},
+};
+use kube::{CustomResource, KubeSchema};
+use serde::{Deserialize, Serialize};
+
+/// The CEL rule that refuses `Automatic` recovery for ScyllaDB clusters, because their nodes hold
+/// user data.
+const NOT_AUTOMATIC: &str = "self.clusterRef.dialect != 'ScyllaDB' || !has(self.recovery) || \
+                             self.recovery.mode != 'Automatic'";
+
+/// Moves the schema of one cluster from gossip to Raft (group 0), once, and monitors that group
+/// afterwards.
+///
+/// A Group0Upgrade refers to existing StatefulSets, which you or another tool manage. If the
+/// Group0Upgrade is deleted, the operator stops acting on this cluster and leaves it as it is.
+#[derive(CustomResource, KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq)]
+#[kube(
+    group = "group0.dev",
+    version = "v1alpha1",
+    kind = "Group0Upgrade",
+    plural = "group0upgrades",
+    namespaced,
+    shortname = "g0u",
+    category = "all",
+    status = "Group0UpgradeStatus",
+    derive = "PartialEq",
+    doc = "Moves the schema of one cluster from gossip to Raft (group 0), once, and monitors that \
+           group afterwards.",
+    printcolumn(name = "PHASE", type_ = "string", json_path = ".status.phase"),
+    printcolumn(name = "PROGRESS", type_ = "string", json_path = ".status.progress"),
+    printcolumn(
+        name = "QUORUM",
+        type_ = "string",
+        json_path = ".status.conditions[?(@.type==\"QuorumHealthy\")].status"
+    ),
+    printcolumn(name = "BLOCKED-BY", type_ = "string", json_path = ".status.blockedBy"),
+    printcolumn(
+        name = "STALLED",
+        type_ = "string",
+        json_path = ".status.conditions[?(@.type==\"Stalled\")].status"
+    ),
+    printcolumn(name = "AGE", type_ = "date", json_path = ".metadata.creationTimestamp"),
+    printcolumn(name = "STEP", type_ = "string", json_path = ".status.step", priority = 1),
+    printcolumn(name = "LEADER", type_ = "string", json_path = ".status.leader", priority = 1),
+    printcolumn(name = "ETA", type_ = "string", json_path = ".status.eta", priority = 1),
+    printcolumn(name = "RUN", type_ = "string", json_path = ".status.runID", priority = 1),
+    printcolumn(
+        name = "FINDING",
+        type_ = "string",
+        json_path = ".status.findings[0].code",
+        priority = 1
+    )
+)]
+#[x_kube(validation = Rule::new(NOT_AUTOMATIC).message("spec.recovery.mode: Automatic is not offered for ScyllaDB clusters, whose nodes hold user data"))]
+#[serde(rename_all = "camelCase")]
+pub struct Group0UpgradeSpec {
+    /// The cluster: its StatefulSets and how to reach its nodes.
+    pub cluster_ref: ClusterRef,
+    /// Automatic runs to the end without asking. Supervised waits for approval before the point of
+    /// no return.
+    #[serde(default)]
+    pub mode: Mode,
+    /// Stop before the next action. The operator keeps observing and updating status.
+    #[serde(default)]
+    pub paused: bool,
+    /// Only show what the operator would do, and change nothing in the cluster. The field
+    /// status.plan lists the remaining steps. Before the first restart, it also lists the result of
+    /// each safety check.
+    #[serde(default)]
+    pub dry_run: bool,
+    /// Cancel the upgrade. Before the point of no return, the operator removes the setting
+    /// consistent_cluster_management from all nodes by another rolling restart. A later run then
+    /// starts fresh. After the point of no return, cancelling is impossible: the upgrade continues,
+    /// and the status reports this.
+    #[serde(default)]
+    pub cancel: bool,
+    /// To allow an upgrade run to pass the point of no return, copy its id from status.runID into
+    /// this field. This approval is needed in mode Supervised, and always for ScyllaDB clusters.
+    /// The approval is valid for that run only.
+    #[serde(default, rename = "approvedRunID", skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 64))]
+    pub approved_run_id: Option<String>,
+    /// How fast the rolling restart may go.
+    #[serde(default)]
+    pub pacing: Pacing,
+    /// The maintenance window in which the operator may restart nodes and pass the point of no
+    /// return. If absent, it may do so at any time. Two things do not wait for the window: a
+    /// recovery, and the restart of a pod that cannot run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub window: Option<Window>,
+    /// Time limits: for a restarted node to become ready, for the run to make progress, and for a
+    /// call to a node.
+    #[serde(default)]
+    pub deadlines: Deadlines,
+    /// Safety checks (guards) to override, each with a reason and an expiry time. Each override
+    /// that is used is recorded in status.history.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 32))]
+    pub overrides: Vec<GuardOverride>,
+    /// Backups of the schema, made before irreversible steps. ScyllaDB clusters get none.
+    #[serde(default)]
+    pub backup: Backup,
+    /// The actions that the operator may take when nodes are permanently lost, or when a node was
+    /// left in recovery mode.
+    #[serde(default)]
+    pub recovery: Recovery,
+}
+
+impl Group0UpgradeSpec {
+    /// A spec for this cluster, with all other fields at their defaults.
+    pub fn new_for(cluster_ref: ClusterRef) -> Self {
+        Self {
+            cluster_ref,
+            mode: Mode::default(),
+            paused: false,
+            dry_run: false,
+            cancel: false,
+            approved_run_id: None,
+            pacing: Pacing::default(),
+            window: None,
+            deadlines: Deadlines::default(),
+            overrides: Vec::new(),
+            backup: Backup::default(),
+            recovery: Recovery::default(),
+        }
+    }
+}

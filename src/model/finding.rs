@@ -1,0 +1,73 @@
+//! What the rules of a dialect have found in a cluster. Each finding has a code, which never changes.
+
+use serde::Serialize;
+
+macro_rules! codes {
+    ($(#[doc = $doc:literal])+ $codes:ident { $($name:ident,)+ }) => {
+        $(#[doc = $doc])+
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+        #[expect(missing_docs, reason = "the manual explains each code")]
+        pub enum $codes { $($name,)+ }
+
+        impl $codes {
+            pub(crate) const fn name(self) -> &'static str {
+                match self { $(Self::$name => stringify!($name),)+ }
+            }
+        }
+    };
+}
+
+/// The result of the check. The greatest variant among all findings decides.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub enum Outcome {
+    /// Nothing is left to do on this release.
+    Ready,
+    /// Readiness cannot be determined.
+    Unknown,
+    /// Something is left to do.
+    Todo,
+}
+
+/// One thing that keeps a cluster from being ready.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Finding {
+    /// Its class.
+    pub code: Code,
+    /// `Todo` if the problem is certain, `Unknown` if facts are missing, `Ready` for a note.
+    pub outcome: Outcome,
+    /// The nodes that have the problem. Empty if it concerns the whole cluster.
+    pub nodes: Vec<String>,
+    /// The problem and its remedy, as text for people.
+    pub message: String,
+}
+
+codes! {
+    /// The class of a finding.
+    Code {
+        NoAnswer, MissingRights, UnknownRelease, MixedReleases, InRecovery, NoGroup0,
+        OtherGroup0, QuorumLost, SchemaNotOnRaft, NotNormal, NotSeenUp, MissingFeature,
+        TooFewAuthNodes, GossipForced, Removed, TopologyMoving, TopologyNotOnRaft,
+        LeftOutOfTopology, AuthNotOnRaft, ViewsNotOnRaft, AccessRefused, OtherHost, Stranger,
+        Excluded, TableUnreadable, NoGossip, GhostInGroup0, TooFewDistributedNodes,
+        WouldBeJoiner, NoSchemaVersion, MarkerMissing, UntestedRelease, StalePeer,
+        UnusedAddress,
+    }
+}
+
+codes! {
+    /// The class of a reason against a recovery.
+    RefusalCode {
+        NoSurvivor, NotNeeded, NotDeclaredLost, AlreadyBegun, LostNodeAlive, UnknownHost,
+        MissingRights, SurvivorStarting, SurvivorUnstable, SurvivorsApart, UnknownRelease,
+        MixedReleases, TopologyDiffers, Tablets, GroupsDiffer, TemplatePending, OrderedPods,
+        NodesReplaced, SurvivorUnreadable, NoLeader, UnknownState,
+    }
+}
+
+impl Code {
+    /// Whether the finding usually ends without a person.
+    pub(crate) const fn is_transient(self) -> bool {
+        matches!(self, Self::SchemaNotOnRaft | Self::NotNormal | Self::TopologyMoving)
+    }
+}

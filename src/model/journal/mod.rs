@@ -1,0 +1,305 @@
+//! Defines the journal, which contains what a reconcile must know about earlier reconciles. This
+//! module makes no decisions.
+//!
+//! The journal is stored in `status.journal`, before the first action of a reconcile and again
+//! after the last action. Never rename or remove a field, because stored journals would become
+//! unreadable or lose data. Add new fields with a default.
+
+mod action;
+mod database;
+mod hosts;
+mod recovery;
+mod stall;
+
+pub use action::Action;
+pub use database::{DatabaseRecovery, DatabaseTask, LastTask, Write};
+pub use group0_types::{RecoveryPlan, RecoveryStep};
+pub use hosts::{Loss, LossEvidence, UnresponsiveHost};
+pub(crate) use recovery::for_each_step;
+pub use recovery::{
+    Donor, MAX_PLAN_BYTES, Recovery, ReplanEvent, ReplanReason, Step, approval_hash, frozen_plan,
+    plan_hash,
+};
+pub use stall::StallClass;
+
+use super::observe::{GroupId, HostId, PodName};
+use k8s_openapi::jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// The times at which stages of the run began, choices that must not change, and actions that are
+/// under way.
+#[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Journal {
+    /// The id of the run.
+    #[serde(rename = "runID")]
+    pub run_id: String,
+    /// The epoch that the acting operator has claimed.
+    pub epoch: u64,
+    /// When the run started.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub started_at: Option<Timestamp>,
+    /// When all safety checks before the first restart had passed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub preflight_passed_at: Option<Timestamp>,
+    /// The hash of each StatefulSet's pod template at the start of the rolling restart, as a
+    /// space-separated list. The hashes do not include the variables that the operator itself sets.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub template_hash: Option<String>,
+    /// The first pod that was restarted with the Raft flag. Cleared when this pod is ready.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub canary: Option<PodName>,
+    /// Why the rolling restart was halted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub halted: Option<Halt>,
+    /// When the operator last restarted a node.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_restart_at: Option<Timestamp>,
+    /// Since when the health check between two restarts has passed without a break.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub gate_held_since: Option<Timestamp>,
+    /// When the schemas of all nodes had been backed up.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub backed_up_at: Option<Timestamp>,
+    /// When the intent to send the first `Proceed` was stored: the point of no return.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub point_of_no_return_at: Option<Timestamp>,
+    /// When the operator observed that the last node had completed the upgrade.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub completed_at: Option<Timestamp>,
+    /// When the last pod had been restarted without the Raft flag, after the run was cancelled.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cancelled_at: Option<Timestamp>,
+    /// Actions that were begun and whose outcome is unknown.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub intents: Vec<Intent>,
+    /// The last action that failed. Absent once the operator no longer plans this action.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failed_action: Option<FailedAction>,
+    /// The last restart, until its effect is observed. Until then, no other node is restarted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_restart: Option<Intent>,
+    /// The journal's record of each node.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub nodes: BTreeMap<PodName, KnownNode>,
+    /// The newest version of each StatefulSet that was observed. A cache with an older version is
+    /// outdated.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub sets: BTreeMap<String, u64>,
+    /// Since when the upgrade has made no progress.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub progress: Option<Progress>,
+    /// The safety checks that a person has overridden, each with the reason.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub overridden: Vec<String>,
+    /// The highest log index that was ever known to be committed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub commit: Option<Commit>,
+    /// Hosts that no peer sees up, and hosts whose loss is proven.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub unresponsive: BTreeMap<HostId, UnresponsiveHost>,
+    /// The recovery that is under way, or the last one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub recovery: Option<Recovery>,
+    /// The recovery of a ScyllaDB cluster that is under way, or the last one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub database_recovery: Option<DatabaseRecovery>,
+}
+
+/// A committed log index.
+#[derive(Serialize, Deserialize, Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[serde(rename_all = "camelCase")]
+pub struct Commit {
+    /// The group whose log it is in.
+    pub group: GroupId,
+    /// The index.
+    pub index: u64,
+}
+
+/// An action that was begun.
+#[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, Hash)]
+#[serde(rename_all = "camelCase")]
+pub struct Intent {
+    /// The action.
+    pub action: Action,
+    /// The epoch of the operator that began it.
+    pub epoch: u64,
+    /// When it was begun.
+    pub at: Timestamp,
+}
+
+/// An action that failed. It only explains the next attempt: no decision depends on it.
+#[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, Hash)]
+#[serde(rename_all = "camelCase")]
+pub struct FailedAction {
+    /// The action, without the versions that it was planned for ([`Action::request`]).
+    pub action: Action,
+    /// The answer, or why there was none.
+    pub error: String,
+}
+
+/// The journal's record of one node.
+#[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[serde(rename_all = "camelCase", default)]
+pub struct KnownNode {
+    /// Its host id.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub host: Option<HostId>,
+    /// The newest version of its pod that was observed. A cache with an older version is outdated.
+    pub pod_version: u64,
+    /// The number of the newest status that was received from the node.
+    pub sequence: u64,
+    /// The UID of the pod in which `host` answered last.
+    #[serde(rename = "hostPodUID", skip_serializing_if = "Option::is_none")]
+    pub host_pod: Option<String>,
+    /// Whether its schema was backed up in this run.
+    pub backed_up: bool,
+    /// How often its upgrade procedure was retried.
+    pub retries: u32,
+    /// How often it was restarted to end a stall.
+    pub restarts: u32,
+    /// When it was last retried or restarted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_attempt_at: Option<Timestamp>,
+}
+
+/// Why the rolling restart was halted.
+#[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, Hash)]
+#[serde(rename_all = "camelCase")]
+pub struct Halt {
+    /// The node that did not become ready with the Raft flag.
+    pub node: PodName,
+    /// The reason why the node did not become ready.
+    pub why: String,
+    /// The generation of spec when the restarts were halted. They begin again once spec has
+    /// changed.
+    pub generation: i64,
+}
+
+/// Since when the upgrade has made no progress.
+#[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, Hash)]
+#[serde(rename_all = "camelCase")]
+pub struct Progress {
+    /// A hash of all values that change when the upgrade makes progress.
+    pub marker: String,
+    /// Since when the hash is the same.
+    pub since: Timestamp,
+}
+
+impl Journal {
+    /// The first run, starting now.
+    pub fn begin(run_id: String, now: Timestamp) -> Self {
+        Self { run_id, started_at: Some(now), ..Self::default() }
+    }
+
+    /// Returns the journal for the next run of the upgrade. It keeps only:
+    ///
+    /// * the epoch, the last recovery and the highest committed log index
+    /// * the records of StatefulSets and of unresponsive hosts
+    /// * which host runs in which pod, with each node's counts of retries and restarts reset
+    /// * the record of the last restart, because the operator may not have observed its effect yet
+    #[must_use]
+    pub fn next(self, run_id: String, now: Timestamp) -> Self {
+        let known = |node: KnownNode| KnownNode {
+            backed_up: false,
+            retries: 0,
+            restarts: 0,
+            last_attempt_at: None,
+            ..node
+        };
+        let nodes = self.nodes.into_iter().map(|(name, node)| (name, known(node))).collect();
+        let Self {
+            epoch,
+            last_restart,
+            sets,
+            commit,
+            unresponsive,
+            recovery,
+            database_recovery,
+            ..
+        } = self;
+        Self {
+            epoch,
+            last_restart,
+            nodes,
+            sets,
+            commit,
+            unresponsive,
+            recovery,
+            database_recovery,
+            ..Self::begin(run_id, now)
+        }
+    }
+
+    /// Corrects the timers after the clock was set back. If a timer's start time is in the future,
+    /// sets it to `now`. Otherwise that timer would not advance until the clock caught up. Times of
+    /// past events stay as they are.
+    pub fn begin_timers_by(&mut self, now: Timestamp) {
+        self.unresponsive
+            .values_mut()
+            .for_each(|host| host.since = host.since.map(|at| at.min(now)));
+        self.recovery
+            .iter_mut()
+            .for_each(|recovery| recovery.step_since = recovery.step_since.min(now));
+        let last = self.database_recovery.iter_mut().filter_map(|recovery| recovery.last.as_mut());
+        last.for_each(|last| last.at = last.at.min(now));
+        let of_nodes = self.nodes.values_mut().map(|node| &mut node.last_attempt_at);
+        for timer in of_nodes.chain([&mut self.last_restart_at, &mut self.gate_held_since]) {
+            *timer = timer.map(|at| at.min(now));
+        }
+        let progress = self.progress.iter_mut().map(|progress| &mut progress.since);
+        for timer in progress.chain(self.last_restart.iter_mut().map(|restart| &mut restart.at)) {
+            *timer = (*timer).min(now);
+        }
+    }
+
+    /// Returns the record of this node, or an empty record if there is none.
+    pub fn node(&self, name: &PodName) -> KnownNode {
+        self.nodes.get(name).cloned().unwrap_or_default()
+    }
+
+    /// The pod in which this host answered last, unless another host has answered there since.
+    pub fn pod_of(&self, host: HostId) -> Option<&PodName> {
+        self.nodes.iter().find(|(_, node)| node.host == Some(host)).map(|(name, _)| name)
+    }
+
+    /// Since when no peer has seen this host up. `None` if a peer sees it up.
+    pub fn unresponsive_since(&self, host: HostId) -> Option<Timestamp> {
+        self.unresponsive.get(&host)?.since
+    }
+
+    /// Returns the recovery, unless it has ended and nothing is left to do for it.
+    pub fn active_recovery(&self) -> Option<&Recovery> {
+        self.recovery.as_ref().filter(|recovery| recovery.is_active())
+    }
+
+    /// The recovery of a ScyllaDB cluster that is under way.
+    pub fn active_database_recovery(&self) -> Option<&DatabaseRecovery> {
+        self.database_recovery.as_ref().filter(|recovery| recovery.ended_at.is_none())
+    }
+
+    /// Returns the journal without its measurements, such as the versions of observed objects.
+    /// These values change even if the operator decides nothing. If a journal differs from the
+    /// stored one only in such values, it need not be stored at once.
+    #[must_use]
+    pub fn without_measurements(&self) -> Self {
+        let mut journal = self.clone();
+        journal.progress = None;
+        journal.commit = None;
+        journal.sets.clear();
+        for host in journal.unresponsive.values_mut() {
+            host.since = host.since.map(|_| Timestamp::UNIX_EPOCH);
+        }
+        for node in journal.nodes.values_mut() {
+            (node.pod_version, node.sequence) = (0, 0);
+        }
+        journal
+    }
+
+    /// Whether another host has answered in the pod in which this host ran last.
+    pub fn has_lost_its_pod(&self, host: HostId, record: &UnresponsiveHost) -> bool {
+        let now_there = record.pod.as_ref().and_then(|pod| self.node(pod).host);
+        now_there.is_some_and(|other| other != host)
+    }
+}

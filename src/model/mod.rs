@@ -1,0 +1,25 @@
+//! The values and rules that all dialects and platforms share. Nothing here does I/O.
+//!
+//! A user writes the [`crd`]. A platform [`observe`]s the cluster. A dialect makes a [`plan`] from
+//! that and the [`journal`], and describes the cluster in a [`report`]. A plan that waits names a
+//! [`blocker`], which may be a [`finding`]. The trait in `rules` lists what a dialect must supply.
+
+pub mod act;
+pub mod blocker;
+pub mod crd;
+pub mod error;
+pub mod finding;
+pub(crate) mod hosts;
+pub(crate) mod input;
+pub mod journal;
+pub mod manual;
+pub mod observe;
+pub(crate) mod ownership;
+pub mod plan;
+pub mod quorum;
+pub(crate) mod report;
+pub(crate) mod rules;
+pub(crate) mod text;
+pub(crate) mod timing;
+pub mod unique;
+pub(crate) mod window;

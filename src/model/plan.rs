@@ -1,0 +1,147 @@
+//! The plan of one reconcile: its actions, its journal, and why it waits.
+
+use super::{
+    blocker::Blocker,
+    crd::Phase,
+    journal::{Action, Journal, StallClass, Step},
+};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+
+/// How soon to reconcile again when nothing asks for it earlier.
+pub const RECONCILE_EVERY: SignedDuration = SignedDuration::from_secs(5);
+
+/// The maximum number of blockers in a report. Each node may have a blocker about each of its
+/// peers, so a hundred nodes could produce almost ten thousand blockers.
+const MAX_BLOCKERS: usize = 64;
+
+/// The result of planning: the actions to carry out, the journal to store and the status to report.
+#[derive(Clone, Debug, PartialEq)]
+#[must_use]
+pub struct Plan {
+    /// The actions, in this order.
+    pub actions: Vec<Action>,
+    /// The journal, which is stored before the first action.
+    pub journal: Journal,
+    /// The status to report, with the reasons for a wait.
+    pub report: Report,
+    /// When to reconcile again, unless something changes earlier.
+    pub reconcile_at: Timestamp,
+    /// Whether to claim a new epoch, so that the nodes refuse an earlier restart that arrives late.
+    pub new_epoch: bool,
+    /// Whether this run is over and another one is requested.
+    pub new_run: bool,
+}
+
+/// Where the upgrade is and what it waits for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Report {
+    /// The phase.
+    pub phase: Phase,
+    /// The reasons why the upgrade waits, the most important first.
+    pub blockers: Vec<Blocker>,
+    /// Why the upgrade makes no progress, once this counts as a stall.
+    pub stall: Option<Stall>,
+    /// When lack of progress becomes a stall; `None` if the wait is intended, or if there is
+    /// nothing to wait for.
+    pub deadline: Option<Timestamp>,
+    /// The steps to come, one a line.
+    pub outlook: Vec<String>,
+    /// The plan for the recovery of a ScyllaDB cluster, if there is one.
+    pub database_recovery: Option<DatabaseRecoveryReport>,
+}
+
+/// The plan for the recovery of a ScyllaDB cluster, for people.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct DatabaseRecoveryReport {
+    /// The name of the present step.
+    pub step: String,
+    /// The whole plan.
+    pub lines: Vec<String>,
+    /// The hash that approves the plan.
+    pub hash: String,
+    /// When the operator began to carry the plan out.
+    pub since: Option<Timestamp>,
+}
+
+/// Why the upgrade makes no progress.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Stall {
+    /// Its class.
+    pub class: StallClass,
+    /// The observations that show the stall, as text.
+    pub evidence: String,
+    /// Since when the upgrade has made no progress.
+    pub since: Timestamp,
+}
+
+impl Report {
+    /// A report with a bounded number of blockers.
+    pub fn new(phase: Phase, mut blockers: Vec<Blocker>) -> Self {
+        blockers.truncate(MAX_BLOCKERS);
+        Self {
+            phase,
+            blockers,
+            stall: None,
+            deadline: None,
+            outlook: Vec::new(),
+            database_recovery: None,
+        }
+    }
+}
+
+/// Returns the path of the manual's page about a recovery step or a stall class, for
+/// [`manual::link`](crate::model::manual::link). For `NodeLost` this is `troubleshooting/node-lost`.
+pub fn runbook(name: &str) -> String {
+    let mut text = String::new();
+    for c in name.chars() {
+        if c.is_ascii_uppercase() && !text.is_empty() {
+            text.push('-');
+        }
+        text.push(c.to_ascii_lowercase());
+    }
+    format!("troubleshooting/{text}")
+}
+
+impl Plan {
+    /// The same plan without its actions, because the audit refused it.
+    pub fn refused(mut self, before: &Journal, violation: String) -> Self {
+        self.journal = before.clone();
+        self.actions.clear();
+        self.new_run = false;
+        self.report.blockers.insert(0, Blocker::AuditFailed { violation });
+        self
+    }
+
+    /// Returns the path of the manual page for the current situation. If a blocker links to a page,
+    /// that page is returned. Otherwise the result is the page about the current recovery step. If
+    /// no recovery is in progress, it is the page about the stall.
+    pub fn runbook(&self) -> Option<String> {
+        let of_blocker = self.report.blockers.iter().find_map(Blocker::page).map(str::to_owned);
+        let recovery =
+            self.journal.recovery.as_ref().filter(|_| self.report.phase == Phase::Recovering);
+        // If the last recovery has ended, this phase means that leftovers of withdrawn plans are
+        // being removed.
+        let of_step = || {
+            recovery.map(|it| if it.is_active() { it.step.name() } else { Step::Withdraw.name() })
+        };
+        let of_stall = || Some(self.report.stall.as_ref()?.class.to_string());
+        of_blocker.or_else(of_step).or_else(of_stall).map(|page| runbook(&page))
+    }
+
+    /// Describes what the plan waits for: its first blocker, or else the action that it repeats.
+    pub(crate) fn first_obstacle(&self) -> String {
+        let repeated = |action| format!("an action is repeated without effect: {action}");
+        let blocker = self.report.blockers.first().cloned().or_else(|| self.last_failure());
+        blocker
+            .map(|why| why.to_string())
+            .or(self.actions.first().map(repeated))
+            .unwrap_or_default()
+    }
+
+    /// The last failure, if the same action is planned again.
+    pub(crate) fn last_failure(&self) -> Option<Blocker> {
+        let failed = self.journal.failed_action.clone()?;
+        let is_planned = self.actions.iter().any(|action| action.request() == failed.action);
+        is_planned.then_some(Blocker::NotDone { action: failed.action, why: failed.error })
+    }
+}

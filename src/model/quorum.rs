@@ -1,0 +1,19 @@
+//! The one rule for majorities. The audits count on their own, on purpose.
+
+use serde::Serialize;
+
+/// The voters of group 0. While the voters change, those of the set that is closer to a loss.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub struct Quorum {
+    /// The number of voters that are up.
+    pub up: usize,
+    /// The number of all voters.
+    pub voters: usize,
+}
+
+impl Quorum {
+    /// Whether enough voters are up for group 0 to work.
+    pub const fn is_majority(self) -> bool {
+        self.up * 2 > self.voters
+    }
+}

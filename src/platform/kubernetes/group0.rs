@@ -1,0 +1,63 @@
+//! Follows the nodes of a `group0-node` cluster, each at the address of its pod.
+
+use super::{
+    certificate::Certificate,
+    followed::Followed,
+    observed::{Cached, Member},
+};
+use crate::{
+    dialect::group0::{
+        NodeView, ObservedNode,
+        client::{admin::Admin, stream},
+    },
+    model::{act::Failure, crd::Group0UpgradeSpec, observe::PodName},
+};
+use k8s_openapi::api::core::v1::Secret;
+use kube::Api;
+use std::{collections::BTreeMap, net::SocketAddr, sync::Arc, time::Duration};
+use tokio::sync::Notify;
+
+/// The nodes that are followed.
+#[derive(Default)]
+pub struct Nodes {
+    /// Each with the address of its Admin service, and the time limit of a call.
+    followed: Followed<ObservedNode, (SocketAddr, Duration)>,
+    certificate: Certificate,
+    /// The Secret with the client certificate, if there is one.
+    secret: Option<String>,
+}
+
+impl Nodes {
+    /// Returns these pods with the last status of their nodes. Follows them and no others, with the
+    /// present certificate. `changed` is notified of every change of a node.
+    pub async fn observe(
+        &mut self,
+        cached: &Cached,
+        spec: &Group0UpgradeSpec,
+        secrets: &Api<Secret>,
+        changed: &Arc<Notify>,
+    ) -> BTreeMap<PodName, NodeView> {
+        self.secret.clone_from(&spec.cluster_ref.tls_secret_ref);
+        let is_renewed = self.certificate.refresh(secrets, self.secret.as_deref()).await;
+        let tls = self.certificate.client(self.secret.as_deref());
+        let limit = spec.deadlines.rpc.into();
+        let is_current = |way: &_, member: &Member| {
+            !is_renewed && tls.is_ok() && Some(*way) == member.admin.zip(Some(limit))
+        };
+        self.followed.update(cached, is_current, |_, member| {
+            let address = member.admin.ok_or("its pod has no address")?;
+            Ok(((address, limit), stream::follow(address, limit, tls.clone()?, changed.clone())))
+        });
+        self.followed.first_answers(limit).await;
+        self.followed.views(cached)
+    }
+
+    /// A connection to the Admin service of this node.
+    pub async fn admin(&self, node: &PodName) -> Result<Admin, Failure> {
+        let followed =
+            self.followed.get(node).map_err(|why| Failure::Refused(format!("{node}: {why}")))?;
+        let (address, limit) = followed.way;
+        let tls = self.certificate.client(self.secret.as_deref()).map_err(Failure::Refused)?;
+        Admin::connect(address, limit, tls.as_ref()).await.map_err(Failure::Refused)
+    }
+}

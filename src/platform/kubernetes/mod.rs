@@ -1,0 +1,178 @@
+//! Implements `group0-operator run`, which performs upgrades through the Kubernetes API.
+//!
+//! Several processes use a [`lease`] to elect a leader. The leader watches the Kubernetes objects
+//! ([`caches`]), and reconciles each `Group0Upgrade` in a task of its own ([`lead`], [`upgrade`]).
+//! A process that loses the lease stops all of this at once.
+//!
+//! The [`platform`] of a task connects the planner to one cluster. It reads pods ([`pod`]),
+//! StatefulSets ([`set`]) and templates ([`template`]) from the caches ([`observed`]). It
+//! follows the nodes of each dialect ([`group0`], [`scylla`]), with a client [`certificate`]. It changes
+//! Kubernetes objects with the requests in [`requests`], and stores copies of the schema
+//! ([`backup`]).
+
+mod backup;
+mod caches;
+mod certificate;
+pub mod credentials;
+mod event;
+mod followed;
+mod group0;
+pub(crate) mod kubeconfig;
+mod lead;
+mod lease;
+mod metrics;
+pub(crate) mod observed;
+mod platform;
+mod pod;
+
+pub mod requests;
+mod scylla;
+pub(crate) mod scylla_operator;
+mod serve;
+pub(crate) mod set;
+mod template;
+mod upgrade;
+mod volume;
+
+use crate::model::{
+    error::{Error, error_text},
+    unique,
+};
+use clap::Args;
+use kube::{Client, Config, runtime::watcher};
+use lease::{Candidate, Leadership};
+use metrics::Metrics;
+use std::{net::SocketAddr, time::Duration};
+use tokio::signal::unix::{SignalKind, signal};
+
+/// Arguments of `run`.
+#[derive(Args, Debug)]
+pub struct RunArguments {
+    /// A namespace whose upgrades are performed. Can be given several times. The default is all
+    /// namespaces.
+    #[arg(long = "namespace", value_name = "NAME")]
+    pub namespaces: Vec<String>,
+    /// The Lease by which several processes elect a leader.
+    #[arg(long, default_value = "group0-operator", value_name = "NAME")]
+    pub lease: String,
+    /// The namespace of the Lease. The default is the namespace of this process.
+    #[arg(long, env = "POD_NAMESPACE", value_name = "NAME")]
+    pub lease_namespace: Option<String>,
+    /// The name of this process in the Lease. The default is a unique name.
+    #[arg(long, env = "POD_NAME", value_name = "NAME")]
+    pub identity: Option<String>,
+    /// The address that serves /live, /ready and /metrics.
+    #[arg(long, default_value = "0.0.0.0:8080", value_name = "ADDRESS")]
+    pub http_address: SocketAddr,
+}
+
+/// The field manager of the fields that the operator sets.
+pub const FIELD_MANAGER: &str = "group0-operator";
+
+/// Waits until this process is elected, then performs the upgrades, until a signal ends it.
+pub async fn run(arguments: &RunArguments) -> Result<(), Error> {
+    let end = shutdown_signal()?;
+    let (client, watches) = (connect().await?, connect_with(None).await?);
+    let home =
+        arguments.lease_namespace.clone().unwrap_or_else(|| client.default_namespace().to_owned());
+    let identity =
+        arguments.identity.clone().unwrap_or_else(|| format!("group0-operator-{}", unique::id()));
+    let metrics = Metrics::default();
+    let (mut candidate, leads) = Candidate::new(&client, &home, &arguments.lease, &identity);
+    let leader = lead::Leader {
+        client,
+        watches,
+        namespaces: arguments.namespaces.clone(),
+        identity,
+        leads,
+        metrics: metrics.clone(),
+    };
+    let ended = {
+        let elected = candidate.run();
+        let served = serve::serve(arguments.http_address, metrics);
+        tokio::select! {
+            () = elected => Ok(()),
+            result = served => result,
+            () = lead_when_elected(&leader) => Ok(()),
+            () = end => Ok(()),
+        }
+    };
+    candidate.release().await?;
+    ended
+}
+
+/// The maximum duration of one watch, in seconds. The operator then begins a new watch. If a
+/// connection dies unnoticed, it is therefore replaced within this time.
+const WATCH_SECONDS: u32 = 30;
+/// The longest wait for an answer of the API server. Without a limit, a request would hang forever
+/// if the API server's machine failed.
+const REQUEST_MAX: Duration = Duration::from_secs(15);
+
+fn watches() -> watcher::Config {
+    watcher::Config::default().timeout(WATCH_SECONDS)
+}
+
+/// Connects to the API server with the settings of `KUBECONFIG`, or with those of the pod in which
+/// this process runs. The returned client has a timeout for each response, so it cannot be used for
+/// watches.
+pub async fn connect() -> Result<Client, Error> {
+    connect_with(Some(REQUEST_MAX)).await
+}
+
+async fn connect_with(answer_max: Option<Duration>) -> Result<Client, Error> {
+    let failed = |why: String| {
+        Error::failure(format!(
+            "the API server cannot be reached: {why}; run in a pod, or set KUBECONFIG"
+        ))
+    };
+    let config = kubeconfig::Choice::default().config().await.map_err(failed)?;
+    client(config, answer_max).map_err(failed)
+}
+
+/// Returns a client for the cluster of this configuration. The client has a timeout for each
+/// response, so it cannot be used for watches.
+pub fn client_of(config: Config) -> Result<Client, String> {
+    client(config, Some(REQUEST_MAX))
+}
+
+fn client(mut config: Config, answer_max: Option<Duration>) -> Result<Client, String> {
+    // A budget refuses an eviction with code 429. By default the client would repeat the request
+    // for minutes.
+    config.default_retry = false;
+    config.read_timeout = answer_max;
+    config.reset_reader_on_write = true;
+    Client::try_from(config).map_err(|error| error_text(&error))
+}
+
+/// Handles signals from now on. The returned future ends with SIGINT or SIGTERM.
+fn shutdown_signal() -> Result<impl Future<Output = ()>, Error> {
+    let on = |kind| {
+        signal(kind).map_err(|error| Error::failure(format!("signals cannot be handled: {error}")))
+    };
+    let (mut interrupt, mut terminate) =
+        (on(SignalKind::interrupt())?, on(SignalKind::terminate())?);
+    Ok(async move {
+        tokio::select! {
+            _ = interrupt.recv() => tracing::info!("ended by SIGINT"),
+            _ = terminate.recv() => tracing::info!("ended by SIGTERM"),
+        }
+    })
+}
+
+async fn lead_when_elected(leader: &lead::Leader) {
+    let (identity, metrics) = (&leader.identity, &leader.metrics);
+    let mut leads: Leadership = leader.leads.clone();
+    loop {
+        metrics.lead(false);
+        if leads.wait_for(Option::is_some).await.is_err() {
+            return;
+        }
+        metrics.lead(true);
+        tracing::info!(identity, "this process leads now");
+        tokio::select! {
+            () = leader.lead() => {}
+            _ = leads.wait_for(Option::is_none) => tracing::warn!(identity, "this process no \
+                                                                             longer leads"),
+        }
+    }
+}

@@ -1,0 +1,363 @@
+//! Implements [`Platform`] for one `Group0Upgrade` in Kubernetes: reads and writes the object,
+//! observes its cluster, and carries out actions.
+
+use super::{
+    backup,
+    caches::{Caches, ClusterCaches},
+    event, group0,
+    observed::{Cached, Reader},
+    pod, requests, scylla, set,
+};
+use crate::{
+    dialect::Observed,
+    engine::act::Platform,
+    model::{
+        act::{Event, Failure, Order, Stored},
+        crd::{Dialect, Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
+        error::api_error_text,
+        journal::{Action, DatabaseTask},
+        observe::{Object, Observation, Part, PodName, Reach},
+    },
+};
+use k8s_openapi::{
+    api::{
+        apps::v1::StatefulSet,
+        core::v1::{ConfigMap, PersistentVolumeClaim, Pod as ApiPod},
+    },
+    jiff::Timestamp,
+};
+use kube::{
+    Api, Client, Resource, ResourceExt as _,
+    api::{ListParams, PostParams},
+    runtime::events::Recorder,
+};
+use std::{collections::BTreeSet, sync::Arc};
+use tokio::sync::{Notify, watch};
+
+/// The error that the operator reports if the CustomResourceDefinition is from an older release.
+/// The API server would then drop `status.journal`, in which the operator stores its progress.
+/// Therefore the operator does not write the status at all.
+const OLD_CRD: &str = "the CustomResourceDefinition group0upgrades.group0.dev is from an older \
+                       release than the running operator. It would drop status.journal, in which \
+                       the operator stores its progress, so nothing was changed. Install the \
+                       CustomResourceDefinition of the operator's release: upgrade the chart \
+                       group0-operator with crd.install=true, or run kubectl apply --server-side \
+                       -f crds/group0upgrades.yaml";
+
+/// One `Group0Upgrade`, and the access to its cluster.
+pub struct KubernetesPlatform {
+    client: Client,
+    name: String,
+    recorder: Recorder,
+    reader: Reader,
+    group0: group0::Nodes,
+    scylla: scylla::Nodes,
+    /// Notified of every change of a node.
+    nodes_changed: Arc<Notify>,
+    /// The object as it was last read.
+    object: Option<Group0Upgrade>,
+    /// The cached objects that the last reconcile read.
+    cached: Option<Cached>,
+}
+
+impl KubernetesPlatform {
+    /// Creates the platform for the object with this namespace and name.
+    pub fn new(
+        client: Client,
+        (namespace, name): &(String, String),
+        caches: Arc<Caches>,
+        cluster_caches: Arc<ClusterCaches>,
+        recorder: Recorder,
+    ) -> Self {
+        let reader = Reader {
+            namespace: namespace.clone(),
+            caches,
+            cluster_caches,
+            upgrades: BTreeSet::new(),
+        };
+        let nodes_changed = Arc::<Notify>::default();
+        Self {
+            client,
+            name: name.clone(),
+            recorder,
+            reader,
+            group0: group0::Nodes::default(),
+            scylla: scylla::Nodes::new(nodes_changed.clone()),
+            nodes_changed,
+            object: None,
+            cached: None,
+        }
+    }
+
+    /// Waits until everything has been read once, as far as possible.
+    pub async fn begin(&self) {
+        self.reader.caches.read().await;
+    }
+
+    /// Returns a handle that is notified of every change of a node.
+    pub fn nodes_changed(&self) -> Arc<Notify> {
+        self.nodes_changed.clone()
+    }
+
+    fn upgrades(&self) -> Api<Group0Upgrade> {
+        Api::namespaced(self.client.clone(), &self.reader.namespace)
+    }
+
+    fn sets(&self) -> Api<StatefulSet> {
+        Api::namespaced(self.client.clone(), &self.reader.namespace)
+    }
+
+    fn pods(&self) -> Api<ApiPod> {
+        Api::namespaced(self.client.clone(), &self.reader.namespace)
+    }
+
+    fn spec(&self) -> Option<&Group0UpgradeSpec> {
+        self.object.as_ref().map(|object| &object.spec)
+    }
+
+    fn uid(&self) -> String {
+        self.object.as_ref().and_then(|object| object.metadata.uid.clone()).unwrap_or_default()
+    }
+
+    fn read_caches(&self, object: &Group0Upgrade) -> Cached {
+        self.reader.read(&object.spec, object.status.as_ref())
+    }
+
+    /// Returns the UIDs of existing `Group0Upgrade` objects, to check whether the owner of a
+    /// StatefulSet still exists. Requests the list of these objects only if a StatefulSet names an
+    /// owner other than this upgrade.
+    async fn existing_upgrades(&self, spec: &Group0UpgradeSpec) -> BTreeSet<String> {
+        let own = self.uid();
+        let sets: Vec<_> =
+            spec.cluster_ref.stateful_sets.iter().map(|name| self.reader.set(name)).collect();
+        let mut existing = BTreeSet::from([own.clone()]);
+        let owners = sets.iter().flatten().filter_map(|set| set.annotations().get(set::OWNED_BY));
+        if owners.clone().any(|owner| !owner.is_empty() && *owner != own) {
+            match self.upgrades().list_metadata(&ListParams::default()).await {
+                Ok(list) => existing.extend(
+                    list.items
+                        .into_iter()
+                        .filter(is_not_being_deleted)
+                        .filter_map(|object| object.metadata.uid),
+                ),
+                // The upgrades could not be listed, so each owner that a StatefulSet names counts
+                // as existing.
+                Err(_) => existing.extend(owners.cloned()),
+            }
+        }
+        existing
+    }
+
+    /// Waits until the cached objects of this cluster differ from those that the last reconcile
+    /// read. The channel `changed` signals every change in the caches, even a change that concerns
+    /// another cluster.
+    pub async fn changed(&self, changed: &mut watch::Receiver<u64>) {
+        let Some(object) = &self.object else { return };
+        loop {
+            // The sender lives as long as the watches, so this cannot fail.
+            let _ = changed.changed().await;
+            if self.cached.as_ref() != Some(&self.read_caches(object)) {
+                return;
+            }
+        }
+    }
+
+    /// Replaces the status of the object and returns the object as it is stored then.
+    async fn replace_status(
+        &self,
+        object: &Group0Upgrade,
+        dry_run: bool,
+    ) -> Result<Group0Upgrade, Failure> {
+        let parameters = PostParams { dry_run, ..PostParams::default() };
+        self.upgrades()
+            .replace_status(&self.name, &parameters, object)
+            .await
+            .map_err(|error| requests::failure(&error))
+    }
+
+    async fn back_up(&self, node: &PodName, run_id: &str) -> Result<(), Failure> {
+        let wanted = self.spec().and_then(|spec| spec.backup.config_map_name.clone());
+        let name = format!("{}-{node}", wanted.unwrap_or_else(|| format!("{}-schema", self.name)));
+        let rows = self.group0.admin(node).await?.schema().await.map_err(Failure::Unknown)?;
+        let maps: Api<ConfigMap> = Api::namespaced(self.client.clone(), &self.reader.namespace);
+        for map in backup::config_maps(&name, run_id, &rows)
+            .map_err(|why| Failure::Refused(format!("{node}: {why}")))?
+        {
+            requests::write_map(&maps, &map).await?;
+        }
+        Ok(())
+    }
+
+    /// Deletes the volume claims of a lost node, and then its pod. Kubernetes keeps the claims
+    /// until the pod is gone, because the pod uses them. The controller of the StatefulSet then
+    /// creates new claims and a new pod.
+    async fn replace(&self, node: &PodName, uid: &str) -> Result<(), Failure> {
+        let pod = self
+            .reader
+            .caches
+            .pods
+            .get(Some(&self.reader.namespace), &node.name)
+            .map_err(Failure::Refused)?;
+        let pod = pod.filter(|pod| pod.metadata.uid.as_deref() == Some(uid));
+        let pod = pod.ok_or_else(|| {
+            Failure::Refused(format!(
+                "the pod {node} does not exist, or was recreated in the meantime: the request was \
+                 for UID '{uid}'"
+            ))
+        })?;
+        let claims: Api<PersistentVolumeClaim> =
+            Api::namespaced(self.client.clone(), &self.reader.namespace);
+        for name in pod::own_claims(&pod) {
+            if let Some(claim) = self
+                .reader
+                .caches
+                .claims
+                .get(Some(&self.reader.namespace), name)
+                .map_err(Failure::Refused)?
+            {
+                requests::delete(&claims, name, claim.metadata.uid.as_deref()).await?;
+            }
+        }
+        requests::delete(&self.pods(), &node.name, Some(uid)).await
+    }
+}
+
+fn is_not_being_deleted<K: Resource>(object: &K) -> bool {
+    object.meta().deletion_timestamp.is_none()
+}
+
+impl Platform for KubernetesPlatform {
+    fn now(&self) -> Timestamp {
+        Timestamp::now()
+    }
+
+    async fn read(&mut self) -> Result<Option<Stored>, Failure> {
+        let object =
+            self.upgrades().get_opt(&self.name).await.map_err(|error| requests::failure(&error))?;
+        // An object that is being deleted stays until its finalizers are removed. The operator does
+        // nothing more for it.
+        self.object = object.filter(is_not_being_deleted);
+        Ok(self.object.clone().map(|object| {
+            let version = object.metadata.resource_version.clone().unwrap_or_default();
+            Stored { object, version }
+        }))
+    }
+
+    /// Stores the status of the object. With an older CRD, the API server would drop
+    /// `status.journal`. Before the first write of a journal, this function therefore checks with a
+    /// dry run that the API server keeps the field.
+    async fn write(
+        &mut self,
+        version: &str,
+        status: &Group0UpgradeStatus,
+    ) -> Result<String, Failure> {
+        let has_journal = |object: &Group0Upgrade| {
+            object.status.as_ref().is_some_and(|status| status.journal.is_some())
+        };
+        let stored = self
+            .object
+            .as_ref()
+            .ok_or_else(|| Failure::Refused("the object has not been read".into()))?;
+        let is_first = !has_journal(stored);
+        let mut object = stored.clone();
+        object.metadata.resource_version = Some(version.into());
+        object.metadata.managed_fields = None;
+        object.status = Some(status.clone());
+        if is_first && !has_journal(&self.replace_status(&object, true).await?) {
+            return Err(Failure::Refused(OLD_CRD.into()));
+        }
+        let written = self.replace_status(&object, false).await?;
+        Ok(written.metadata.resource_version.unwrap_or_default())
+    }
+
+    async fn observe(&mut self) -> Observed {
+        let Some(object) = self.object.clone() else {
+            let (sets, budgets) =
+                (Vec::new(), Part::Unknown("the object has not been read".into()));
+            let (object, nodes, reach) = Default::default();
+            return Observed::Group0(Observation { object, sets, budgets, nodes, reach });
+        };
+        let (spec, namespace) = (&object.spec, self.reader.namespace.clone());
+        self.reader.upgrades = self.existing_upgrades(spec).await;
+        let mut cached = self.read_caches(&object);
+        let object = Object {
+            uid: self.uid(),
+            namespace: namespace.clone(),
+            generation: object.metadata.generation.unwrap_or_default(),
+            approvals: object.approvals(),
+        };
+        let budgets = cached.budgets.clone();
+        let observed = match spec.cluster_ref.dialect {
+            Dialect::Group0 => {
+                let secrets = Api::namespaced(self.client.clone(), &namespace);
+                let nodes = self.group0.observe(&cached, spec, &secrets, &self.nodes_changed).await;
+                let (sets, reach) = (cached.sets.clone(), Reach::default());
+                Observed::Group0(Observation { object, sets, budgets, nodes, reach })
+            }
+            Dialect::ScyllaDb => {
+                let (cluster, limit) = (&spec.cluster_ref, spec.deadlines.rpc.into());
+                let nodes =
+                    self.scylla.observe(&cached, cluster, limit, &self.client, &namespace).await;
+                self.scylla.add_replacement(&self.client, &self.reader, &mut cached.sets).await;
+                let (sets, reach) = (cached.sets.clone(), self.scylla.reach(&cached));
+                Observed::Scylla(Observation { object, sets, budgets, nodes, reach })
+            }
+        };
+        self.cached = Some(cached);
+        observed
+    }
+
+    async fn act(&mut self, action: &Action, order: &Order) -> Result<(), Failure> {
+        let (sets, pods, uid) = (self.sets(), self.pods(), self.uid());
+        let container =
+            self.spec().map(|spec| spec.cluster_ref.container.clone()).unwrap_or_default();
+        match action {
+            Action::Own { set, version } => requests::own(&sets, set, *version, Some(&uid)).await,
+            Action::Disown { set, version } => requests::own(&sets, set, *version, None).await,
+            Action::TouchSet { set, version } => {
+                requests::touch_set(&sets, set, *version, order.epoch).await
+            }
+            Action::SetTemplate { set, version, flag } => {
+                requests::set_template(&sets, set, *version, &container, *flag).await
+            }
+            Action::TouchPod { node, uid } => {
+                requests::touch_pod(&pods, &node.name, uid, order.epoch).await
+            }
+            Action::Recreate { node, uid, version } => {
+                requests::evict(&pods, &node.name, uid, *version).await
+            }
+            Action::Backup { node } => self.back_up(node, &order.run_id).await,
+            Action::Replace { node, uid } => self.replace(node, uid).await,
+            Action::RecoverDatabase { node, task: DatabaseTask::RestartPod { uid } } => {
+                // An eviction would fail, because the lost pods use the disruption budget up.
+                requests::delete(&pods, &node.name, Some(uid)).await
+            }
+            Action::ClaimEpoch { node }
+            | Action::Restart { node, .. }
+            | Action::Proceed { node }
+            | Action::RetryUpgrade { node }
+            | Action::Recover { node, .. }
+            | Action::RemoveHost { node, .. } => {
+                self.group0.admin(node).await?.perform(action, order).await
+            }
+            Action::UpgradeTopology { node } | Action::RecoverDatabase { node, .. } => {
+                self.scylla.perform(node, action).await
+            }
+        }
+    }
+
+    async fn event(&mut self, event: &Event) {
+        let Some(object) = &self.object else { return };
+        if let Err(error) = self
+            .recorder
+            .publish(&event::to_kubernetes(event, &self.reader.namespace), &object.object_ref(&()))
+            .await
+        {
+            tracing::warn!(
+                error = api_error_text(&error),
+                reason = event.reason,
+                "an event could not be published"
+            );
+        }
+    }
+}

@@ -1,0 +1,165 @@
+//! Changes Kubernetes objects through requests to the API server. Each request names the
+//! `resourceVersion` or the UID that the object must still have. Only ConfigMaps are written
+//! without such a precondition. If a request fails, the error says whether the request may still
+//! have taken effect.
+
+use super::FIELD_MANAGER;
+pub use super::set::OWNED_BY;
+use crate::model::{
+    act::Failure,
+    crd::{FLAG, HOLD},
+    error::api_error_text,
+};
+use k8s_openapi::{
+    api::{
+        apps::v1::StatefulSet,
+        core::v1::{ConfigMap, Pod},
+        policy::v1::Eviction,
+    },
+    apimachinery::pkg::apis::meta::v1::{DeleteOptions, Preconditions},
+    jiff::Timestamp,
+};
+use kube::{
+    Api, Error,
+    api::{DeleteParams, ObjectMeta, Patch, PatchParams, PostParams},
+};
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+use std::fmt::Debug;
+
+/// The annotation that the operator changes to give an object a new `resourceVersion`. Delayed
+/// requests that require an older version then fail. The operator writes a new value each time,
+/// because a patch that changes nothing creates no new version.
+const TOUCHED: &str = "group0.dev/epoch";
+
+/// Converts the error of a request to the API server. A request that the API server has refused
+/// certainly had no effect. After any other error, such as an unreadable answer, the outcome is
+/// unknown.
+pub fn failure(error: &Error) -> Failure {
+    match error {
+        Error::Api(status) if (400..500).contains(&status.code) && status.code != 408 => {
+            Failure::Refused(api_error_text(error))
+        }
+        Error::BuildRequest(_) => Failure::Refused(api_error_text(error)),
+        error => Failure::Unknown(api_error_text(error)),
+    }
+}
+
+fn done<T>(result: Result<T, Error>) -> Result<(), Failure> {
+    result.map(drop).map_err(|error| failure(&error))
+}
+
+/// Marks a StatefulSet as owned by the `Group0Upgrade` with this `uid`, or removes the mark if
+/// `uid` is `None`. Fails if the StatefulSet's `resourceVersion` is no longer `version`.
+pub async fn own(
+    sets: &Api<StatefulSet>,
+    name: &str,
+    version: u64,
+    uid: Option<&str>,
+) -> Result<(), Failure> {
+    annotate_set(sets, name, version, OWNED_BY, uid.map_or(Value::Null, Value::from)).await
+}
+
+/// Gives a StatefulSet a new `resourceVersion` by changing one of its annotations. Fails if the
+/// current `resourceVersion` differs from `version`.
+pub async fn touch_set(
+    sets: &Api<StatefulSet>,
+    name: &str,
+    version: u64,
+    epoch: u64,
+) -> Result<(), Failure> {
+    annotate_set(sets, name, version, TOUCHED, touch(epoch).into()).await
+}
+
+async fn annotate_set(
+    sets: &Api<StatefulSet>,
+    name: &str,
+    version: u64,
+    key: &str,
+    value: Value,
+) -> Result<(), Failure> {
+    let patch =
+        json!({"metadata": {"resourceVersion": version.to_string(), "annotations": {key: value}}});
+    done(sets.patch(name, &PatchParams::default(), &Patch::Merge(patch)).await)
+}
+
+fn touch(epoch: u64) -> String {
+    format!("{epoch} {}", Timestamp::now())
+}
+
+/// Changes an annotation of the pod with this UID, only to give the pod a new version.
+pub async fn touch_pod(pods: &Api<Pod>, name: &str, uid: &str, epoch: u64) -> Result<(), Failure> {
+    let patch = json!({"metadata": {"uid": uid, "annotations": {TOUCHED: touch(epoch)}}});
+    done(pods.patch(name, &PatchParams::default(), &Patch::Merge(patch)).await)
+}
+
+/// Sets the operator's two environment variables (`FLAG` and `HOLD`) in the pod template of a
+/// StatefulSet, or removes them. Fails if the StatefulSet's `resourceVersion` is no longer
+/// `version`. All other fields stay as they are, because a server-side apply changes only fields
+/// that the operator sets or has set before.
+pub async fn set_template(
+    sets: &Api<StatefulSet>,
+    name: &str,
+    version: u64,
+    container: &str,
+    flag: bool,
+) -> Result<(), Failure> {
+    let mut applied = json!({
+        "apiVersion": "apps/v1",
+        "kind": "StatefulSet",
+        "metadata": {"name": name, "resourceVersion": version.to_string()},
+    });
+    if flag {
+        let env = json!([{"name": FLAG, "value": "true"}, {"name": HOLD, "value": "true"}]);
+        applied["spec"] =
+            json!({"template": {"spec": {"containers": [{"name": container, "env": env}]}}});
+    }
+    let parameters = PatchParams::apply(FIELD_MANAGER).force();
+    done(sets.patch(name, &parameters, &Patch::Apply(applied)).await)
+}
+
+/// Evicts the pod with this UID and version, if its disruption budget allows that.
+///
+/// Sends a dry run first, so that a wrong UID or version does not use up the budget. The API server
+/// counts a real eviction against the budget even if these preconditions fail, and the budget takes
+/// two minutes to recover. If the dry run fails, the function returns without evicting the pod.
+pub async fn evict(pods: &Api<Pod>, name: &str, uid: &str, version: u64) -> Result<(), Failure> {
+    let preconditions =
+        Preconditions { uid: Some(uid.into()), resource_version: Some(version.to_string()) };
+    // `Api::evict` of kube 5.0 loses its preconditions.
+    let eviction = Eviction {
+        metadata: ObjectMeta { name: Some(name.into()), ..ObjectMeta::default() },
+        delete_options: Some(DeleteOptions {
+            preconditions: Some(preconditions),
+            ..DeleteOptions::default()
+        }),
+    };
+    let ask = async |dry_run| {
+        let parameters = PostParams { dry_run, ..PostParams::default() };
+        pods.create_subresource::<_, Value>("eviction", name, &parameters, &eviction).await
+    };
+    ask(true).await.map_err(|error| Failure::Refused(api_error_text(&error)))?;
+    done(ask(false).await)
+}
+
+/// Deletes the object with this UID. It is a success if the object is already gone.
+pub async fn delete<K>(objects: &Api<K>, name: &str, uid: Option<&str>) -> Result<(), Failure>
+where
+    K: Clone + DeserializeOwned + Debug,
+{
+    let preconditions = kube::api::Preconditions {
+        uid: uid.map(Into::into),
+        ..kube::api::Preconditions::default()
+    };
+    let parameters = DeleteParams { preconditions: Some(preconditions), ..DeleteParams::default() };
+    match objects.delete(name, &parameters).await {
+        Err(Error::Api(status)) if status.code == 404 => Ok(()),
+        result => done(result),
+    }
+}
+
+/// Creates a ConfigMap, or replaces its content.
+pub async fn write_map(maps: &Api<ConfigMap>, map: &ConfigMap) -> Result<(), Failure> {
+    let name = map.metadata.name.as_deref().unwrap_or_default();
+    done(maps.patch(name, &PatchParams::apply(FIELD_MANAGER).force(), &Patch::Apply(map)).await)
+}

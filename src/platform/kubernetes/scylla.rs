@@ -1,0 +1,216 @@
+//! Polls the ScyllaDB nodes of one cluster: each pod at its address or through a port-forward, and
+//! each member without a pod at the address that the pods report for it.
+
+use super::{
+    credentials::Stored,
+    followed::Followed,
+    observed::{Cached, Member, Reader},
+    scylla_operator::replacement,
+};
+use crate::{
+    dialect::{
+        follow::Follow,
+        scylla::{
+            NodeView, ScyllaNode,
+            client::{
+                ask::Access,
+                poll::{self, Refuses},
+                route::Route,
+            },
+            readiness::{addresses::addresses, rows::HOSTS_MAX},
+        },
+    },
+    model::{
+        act::Failure,
+        crd::{ClusterRef, MAX_NODES, ScyllaAccess},
+        journal::Action,
+        observe::{HostId, Part, PodName, Reach, RemoteNode, Set},
+    },
+};
+use kube::{Api, Client};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::IpAddr,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+use tokio::sync::Notify;
+
+/// The time between two reads of the Secrets. A changed Secret is used after this time at the
+/// latest.
+const READ_EVERY: Duration = Duration::from_mins(1);
+/// The time between two reads of the owners of the StatefulSets.
+const READ_OWNER_EVERY: Duration = Duration::from_secs(10);
+
+/// The ScyllaDB nodes of one cluster, which are polled for their state.
+pub struct Nodes {
+    /// The settings for connections to the nodes, or the reason why there are none.
+    access: Result<Arc<Access>, String>,
+    /// The Secrets from which `access` was made, and the time at which they were read.
+    secret_data: Option<(Stored, Instant)>,
+    /// The ports and the time limit from which `access` was made.
+    settings: (ScyllaAccess, Duration),
+    /// For each StatefulSet whose nodes scylla-operator may replace automatically, the instructions
+    /// for turning this off. The second element is the time when scylla-operator's setting was last
+    /// read.
+    remedies: (BTreeMap<String, String>, Option<Instant>),
+    /// The node of each pod.
+    followed: Followed<ScyllaNode, (Route, Refuses)>,
+    /// Each member without a pod, with the addresses at which it is sought.
+    remote: BTreeMap<HostId, (Vec<IpAddr>, Refuses, Follow<ScyllaNode>)>,
+    changed: Arc<Notify>,
+}
+
+impl Nodes {
+    /// Creates a value that polls no nodes yet. `changed` is notified of every change of a node.
+    pub fn new(changed: Arc<Notify>) -> Self {
+        Self {
+            access: Err("it has not answered yet".into()),
+            secret_data: None,
+            settings: (ScyllaAccess::default(), Duration::ZERO),
+            remedies: (BTreeMap::new(), None),
+            followed: Followed::default(),
+            remote: BTreeMap::new(),
+            changed,
+        }
+    }
+
+    /// Returns these pods with the last answers of their nodes. Polls them, and the other members
+    /// that they list.
+    pub async fn observe(
+        &mut self,
+        cached: &Cached,
+        cluster: &ClusterRef,
+        limit: Duration,
+        client: &Client,
+        namespace: &str,
+    ) -> BTreeMap<PodName, NodeView> {
+        let settings = (cluster.scylla.clone().unwrap_or_default(), limit);
+        if self.settings != settings {
+            (self.settings, self.secret_data) = (settings, None);
+        }
+        if self.secret_data.as_ref().is_none_or(|(_, at)| at.elapsed() >= READ_EVERY) {
+            self.take(Stored::read(client, namespace, cluster).await, cluster, limit);
+        }
+        let (access, changed) = (self.access.clone(), &self.changed);
+        let pods = Api::namespaced(client.clone(), namespace);
+        // A new pod has no address at first.
+        let is_current = |(route, _): &(Route, _), member: &Member| {
+            member.admin.is_none_or(|admin| route.leads_to(admin.ip()))
+        };
+        self.followed.update(cached, is_current, |name, member| {
+            let address = member.admin.map(|admin| admin.ip());
+            let route = Route::Pod { pods: pods.clone(), name: name.name.clone(), address };
+            let (refuses, follow) = poll::pod(access.clone()?, route.clone(), changed.clone());
+            Ok(((route, refuses), follow))
+        });
+        self.followed.first_answers(limit).await;
+        if let Ok(access) = &access {
+            self.follow_remote(access);
+        }
+        self.followed.views(cached)
+    }
+
+    /// Polls the members that the pods list, but that answer in none of them.
+    fn follow_remote(&mut self, access: &Arc<Access>) {
+        let (mut in_pods, mut listed) = (BTreeSet::new(), BTreeMap::new());
+        for polled in self.followed.all() {
+            let Part::Known { value, .. } = polled.follow.last() else { continue };
+            in_pods.insert(value.facts.host_id);
+            let known = addresses(&value.facts).into_iter();
+            for (host, all) in known.filter(|(_, all)| !all.is_empty()) {
+                if listed.len() < HOSTS_MAX {
+                    listed.entry(host).or_insert(all);
+                }
+            }
+        }
+        let is_large = listed.len() > MAX_NODES;
+        listed.retain(|host, _| !in_pods.contains(host));
+        self.remote.retain(|host, (all, ..)| listed.get(&host.0) == Some(all));
+        for (host, all) in listed {
+            self.remote.entry(HostId(host)).or_insert_with(|| {
+                let (refuses, follow) =
+                    poll::remote(access.clone(), (host, &all), is_large, self.changed.clone());
+                (all, refuses, follow)
+            });
+        }
+    }
+
+    /// Uses these Secrets if they have changed. If they could not be read, the values that were read
+    /// last stay in use.
+    fn take(&mut self, read: Result<Stored, String>, cluster: &ClusterRef, limit: Duration) {
+        match read {
+            Ok(secret_data)
+                if self.secret_data.as_ref().is_some_and(|(known, _)| *known == secret_data) =>
+            {
+                self.secret_data = Some((secret_data, Instant::now()));
+            }
+            Ok(secret_data) => {
+                self.followed = Followed::default();
+                self.remote.clear();
+                self.access = secret_data.access(cluster, limit).map(Arc::new);
+                self.secret_data = Some((secret_data, Instant::now()));
+            }
+            Err(why) if self.access.is_err() => self.access = Err(why),
+            Err(why) => tracing::warn!(
+                why,
+                "the Secrets for connections to the ScyllaDB nodes cannot be read; the values that \
+                 were read last stay in use"
+            ),
+        }
+    }
+
+    /// Sets [`Set::replaces_nodes`] of each StatefulSet.
+    pub async fn add_replacement(
+        &mut self,
+        client: &Client,
+        reader: &Reader,
+        sets: &mut [Part<Set>],
+    ) {
+        let (known, read_at) = &mut self.remedies;
+        if read_at.is_none_or(|at| at.elapsed() >= READ_OWNER_EVERY) {
+            known.clear();
+            for set in sets.iter().filter_map(Part::known) {
+                let Ok(object) = reader.set(&set.name) else { continue };
+                if let Some(remedy) = replacement(client, &reader.namespace, &object).await {
+                    known.insert(set.name.clone(), remedy);
+                }
+            }
+            *read_at = Some(Instant::now());
+        }
+        for set in sets {
+            if let Part::Known { value, .. } = set {
+                value.replaces_nodes = known.get(&value.name).cloned();
+            }
+        }
+    }
+
+    /// Returns why pods cannot be read, and the answers of the members without a pod.
+    pub fn reach(&self, cached: &Cached) -> Reach<ScyllaNode> {
+        let refuses = |(name, member): &(&PodName, &Member)| match self.followed.get(name) {
+            Ok(polled) => polled.way.1.get(),
+            Err(_) => self.access.is_err() || (member.pod.known().is_none() && !member.is_missing),
+        };
+        let remote =
+            |(host, (all, refuses, follow)): (&HostId, &(Vec<IpAddr>, Refuses, Follow<_>))| {
+                let address = all.first().map_or_else(|| host.to_string(), IpAddr::to_string);
+                (*host, RemoteNode { address, node: follow.last(), refuses: refuses.get() })
+            };
+        Reach {
+            refusing: cached.members.iter().filter(refuses).map(|(name, _)| name.clone()).collect(),
+            remote: self.remote.iter().map(remote).collect(),
+        }
+    }
+
+    /// Carries out an action that is a request to this node.
+    pub async fn perform(&self, node: &PodName, action: &Action) -> Result<(), Failure> {
+        let access = self.access.as_ref().map_err(|why| Failure::Refused(why.clone()))?;
+        let polled =
+            self.followed.get(node).map_err(|why| Failure::Refused(format!("{node}: {why}")))?;
+        match action {
+            Action::UpgradeTopology { .. } => access.upgrade_topology(&polled.way.0).await,
+            Action::RecoverDatabase { task, .. } => access.recover(&polled.way.0, task).await,
+            other => Err(Failure::Refused(format!("ScyllaDB has no request to {other}"))),
+        }
+    }
+}

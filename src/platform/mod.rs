@@ -1,0 +1,4 @@
+//! The places where clusters run. Each implements [`Platform`](crate::engine::act::Platform).
+
+pub mod kubernetes;
+pub mod local;

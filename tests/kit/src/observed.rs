@@ -1,0 +1,82 @@
+//! Builds the operator's observation of a healthy cluster: pods, StatefulSets and the status of
+//! nodes. Test suites that simulate a cluster modify the
+//! observation to add their faults.
+
+use group0_operator::{
+    dialect::group0::{ObservedNode, Peer},
+    model::observe::{
+        Evidence, HostId, KubernetesNode, Owner, Part, Pod, PodState, Procedure, Set, UpgradeState,
+    },
+};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use std::collections::BTreeMap;
+
+/// Returns a part that was observed just now.
+pub fn known<T>(value: T) -> Part<T> {
+    Part::Known { value, age: SignedDuration::ZERO }
+}
+
+/// Returns what a node reports about a healthy peer: the peer is up, and the two have compared
+/// schemas since the peer's last start. `generation` is the gossip generation of that start.
+pub fn peer(generation: u64) -> Peer {
+    Peer { up: true, status: "NORMAL".into(), generation, pulled_from_generation: generation }
+}
+
+/// Returns a running pod.
+pub fn new_pod(uid: u64, flag: bool, since: Timestamp) -> Pod {
+    Pod {
+        uid: uid.to_string(),
+        version: uid * 10,
+        state: PodState::Running,
+        since,
+        flag,
+        hold: flag,
+        template_hash: "v1".into(),
+        kubernetes_node: KubernetesNode::Exists,
+        volume_gone: false,
+    }
+}
+
+/// Returns a StatefulSet as the chart creates it, owned by this upgrade.
+pub fn new_set(name: &str, replicas: u32) -> Set {
+    Set {
+        name: name.into(),
+        version: 1,
+        replicas,
+        flag: false,
+        template_hash: "v1".into(),
+        replaces_nodes: None,
+        on_delete: true,
+        parallel: true,
+        kept: false,
+        hold: false,
+        settled: true,
+        owner: Some(Owner { uid: "own-uid".into(), exists: true }),
+    }
+}
+
+/// Returns a node before the upgrade.
+pub fn new_node(host: HostId, peers: BTreeMap<HostId, Peer>) -> ObservedNode {
+    ObservedNode {
+        sequence: 100,
+        epoch: 1,
+        disk_free: Some(1 << 30),
+        evidence: Evidence::default(),
+        host,
+        generation: 1,
+        release: "0.1.0".into(),
+        clock_offset: SignedDuration::ZERO,
+        ready: Ok(()),
+        bootstrapped: Ok(()),
+        flag: false,
+        proceed: false,
+        held: false,
+        feature_enabled: false,
+        state: Ok(UpgradeState::PreRaft),
+        procedure: Procedure::Idle,
+        group: None,
+        schema_version: String::new(),
+        peers,
+        upgrade_times: None,
+    }
+}
