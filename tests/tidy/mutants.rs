@@ -28,7 +28,7 @@ fn unlabelled(patch: &Path) -> Option<String> {
 
 fn lacks_label(text: &str) -> Option<&'static str> {
     let head: Vec<&str> = text.lines().take_while(|line| line.starts_with("# ")).collect();
-    ["# plants: ", "# caught by: --"]
+    ["# plants: ", "# caught by: -"]
         .into_iter()
         .find(|label| !head.iter().any(|line| line.starts_with(label)))
 }
@@ -52,6 +52,6 @@ fn a_mutant_without_label_is_found() {
     assert_eq!(lacks_label("# plants: a bug\n# caught by: --test plan\ndiff"), None);
     assert_eq!(
         lacks_label("# plants: a bug\ndiff\n# caught by: --test plan"),
-        Some("# caught by: --")
+        Some("# caught by: -")
     );
 }

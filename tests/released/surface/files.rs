@@ -200,7 +200,7 @@ fn labels(text: &str) -> Items {
 
 /// Reads the paths from the source, because the operator serves them only in Kubernetes.
 fn operator_paths() -> Items {
-    super::programs::literals(&["src/kubernetes"])
+    super::programs::literals(&["src/platform/kubernetes"])
         .into_iter()
         .filter(|text| text.starts_with('/'))
         .collect()
