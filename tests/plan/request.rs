@@ -317,3 +317,21 @@ fn the_audit_refuses_every_other_act() {
     others.cluster_ref.dialect = Dialect::Group0;
     assert!(!audit(&others, &seen, &journal(), &allowed, now()).is_empty());
 }
+
+#[test]
+fn an_operator_stops_when_another_has_claimed_a_newer_epoch() {
+    let (mut object, seen) =
+        (Group0Upgrade::new("db", spec(true)), seen("a-legacy-healthy", |_| {}));
+    let mut claim = |epoch| {
+        let started = start(epoch, &object, &seen, RUN, now());
+        if let Start::NewEpoch(_, status) = &started {
+            object.status = Some((**status).clone());
+        }
+        started
+    };
+    for epoch in [1, 2] {
+        assert!(matches!(claim(None), Start::NewEpoch(journal, _) if journal.epoch == epoch));
+    }
+    assert_eq!(claim(Some(1)), Start::Deposed);
+    assert!(matches!(claim(Some(2)), Start::Continue(_)));
+}

@@ -314,12 +314,12 @@ fn known(node: &Node) -> BTreeSet<Uuid> {
 mod tests {
     use super::*;
     use crate::dialect::scylla::readiness::recorded::recorded;
-    use crate::model::finding::RefusalCode as Code;
+    use crate::model::finding::RefusalCode;
     use serde_json::{Value, json};
 
     /// Returns the codes of the obstacles for a StatefulSet of three pods, of which only the last
     /// one answers. `revision` is the template revision from which that pod was created.
-    fn refusals(policy: &str, revision: &str) -> Vec<Code> {
+    fn refusals(policy: &str, revision: &str) -> Vec<RefusalCode> {
         let set: Value = json!({
             "metadata": {"name": "db"},
             "spec": {
@@ -350,7 +350,7 @@ mod tests {
     #[test]
     fn a_recovery_restarts_no_pod_that_would_change_or_stay_away() {
         assert_eq!(refusals("Parallel", "new"), []);
-        assert_eq!(refusals("Parallel", "old"), [Code::TemplatePending]);
-        assert_eq!(refusals("OrderedReady", "new"), [Code::OrderedPods]);
+        assert_eq!(refusals("Parallel", "old"), [RefusalCode::TemplatePending]);
+        assert_eq!(refusals("OrderedReady", "new"), [RefusalCode::OrderedPods]);
     }
 }

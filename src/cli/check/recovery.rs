@@ -33,7 +33,7 @@ use crate::{
     },
     model::{
         error::Error,
-        finding::RefusalCode as Code,
+        finding::RefusalCode,
         text::{aligned, printable, shell_word},
     },
 };
@@ -92,7 +92,7 @@ fn code_of(outcome: &Result<Plan, Vec<Refusal>>, before: u8) -> u8 {
     match outcome {
         Ok(_) => 0,
         Err(_) if before == 0 => 0,
-        Err(refusals) if refusals.iter().any(|refusal| refusal.code != Code::NotNeeded) => 2,
+        Err(refusals) if refusals.iter().any(|refusal| refusal.code != RefusalCode::NotNeeded) => 2,
         Err(_) => before,
     }
 }
@@ -138,7 +138,7 @@ async fn situation(access: &Access, found: &Found, lost: Option<&Lost>) -> Recov
     situation.obstacles.extend(denial.map(|why| {
         let message =
             format!("The plan could not be carried out: {why}. Give such a role with --user.");
-        Refusal::new(Code::MissingRights, vec![], message)
+        Refusal::new(RefusalCode::MissingRights, vec![], message)
     }));
     situation
 }
@@ -156,7 +156,8 @@ impl Writer<'_> {
         match outcome {
             Ok(plan) => text.extend(lines(plan).into_iter().map(|line| self.line(line))),
             Err(refusals) => {
-                let needless = refusals.iter().all(|refusal| refusal.code == Code::NotNeeded);
+                let needless =
+                    refusals.iter().all(|refusal| refusal.code == RefusalCode::NotNeeded);
                 text += if needless { "No recovery is needed.\n" } else { "There is no plan:\n" };
                 for Refusal { nodes, message, .. } in refusals {
                     let about =

@@ -6,8 +6,8 @@
 //!
 //! The [`platform`] of a task connects the planner to one cluster. It reads pods ([`pod`]),
 //! StatefulSets ([`set`]) and templates ([`template`]) from the caches ([`observed`]). It
-//! follows the nodes of each dialect ([`group0`], [`scylla`]), with a client [`certificate`]. It changes
-//! Kubernetes objects with the requests in [`requests`], and stores copies of the schema
+//! follows the nodes of each dialect ([`group0`], [`scylla`]), with a client [`certificate`]. It
+//! changes Kubernetes objects with the requests in [`requests`], and stores copies of the schema
 //! ([`backup`]).
 
 mod backup;

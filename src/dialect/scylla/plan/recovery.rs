@@ -23,7 +23,7 @@ use crate::{
     model::{
         blocker::{Approval, Blocker},
         crd::Phase,
-        finding::RefusalCode as Code,
+        finding::RefusalCode,
         journal::{Action, DatabaseRecovery, DatabaseTask, Journal, LastTask, approval_hash},
         observe::{GroupId, HostId, Part, Pod, PodName, PodState},
         plan::{DatabaseRecoveryReport, Plan, RECONCILE_EVERY},
@@ -173,7 +173,7 @@ fn obstacles(input: &PlanInput<'_>, lost: &BTreeSet<Uuid>) -> Vec<Refusal> {
         let message = "This pod or its StatefulSet cannot be read now, so the operator cannot tell \
                        whether a restart would change the pod's ScyllaDB release. Wait, or check \
                        that both exist.";
-        found.push(Refusal::new(Code::TemplatePending, unknown, message));
+        found.push(Refusal::new(RefusalCode::TemplatePending, unknown, message));
     }
     found.extend(
         input
@@ -207,7 +207,7 @@ fn refused(input: &PlanInput<'_>, refusals: Vec<Refusal>) -> Outcome {
         let waits = Blocker::RecoveryStepRunning { step };
         return Outcome::Recover(input.wait(Phase::Recovering, vec![waits]));
     }
-    let is_needless = refusals.iter().all(|refusal| refusal.code == Code::NotNeeded);
+    let is_needless = refusals.iter().all(|refusal| refusal.code == RefusalCode::NotNeeded);
     let blockers = refusals
         .into_iter()
         .map(|Refusal { code, nodes, message }| Blocker::RecoveryRefused {

@@ -3,7 +3,8 @@
 //!
 //! [`questions`] has the statements, and [`facts`] reads their [`rows`] and finds the [`members`].
 //! [`release`] has the differences between releases. [`identity`] keeps nodes of other clusters out,
-//! and [`quorum`] counts the voters. The [`verdict`] collects the findings of all [`rules`].
+//! and [`quorum`] counts the voters. [`judge`] collects the findings of all [`rules`] in a
+//! [`verdict`].
 //!
 //! The command `check` prints the verdict. The planner asks ScyllaDB to move the topology to Raft
 //! only if the verdict names this move as the next step.

@@ -84,7 +84,7 @@ pub const fn question(table: Table, statement: &'static str, optional: bool) -> 
     Query { table, statement, optional }
 }
 
-/// The statement that only [`may_read_cluster_status`] permits.
+/// The statement that only `may_read_cluster_status` permits.
 pub(crate) const CLUSTER_STATUS: Query = question(
     Table::ClusterStatus,
     "SELECT peer, host_id, status, up FROM system.cluster_status",
@@ -98,7 +98,7 @@ pub(crate) const RAFT_LOG: Query =
 /// The statements from whose rows the facts about a node are read. The first statement also shows
 /// whether the server is ScyllaDB, because other databases lack `system.versions`.
 ///
-/// Send the one for `system.cluster_status` only if [`may_read_cluster_status`] permits it.
+/// Send the one for `system.cluster_status` only if `may_read_cluster_status` permits it.
 pub const QUESTIONS: [Query; 10] = [
     question(Table::Versions, "SELECT version FROM system.versions", false),
     question(

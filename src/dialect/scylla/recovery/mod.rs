@@ -9,8 +9,8 @@
 //!
 //! [`survivors`] reads the progress of each surviving node. [`refusal`] explains why no plan can be
 //! made. [`losses`] says which replicas are gone, and [`steps`] and [`leader`] list the commands.
-//! [`procedure`] chooses between these two. If the operator
-//! carries out the plan, [`mod@next`] chooses the operator's next task.
+//! [`procedure`] chooses between these two, and [`text`] writes the plan for people. If the operator
+//! carries out the plan, [`mod@next`] chooses its next task.
 
 mod leader;
 pub mod losses;
@@ -31,7 +31,7 @@ use super::readiness::{
     facts::Migration,
     verdict::{Node, ReadFailure},
 };
-use crate::model::{finding::RefusalCode as Code, text::shell_word};
+use crate::model::{finding::RefusalCode, text::shell_word};
 use losses::ReplicaLoss;
 use refusal::Refusal;
 use serde::Serialize;
@@ -95,7 +95,7 @@ pub fn plan(situation: &RecoveryInput) -> Result<Plan, Vec<Refusal>> {
             "No node can be read: {}. Start at least one node, or fix this error.",
             reasons(situation)
         );
-        return Err(vec![Refusal::new(Code::NoSurvivor, names, message)]);
+        return Err(vec![Refusal::new(RefusalCode::NoSurvivor, names, message)]);
     };
     let known = survivors::members(&survivors);
     let procedure = refusal::procedure(situation, &survivors, &known)?;

@@ -11,7 +11,7 @@ use crate::{
         facts::Migration,
         release::{Behavior, Release, Rule},
     },
-    model::finding::RefusalCode as Code,
+    model::finding::RefusalCode,
 };
 use std::collections::BTreeSet;
 
@@ -33,7 +33,7 @@ impl SafetyChecks<'_> {
         if !on_raft.is_empty() && !not.is_empty() {
             let message = "These survivors have their topology on Raft, and the others do not. No \
                            known recovery procedure covers this case. Ask ScyllaDB's support.";
-            return Err(Refusal::new(Code::TopologyDiffers, names(on_raft), message));
+            return Err(Refusal::new(RefusalCode::TopologyDiffers, names(on_raft), message));
         }
         let has_begun = self.survivors.iter().any(|node| node.reached != RecoveryStage::Nothing);
         if !on_raft.is_empty() && release >= Behavior::RecoveryLeader.since() && !has_begun {
@@ -43,7 +43,7 @@ impl SafetyChecks<'_> {
             let message = "This release recovers only a cluster whose schema and topology are on \
                            Raft, but these survivors lack a marker of that. Do not restart them, \
                            and ask ScyllaDB's support.";
-            return Err(Refusal::new(Code::TopologyDiffers, names(self.survivors), message));
+            return Err(Refusal::new(RefusalCode::TopologyDiffers, names(self.survivors), message));
         }
         let tablets = self.those(|node| node.details.has_tablets);
         if !tablets.is_empty() {
@@ -52,7 +52,7 @@ impl SafetyChecks<'_> {
                            The other procedure needs release 2025.2, and survivors that have not \
                            begun this one. Copy the data out while it can be read, and ask \
                            ScyllaDB's support.";
-            return Err(Refusal::new(Code::Tablets, tablets, message));
+            return Err(Refusal::new(RefusalCode::Tablets, tablets, message));
         }
         Ok(Procedure::RecoveryState)
     }
@@ -62,7 +62,7 @@ impl SafetyChecks<'_> {
         let is_unknown = |node: &Survivor<'_>| matches!(&node.facts.schema, Migration::Moving(state) if state != "synchronize");
         let message = "group0_upgrade_state in system.scylla_local has a value that ScyllaDB does \
                        not write. Find out who has changed it, and ask ScyllaDB's support.";
-        self.if_any(Code::UnknownState, is_unknown, message)
+        self.if_any(RefusalCode::UnknownState, is_unknown, message)
     }
 
     /// Refuses to continue with the state `recovery` where the other procedure is the right one, as
@@ -88,7 +88,8 @@ impl SafetyChecks<'_> {
              cluster. Do not restart the node with it. Run on each of these nodes in cqlsh: \
              {RESET_STATE};{restart} Afterwards, this command prints the right plan."
         );
-        (is_wrong && !stored.is_empty()).then(|| Refusal::new(Code::AlreadyBegun, stored, message))
+        (is_wrong && !stored.is_empty())
+            .then(|| Refusal::new(RefusalCode::AlreadyBegun, stored, message))
     }
 
     /// Refuses a new plan while a recovery with `recovery_leader` is unfinished. The state `recovery`
@@ -102,7 +103,7 @@ impl SafetyChecks<'_> {
                        topology. Continue with the recovery plan that was printed earlier. Keep \
                        the lost nodes off, and do not stop a survivor that has not joined yet.";
         let has_leader = |node: &Survivor<'_>| node.facts.has(Behavior::RecoveryLeader);
-        self.if_any(Code::AlreadyBegun, |node| has_leader(node) && is_new(node), message)
+        self.if_any(RefusalCode::AlreadyBegun, |node| has_leader(node) && is_new(node), message)
     }
 
     /// Refuses to choose a recovery leader unless every survivor reports its commit index. A
@@ -119,8 +120,9 @@ impl SafetyChecks<'_> {
                         A node is still applying its log. Try again in a minute. If nothing has \
                         changed by then, restart the survivors one after the other.";
         let is_applying = leader::choose(self.survivors).is_none();
-        self.if_any(Code::AlreadyBegun, is_unknown, message)
-            .or_else(|| is_applying.then(|| Refusal::new(Code::SurvivorUnstable, vec![], applying)))
+        self.if_any(RefusalCode::AlreadyBegun, is_unknown, message).or_else(|| {
+            is_applying.then(|| Refusal::new(RefusalCode::SurvivorUnstable, vec![], applying))
+        })
     }
 
     fn release(&self) -> Result<Release, Refusal> {
@@ -139,7 +141,7 @@ impl SafetyChecks<'_> {
                      6.2, and 2024.2 and later. Follow ScyllaDB's manual for your release.",
                     versions.into_iter().collect::<Vec<_>>().join(", ")
                 );
-                Err(Refusal::new(Code::UnknownRelease, vec![], message))
+                Err(Refusal::new(RefusalCode::UnknownRelease, vec![], message))
             }
             _ => {
                 let message = format!(
@@ -148,7 +150,7 @@ impl SafetyChecks<'_> {
                      release.",
                     versions.into_iter().collect::<Vec<_>>().join(", ")
                 );
-                Err(Refusal::new(Code::MixedReleases, vec![], message))
+                Err(Refusal::new(RefusalCode::MixedReleases, vec![], message))
             }
         }
     }

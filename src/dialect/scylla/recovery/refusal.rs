@@ -14,7 +14,7 @@ use crate::{
         release::{Behavior, Release},
         verdict::{Node, ReadFailure},
     },
-    model::{finding::RefusalCode as Code, quorum::Quorum},
+    model::{finding::RefusalCode, quorum::Quorum},
 };
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,7 +25,7 @@ use uuid::Uuid;
 #[serde(rename_all = "camelCase")]
 pub struct Refusal {
     /// Its class.
-    pub code: Code,
+    pub code: RefusalCode,
     /// The nodes that it concerns. Empty if it concerns the whole cluster.
     pub nodes: Vec<String>,
     /// The reason, and what to do, as text for people.
@@ -34,7 +34,7 @@ pub struct Refusal {
 
 impl Refusal {
     /// Creates a refusal.
-    pub fn new(code: Code, nodes: Vec<String>, message: impl Into<String>) -> Self {
+    pub fn new(code: RefusalCode, nodes: Vec<String>, message: impl Into<String>) -> Self {
         Self { code, nodes, message: message.into() }
     }
 }
@@ -79,8 +79,8 @@ pub fn of_pods(outdated: Vec<String>, blocked: Vec<String>) -> Vec<Refusal> {
                            for its pods, follow `group0-operator recovery-plan --namespace`, which \
                            restarts containers and keeps the pods.";
     [
-        (Code::TemplatePending, outdated, outdated_message),
-        (Code::OrderedPods, blocked, blocked_message),
+        (RefusalCode::TemplatePending, outdated, outdated_message),
+        (RefusalCode::OrderedPods, blocked, blocked_message),
     ]
     .into_iter()
     .filter(|(_, nodes, _)| !nodes.is_empty())
@@ -91,7 +91,7 @@ pub fn of_pods(outdated: Vec<String>, blocked: Vec<String>) -> Vec<Refusal> {
 /// Returns the refusal for a StatefulSet whose nodes scylla-operator may replace by itself.
 pub(crate) fn replaced(set: &str, remedy: &str) -> Refusal {
     let message = format!("scylla-operator may replace lost nodes by itself: {remedy}");
-    Refusal::new(Code::NodesReplaced, vec![set.to_owned()], message)
+    Refusal::new(RefusalCode::NodesReplaced, vec![set.to_owned()], message)
 }
 
 /// How nodes return from recovery mode to their group 0.
@@ -152,7 +152,7 @@ impl SafetyChecks<'_> {
 
     pub fn if_any(
         &self,
-        code: Code,
+        code: RefusalCode,
         holds: impl Fn(&Survivor<'_>) -> bool,
         message: &str,
     ) -> Option<Refusal> {
@@ -185,7 +185,7 @@ impl SafetyChecks<'_> {
         if let Some(Node { answer: Err(why), .. }) = without_rights.first() {
             let nodes = without_rights.iter().map(|node| node.name.clone()).collect();
             let message = format!("The node cannot be read: {why}");
-            refusals.push(Refusal::new(Code::MissingRights, nodes, message));
+            refusals.push(Refusal::new(RefusalCode::MissingRights, nodes, message));
             return refusals;
         }
         let name = |host: &&Uuid| {
@@ -201,7 +201,7 @@ impl SafetyChecks<'_> {
                  Otherwise fix the error, or give an address at which they answer."
             );
             let nodes = living.iter().map(name).collect();
-            refusals.push(Refusal::new(Code::SurvivorUnreadable, nodes, message));
+            refusals.push(Refusal::new(RefusalCode::SurvivorUnreadable, nodes, message));
         }
         if !silent.is_empty() {
             let ids: Vec<_> = silent.iter().map(ToString::to_string).collect();
@@ -214,7 +214,7 @@ impl SafetyChecks<'_> {
                 ids.join(",")
             );
             let nodes = silent.iter().map(name).collect();
-            refusals.push(Refusal::new(Code::NotDeclaredLost, nodes, message));
+            refusals.push(Refusal::new(RefusalCode::NotDeclaredLost, nodes, message));
         }
         refusals
     }
@@ -248,7 +248,7 @@ impl SafetyChecks<'_> {
                        0. Start the voters that are down, and try again in a minute. If nothing has \
                        changed by then, check the network between the voters, and their logs.";
         let is_leaderless = told.peek().is_some() && told.all(|leader| leader.is_nil());
-        is_leaderless.then(|| Refusal::new(Code::NoLeader, vec![], message))
+        is_leaderless.then(|| Refusal::new(RefusalCode::NoLeader, vec![], message))
     }
 
     /// Decides for a cluster in which every member answers.
@@ -259,7 +259,7 @@ impl SafetyChecks<'_> {
             let message = "Every member answers, so there is nothing to recover. If schema changes \
                            fail, run `group0-operator check`.";
             return Err(vec![self.leaderless().unwrap_or(Refusal::new(
-                Code::NotNeeded,
+                RefusalCode::NotNeeded,
                 vec![],
                 message,
             ))]);
@@ -274,7 +274,7 @@ impl SafetyChecks<'_> {
                        with the --lost value that you used to start it. If no node was lost, and \
                        recovery mode was requested by mistake, repeat this command with --lost \
                        none.";
-        refuse(Code::AlreadyBegun, begun, message)
+        refuse(RefusalCode::AlreadyBegun, begun, message)
     }
 
     fn unknown(&self) -> Option<Refusal> {
@@ -300,7 +300,7 @@ impl SafetyChecks<'_> {
                 members.join(", ")
             );
             let nodes = unknown.into_iter().map(ToString::to_string).collect();
-            Refusal::new(Code::UnknownHost, nodes, message)
+            Refusal::new(RefusalCode::UnknownHost, nodes, message)
         })
     }
 
@@ -323,7 +323,7 @@ impl SafetyChecks<'_> {
              from --lost. In a Group0Upgrade, remove its host id from spec.recovery.confirmDead, \
              and delete spec.recovery.approvedPlanHash."
         };
-        (!alive.is_empty()).then(|| Refusal::new(Code::LostNodeAlive, alive, message))
+        (!alive.is_empty()).then(|| Refusal::new(RefusalCode::LostNodeAlive, alive, message))
     }
 
     /// Refuses a recovery if group 0 still has a majority of its voters. Normally, every voter that
@@ -357,7 +357,7 @@ impl SafetyChecks<'_> {
         if !entered.is_empty() {
             let message =
                 format!("A majority of the voters is left, so no recovery is needed. {WAY_BACK}");
-            return Some(Refusal::new(Code::AlreadyBegun, entered, message));
+            return Some(Refusal::new(RefusalCode::AlreadyBegun, entered, message));
         }
         let advice = match self.living().as_slice() {
             [] if have_joined => String::new(),
@@ -373,7 +373,7 @@ impl SafetyChecks<'_> {
             "{up} of {voters} voters of group 0 are left, which is a majority: group 0 works \
              whenever these voters are up.{advice}"
         );
-        self.leaderless().or(Some(Refusal::new(Code::NotNeeded, vec![], message)))
+        self.leaderless().or(Some(Refusal::new(RefusalCode::NotNeeded, vec![], message)))
     }
 
     /// Refuses to continue if all survivors are in recovery mode although only a minority is lost.
@@ -384,7 +384,7 @@ impl SafetyChecks<'_> {
         (is_majority && !self.has_forgotten()).then(|| {
             let message =
                 format!("The survivors form a majority, so no recovery is needed. {WAY_BACK}");
-            Refusal::new(Code::AlreadyBegun, names(self.survivors), message)
+            Refusal::new(RefusalCode::AlreadyBegun, names(self.survivors), message)
         })
     }
 
@@ -404,7 +404,7 @@ impl SafetyChecks<'_> {
                        UPDATE system.scylla_local SET value = 'recovery' WHERE key = \
                        'group0_upgrade_state' IF value = null; then restart the node, and continue \
                        the recovery.";
-        self.if_any(Code::AlreadyBegun, has_left, message)
+        self.if_any(RefusalCode::AlreadyBegun, has_left, message)
     }
 
     fn survivors_in_order(&self) -> Vec<Refusal> {
@@ -424,14 +424,14 @@ impl SafetyChecks<'_> {
         };
         let is_starting = |node: &Survivor<'_>| node.mode.is_some_and(|mode| mode != "NORMAL");
         let mut found: Vec<_> = [
-            self.if_any(Code::SurvivorStarting, is_starting, starting),
-            self.if_any(Code::SurvivorUnstable, is_changing, unstable),
+            self.if_any(RefusalCode::SurvivorStarting, is_starting, starting),
+            self.if_any(RefusalCode::SurvivorUnstable, is_changing, unstable),
         ]
         .into_iter()
         .flatten()
         .collect();
         if found.is_empty() {
-            found.extend(self.if_any(Code::SurvivorsApart, is_apart, apart));
+            found.extend(self.if_any(RefusalCode::SurvivorsApart, is_apart, apart));
         }
         let groups: BTreeSet<_> =
             self.survivors.iter().filter_map(|node| node.facts.group).collect();
@@ -439,7 +439,7 @@ impl SafetyChecks<'_> {
             let message = "The survivors are not all in the same group 0. Perhaps one survivor was \
                            removed from the cluster in the past, or went through an earlier \
                            recovery. Ask ScyllaDB's support which survivor has the right data.";
-            found.push(Refusal::new(Code::GroupsDiffer, vec![], message));
+            found.push(Refusal::new(RefusalCode::GroupsDiffer, vec![], message));
         }
         found
     }

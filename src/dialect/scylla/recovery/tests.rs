@@ -40,7 +40,7 @@ fn with(mut situation: RecoveryInput, change: impl Fn(&mut Facts)) -> RecoveryIn
     situation
 }
 
-fn codes(situation: &RecoveryInput) -> Vec<Code> {
+fn codes(situation: &RecoveryInput) -> Vec<RefusalCode> {
     plan(situation).err().into_iter().flatten().map(|refusal| refusal.code).collect()
 }
 
@@ -71,7 +71,7 @@ fn a_cluster_with_a_majority_gets_no_plan() {
     for state in
         ["a-legacy-healthy", "e-done", "b-legacy-one-down", "r5-recovered", "five-4-recovered"]
     {
-        assert_eq!(codes(&situation(state)), [Code::NotNeeded], "{state}");
+        assert_eq!(codes(&situation(state)), [RefusalCode::NotNeeded], "{state}");
     }
 }
 
@@ -80,9 +80,9 @@ fn a_cluster_with_a_majority_gets_no_plan() {
 fn a_member_that_does_not_answer_must_be_declared_lost() {
     let mut unsaid = situation("r0-majority-lost");
     let lost = std::mem::take(&mut unsaid.lost);
-    assert!(codes(&unsaid).contains(&Code::NotDeclaredLost));
+    assert!(codes(&unsaid).contains(&RefusalCode::NotDeclaredLost));
     unsaid.lost = lost.iter().copied().take(1).collect();
-    assert!(codes(&unsaid).contains(&Code::NotDeclaredLost));
+    assert!(codes(&unsaid).contains(&RefusalCode::NotDeclaredLost));
 }
 
 #[test]
@@ -94,7 +94,7 @@ fn a_sign_of_life_stops_the_plan_until_the_group_is_forgotten() {
     };
     for state in ["r0-majority-lost", "r1-recovery-set", "r2-recovery-mode"] {
         let seen = with(situation(state), see_all_up);
-        assert!(codes(&seen).contains(&Code::LostNodeAlive), "{state}");
+        assert!(codes(&seen).contains(&RefusalCode::LostNodeAlive), "{state}");
     }
     let mut returned = situation("r0-majority-lost");
     let host = returned.nodes[0].host_id.unwrap();
@@ -117,16 +117,16 @@ fn what_makes_a_recovery_dangerous_refuses_it() {
     let mut stranger = lost();
     stranger.lost.insert(Uuid::from_u128(7));
     let mut pending = lost();
-    pending.obstacles.push(Refusal::new(Code::TemplatePending, vec![], ""));
+    pending.obstacles.push(Refusal::new(RefusalCode::TemplatePending, vec![], ""));
     for (situation, code) in [
-        (tablets, Code::Tablets),
-        (starting, Code::SurvivorStarting),
-        (joining, Code::SurvivorUnstable),
-        (stranger, Code::UnknownHost),
-        (pending, Code::TemplatePending),
-        (with(lost(), |facts| facts.version = "5.4.9".into()), Code::UnknownRelease),
+        (tablets, RefusalCode::Tablets),
+        (starting, RefusalCode::SurvivorStarting),
+        (joining, RefusalCode::SurvivorUnstable),
+        (stranger, RefusalCode::UnknownHost),
+        (pending, RefusalCode::TemplatePending),
+        (with(lost(), |facts| facts.version = "5.4.9".into()), RefusalCode::UnknownRelease),
         // The survivors had not noticed each other yet when this state was recorded.
-        (self::situation("five-1-majority-lost"), Code::SurvivorsApart),
+        (self::situation("five-1-majority-lost"), RefusalCode::SurvivorsApart),
     ] {
         assert_eq!(codes(&situation), [code]);
     }
@@ -147,12 +147,12 @@ fn the_state_of_the_topology_chooses_the_procedure() {
     assert_eq!(on("s0-raft-majority-lost", "2025.2.0"), Ok(Procedure::RecoveryLeader));
     assert_eq!(
         on("s1-recovery-mode", "2025.2.0"),
-        Err(vec![Code::AlreadyBegun]),
+        Err(vec![RefusalCode::AlreadyBegun]),
         "the wrong procedure has begun, and can still be undone"
     );
     let mut differs = self::situation("five-1-majority-lost");
     differs.nodes[0].answer.as_mut().unwrap().stored_topology = Migration::NotYet;
-    assert!(codes(&differs).contains(&Code::TopologyDiffers));
+    assert!(codes(&differs).contains(&RefusalCode::TopologyDiffers));
 }
 
 /// People have entered recovery on healthy clusters by mistake.
@@ -162,7 +162,7 @@ fn recovery_without_a_loss_is_left_again() {
         facts.schema = Migration::Recovery;
         facts.voters.clear();
     });
-    assert_eq!(codes(&entered), [Code::AlreadyBegun]);
+    assert_eq!(codes(&entered), [RefusalCode::AlreadyBegun]);
     let plan = plan(&RecoveryInput { none_lost: true, ..entered }).unwrap();
     assert_eq!(plan.procedure, Procedure::LeaveRecovery);
     assert_eq!(plan.steps[0].orders.len(), 3);
@@ -199,10 +199,10 @@ fn a_majority_beside_nodes_in_recovery_mode_gets_no_plan() {
     };
     let mut some = situation("b-legacy-one-down");
     enter(&mut some, 1);
-    assert_eq!(codes(&some), [Code::AlreadyBegun]);
+    assert_eq!(codes(&some), [RefusalCode::AlreadyBegun]);
     let mut all = situation("b-legacy-one-down");
     enter(&mut all, 2);
-    assert_eq!(codes(&all), [Code::AlreadyBegun]);
+    assert_eq!(codes(&all), [RefusalCode::AlreadyBegun]);
 }
 
 /// The first survivor may be in the new group 0 while the last one still has to restart.
@@ -223,7 +223,7 @@ fn the_leader_of_a_recovery_is_chosen_once() {
     let on_raft =
         || with(situation("s0-raft-majority-lost"), |facts| facts.version = "2025.2.0".into());
     assert!(plan(&on_raft()).is_ok());
-    assert_eq!(codes(&with(on_raft(), |facts| facts.group = None)), [Code::AlreadyBegun]);
+    assert_eq!(codes(&with(on_raft(), |facts| facts.group = None)), [RefusalCode::AlreadyBegun]);
 }
 
 #[test]

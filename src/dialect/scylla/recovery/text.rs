@@ -56,10 +56,12 @@ pub(crate) fn lines(plan: &Plan) -> Vec<Line<'_>> {
     }
     let valid = |group| format!("This plan is valid only while raft_group0_id is {group}.");
     lines.extend(plan.group.map(valid).map(Line::Heading));
-    lines.extend(
-        (plan.procedure == Procedure::RecoveryLeader)
-            .then(|| heading("Save this plan: from step 4 on, it cannot be printed again.")),
-    );
+    lines.push(heading(if plan.procedure == Procedure::RecoveryLeader {
+        "Save this plan: from step 4 on, it cannot be printed again."
+    } else {
+        "Read the plan anew after each step. It marks the completed steps, and detects changes in \
+         the cluster."
+    }));
     let no_return = plan.steps.iter().position(|step| !step.reversible);
     for (index, step) in plan.steps.iter().enumerate() {
         if Some(index) == no_return {

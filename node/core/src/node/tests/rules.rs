@@ -292,7 +292,9 @@ fn rows_made_in_recovery_are_committed_before_the_upgrade_completes() {
     restart_in(&mut world, Some(UpgradeState::Recovery));
     world.loses_pushes = true;
     let comment = "x".repeat(300_000);
-    for name in ["one", "two", "three"] {
+    // More than a node has in flight, so the last rows are sent after the first are committed.
+    let names = ["one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten"];
+    for name in names {
         world.execute(
             2,
             &format!("CREATE TABLE ks.{name} (a int PRIMARY KEY) WITH comment = '{comment}'"),
@@ -306,7 +308,7 @@ fn rows_made_in_recovery_are_committed_before_the_upgrade_completes() {
     assert!(world.run_until(LIMIT, is_final), "{}", report(&world));
     world.crash(2);
     world.run(Duration::from_secs(5));
-    for name in ["one", "two", "three"] {
+    for name in names {
         assert!((0..2).all(|host| has_table(&world, host, name)), "{name} is lost");
     }
 }
