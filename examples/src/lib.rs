@@ -1,4 +1,4 @@
-//! What both demos share: a local cluster, a client that changes its schema, and their output.
+//! The parts of both demos: a local cluster, a client that changes its schema, and their output.
 
 pub mod cluster;
 pub mod stage;

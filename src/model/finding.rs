@@ -1,4 +1,4 @@
-//! What the rules of a dialect have found in a cluster. Each finding has a code, which never changes.
+//! The problems that a dialect finds in a cluster. Each has a code, which never changes.
 
 use serde::Serialize;
 

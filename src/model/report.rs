@@ -34,7 +34,7 @@ pub struct ClusterReport {
 
 /// The state of one node.
 pub(crate) struct NodeReport {
-    /// What the node does, as a word or two.
+    /// The activity of the node, such as `serving` or `down`.
     pub step: String,
     pub since: Option<Timestamp>,
     /// Its pod. The status shows the Raft flag and the UID.
@@ -43,7 +43,7 @@ pub(crate) struct NodeReport {
     pub answer: Option<NodeAnswer>,
 }
 
-/// What a node says of itself.
+/// The state that a node reports about itself.
 pub(crate) struct NodeAnswer {
     pub host: HostId,
     /// Grows with each start of its process.
@@ -95,7 +95,7 @@ impl<N> NodeView<N> {
 }
 
 impl<N> Observation<N> {
-    /// Whether this holds for every node. Unknown if there is none, or if one does not answer.
+    /// Whether every node satisfies `holds`. `None` without nodes, or if a node does not answer.
     pub(crate) fn every(&self, holds: impl Fn(&N) -> bool) -> Option<bool> {
         let is_known = !self.nodes.is_empty() && self.answers().count() == self.nodes.len();
         is_known.then(|| self.answers().all(holds))

@@ -1,4 +1,4 @@
-//! What a dialect must supply. The engine calls [`Rules`]; platforms and commands read [`Profile`].
+//! The contract of a dialect. The engine calls [`Rules`]; platforms and commands read [`Profile`].
 
 use super::{
     crd::{ClusterRef, Group0UpgradeSpec, RecoveryStatus},
@@ -61,12 +61,12 @@ pub(crate) struct Profile {
     pub has_guards: bool,
     /// Describes the nodes that are done, before the point of no return and after it.
     pub done_means: [&'static str; 2],
-    /// What follows the approval of a run.
+    /// Describes the effect of approving a run.
     pub after_approval: &'static str,
     /// Describes what follows a cancellation, when this many pods have the Raft flag.
     pub after_cancel: fn(usize) -> String,
     /// Whether the plan of this recovery can be approved now.
     pub awaits_approval: fn(&Group0UpgradeSpec, &RecoveryStatus) -> bool,
-    /// What a person must do before approving a recovery.
+    /// The task that a person must do before approving a recovery.
     pub before_recovery: Option<&'static str>,
 }

@@ -1,4 +1,4 @@
-//! What platforms and commands need to know of `group0-node`.
+//! The names and sentences that platforms and commands use for `group0-node`.
 
 use crate::model::{journal::Step, rules::Profile};
 

@@ -1,4 +1,4 @@
-//! What platforms and commands need to know of ScyllaDB.
+//! The names and sentences that platforms and commands use for ScyllaDB.
 
 use crate::model::rules::Profile;
 

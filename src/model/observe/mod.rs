@@ -107,7 +107,7 @@ pub struct Observation<N> {
     pub budgets: Part<Vec<String>>,
     /// Each member of the cluster.
     pub nodes: BTreeMap<PodName, NodeView<N>>,
-    /// What is known of the nodes besides their answers in pods.
+    /// The pods that refuse the operator, and the members without a pod.
     pub reach: Reach<N>,
 }
 

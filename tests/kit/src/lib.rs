@@ -1,4 +1,4 @@
-//! What several test suites share.
+//! The helpers that several test suites share.
 #![allow(
     clippy::missing_panics_doc,
     clippy::panic,
