@@ -26,6 +26,36 @@ tests:
               description: "It does not continue until a person acts. See why: kubectl -n shop get g0u db -o yaml"
       - {alertname: Group0UpgradeStalled, eval_time: 7m, exp_alerts: []}
 
+  - name: a node stays down, another is back within a minute, and most voters share a rack
+    interval: 15s
+    input_series:
+      - series: group0_operator_health_problem{namespace="shop", name="db", value="NodeDown"}
+        values: 1x20 stale
+      - series: group0_operator_health_problem{namespace="blog", name="db", value="NodeDown"}
+        values: 1x4 stale
+      - series: group0_operator_health_risk{namespace="blog", name="db", value="VotersInOneRack"}
+        values: 1x130
+    alert_rule_test:
+      - {alertname: Group0ClusterUnhealthy, eval_time: 1m45s, exp_alerts: []}
+      - alertname: Group0ClusterUnhealthy
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, namespace: shop, name: db, value: NodeDown}
+            exp_annotations:
+              runbook_url: https://docs.example.org/troubleshooting/scylladb-findings.html
+              summary: "Group 0 of the ScyllaDB cluster shop/db has a problem: NodeDown"
+              description: "See the nodes at fault and the remedy: kubectl group0 health -n shop db"
+      - {alertname: Group0ClusterUnhealthy, eval_time: 6m, exp_alerts: []}
+      - {alertname: Group0ClusterAtRisk, eval_time: 29m, exp_alerts: []}
+      - alertname: Group0ClusterAtRisk
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: blog, name: db, value: VotersInOneRack}
+            exp_annotations:
+              runbook_url: https://docs.example.org/troubleshooting/scylladb-findings.html
+              summary: "Group 0 of the ScyllaDB cluster blog/db is at risk: VotersInOneRack"
+              description: "One failure could end its majority, or a node cannot be read. See: kubectl group0 health -n blog db"
+
   - name: the leader of one release is missing for two minutes, and another release has one
     interval: 15s
     input_series:

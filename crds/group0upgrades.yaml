@@ -54,6 +54,10 @@ spec:
       name: FINDING
       priority: 1
       type: string
+    - jsonPath: .status.health.status
+      name: HEALTH
+      priority: 1
+      type: string
     name: v1alpha1
     schema:
       openAPIV3Schema:
@@ -489,7 +493,7 @@ spec:
               conditions:
                 default: []
                 description: |-
-                  The conditions. Each is always present, except RecoveryPossible, which only ScyllaDB
+                  The conditions. Each is always present, except Healthy and RecoveryPossible, which only ScyllaDB
                   clusters have. Ready, Reconciling and Stalled follow the conventions of kstatus.
                 items:
                   description: >-
@@ -618,6 +622,55 @@ spec:
                 - generation
                 - podName
                 - why
+                type: object
+              health:
+                description: |-
+                  The health of group 0 in a ScyllaDB cluster. It is reported for as long as this object
+                  exists, also in a dry run.
+                nullable: true
+                properties:
+                  findings:
+                    description: The findings, the most severe first, and each cause before its consequences.
+                    items:
+                      description: A finding on the health of a cluster.
+                      properties:
+                        code:
+                          description: Its code, which `kubectl group0 explain` explains.
+                          maxLength: 64
+                          type: string
+                        hosts:
+                          description: The ids of the hosts at fault.
+                          items:
+                            maxLength: 36
+                            type: string
+                          maxItems: 16
+                          type: array
+                        message:
+                          description: The finding and its remedy, after the nodes that have it.
+                          maxLength: 1024
+                          type: string
+                        severity:
+                          description: problem, risk or note.
+                          maxLength: 16
+                          type: string
+                      required:
+                      - code
+                      - message
+                      - severity
+                      type: object
+                    maxItems: 16
+                    type: array
+                  status:
+                    description: healthy, unhealthy, or unknown if facts are missing.
+                    maxLength: 16
+                    type: string
+                  votersMayFail:
+                    description: How many more voters may fail. Absent without a majority.
+                    format: int32
+                    nullable: true
+                    type: integer
+                required:
+                - status
                 type: object
               history:
                 description: The last ten runs and recoveries.

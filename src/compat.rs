@@ -305,7 +305,7 @@ pub mod observe {
         fn into_scylla(self) -> Option<db::ScyllaNode> {
             let sequence = self.sequence;
             Some(
-                moved!(*self.database? => db::ScyllaNode { facts, api, heartbeats, under_way, rehearsal, details; sequence }),
+                moved!(*self.database? => db::ScyllaNode { facts, api, heartbeats, under_way, rehearsal, details; sequence, samples: db::Samples::default() }),
             )
         }
     }

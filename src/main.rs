@@ -5,7 +5,7 @@ use clap_complete::CompleteEnv;
 use group0_operator::{
     cli::{
         args::{Arguments, Command, CrdArguments},
-        check,
+        check, health,
         kubectl::{
             self, CalledAs,
             args::Plugin,
@@ -48,6 +48,14 @@ fn main() -> ExitCode {
     let result = match command {
         Command::Check(arguments) => wait_for(check::run(&arguments)).map(ExitCode::from),
         Command::Crd(arguments) => write_crd(&arguments).map(done),
+        Command::Explain(arguments) => kubectl::explain(&arguments).map(ExitCode::from),
+        Command::Health(arguments) => wait_for(health::run(&arguments)).map(ExitCode::from),
+        Command::OkToRemove(arguments) => {
+            wait_for(health::ok_to_remove(&arguments)).map(ExitCode::from)
+        }
+        Command::OkToStop(arguments) => {
+            wait_for(health::ok_to_stop(&arguments)).map(ExitCode::from)
+        }
         Command::Kubectl(plugin) => run_plugin(&plugin),
         Command::Local(command) => run_local(command).map(done),
         Command::RecoveryPlan(arguments) => {

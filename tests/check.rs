@@ -72,6 +72,44 @@ async fn a_cluster_is_followed_from_gossip_to_raft() {
     assert_eq!((code, codes(&report)), (UNKNOWN, vec!["NoAnswer"]), "{report}");
 }
 
+/// Runs a command until it ends with this exit code, and returns its output.
+async fn until(code: i32, arguments: &[&str]) -> String {
+    let end = Instant::now() + group0_testkit::cluster::WAIT_MAX;
+    loop {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_group0-operator"));
+        let output = command.args(arguments).args(["--gap", "1"]).output().await.expect("it runs");
+        let text = String::from_utf8_lossy(&output.stdout).into_owned();
+        if output.status.code() == Some(code) {
+            return text;
+        }
+        assert!(Instant::now() < end, "{arguments:?}: {text}");
+    }
+}
+
+#[tokio::test]
+async fn the_health_of_group0_node_is_judged() {
+    let mut cluster = Cluster::new(NODES);
+    for index in 0..NODES {
+        cluster.node(index).start(&Start { flag_and_hold: true, ..Start::default() });
+    }
+    cluster.settled().await;
+    let [first, second] = [0, 1].map(|index| cluster.nodes()[index].address().to_string());
+    assert!(until(0, &["health", "--hosts", &first]).await.contains("note SchemaNotOnRaft"));
+    for node in cluster.nodes() {
+        node.proceed().await.expect("a settled node proceeds");
+    }
+    cluster.complete().await;
+    until(READY, &["check", "--hosts", &first]).await;
+    assert!(
+        until(0, &["health", "--hosts", &first]).await.contains("3 of 3 take part; 1 may fail")
+    );
+    until(0, &["ok-to-stop", &second, "--hosts", &first]).await;
+
+    cluster.node(2).kill().await;
+    assert!(until(1, &["health", "--hosts", &first]).await.contains("problem NodeDown"));
+    assert!(until(1, &["ok-to-stop", &second, "--hosts", &first]).await.contains("1 of 3 voters"));
+}
+
 /// `group0-operator check` must work with a node that uses TLS for CQL clients. It must still work
 /// after the certificates of the running node have been replaced.
 #[tokio::test]

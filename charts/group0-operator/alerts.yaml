@@ -8,6 +8,22 @@
     runbook_url: troubleshooting/README
     summary: "The upgrade {{ $labels.namespace }}/{{ $labels.name }} of a database cluster has stalled: {{ $labels.value }}"
     description: "It does not continue until a person acts. See why: kubectl -n {{ $labels.namespace }} get g0u {{ $labels.name }} -o yaml"
+- alert: Group0ClusterUnhealthy
+  expr: max by (namespace, name, value) (group0_operator_health_problem) == 1
+  for: 2m
+  labels: {severity: critical}
+  annotations:
+    runbook_url: troubleshooting/scylladb-findings
+    summary: "Group 0 of the ScyllaDB cluster {{ $labels.namespace }}/{{ $labels.name }} has a problem: {{ $labels.value }}"
+    description: "See the nodes at fault and the remedy: kubectl group0 health -n {{ $labels.namespace }} {{ $labels.name }}"
+- alert: Group0ClusterAtRisk
+  expr: max by (namespace, name, value) (group0_operator_health_risk) == 1
+  for: 30m
+  labels: {severity: warning}
+  annotations:
+    runbook_url: troubleshooting/scylladb-findings
+    summary: "Group 0 of the ScyllaDB cluster {{ $labels.namespace }}/{{ $labels.name }} is at risk: {{ $labels.value }}"
+    description: "One failure could end its majority, or a node cannot be read. See: kubectl group0 health -n {{ $labels.namespace }} {{ $labels.name }}"
 - alert: Group0OperatorLeaderless
   expr: group by (namespace, job) (last_over_time(group0_operator_leader[1h])) unless max by (namespace, job) (group0_operator_leader) == 1 or absent(group0_operator_leader)
   for: 1m

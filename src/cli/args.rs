@@ -2,7 +2,8 @@
 
 use super::{
     check::args::{CheckArguments, RecoveryPlanArguments},
-    kubectl::args::Plugin,
+    health::args::{HealthArguments, RemoveArguments, StopArguments},
+    kubectl::args::{ExplainArguments, Plugin},
     local::args::LocalCommand,
 };
 use crate::{model::manual, platform::kubernetes::RunArguments};
@@ -29,10 +30,18 @@ pub enum Command {
     Check(CheckArguments),
     /// Print the CustomResourceDefinition, or write it into a folder.
     Crd(CrdArguments),
+    /// Explain a finding with the pages of the manual.
+    Explain(ExplainArguments),
+    /// Show whether group 0 is healthy, and what blocks it. Changes nothing.
+    Health(HealthArguments),
     /// Follow and steer the Group0Upgrades of a Kubernetes cluster. The same as `kubectl group0`.
     Kubectl(Plugin),
     /// Perform a Group0Upgrade on node processes of this machine.
     Local(LocalCommand),
+    /// Say whether a host may be removed from its cluster now. Changes nothing.
+    OkToRemove(RemoveArguments),
+    /// Say whether nodes may be stopped now. Changes nothing.
+    OkToStop(StopArguments),
     /// Print how to recover a ScyllaDB cluster that has permanently lost the majority of its
     /// voters. Changes nothing.
     RecoveryPlan(RecoveryPlanArguments),

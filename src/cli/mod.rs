@@ -2,6 +2,7 @@
 
 pub mod args;
 pub mod check;
+pub mod health;
 pub mod kubectl;
 pub mod local;
 pub mod terminal;

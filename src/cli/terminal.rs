@@ -122,6 +122,9 @@ pub enum Output {
     Text,
     /// For programs: JSON. `local` prints the whole status on one line whenever it changes.
     Json,
+    /// For the textfile collector of Prometheus. Only `health` offers it.
+    #[value(skip)]
+    Prometheus,
 }
 
 /// How text is shown.

@@ -5,7 +5,8 @@ use super::{audit::audit, plan::plan, status};
 use crate::model::{
     act::{Event, Failure, Order},
     blocker::Blocker,
-    crd::{Group0Upgrade, Group0UpgradeStatus, Phase},
+    crd::{Group0Upgrade, Group0UpgradeStatus, HealthFinding, HealthStatus, Phase},
+    finding::{Code, Severity},
     journal::{Action, FailedAction, Intent, Journal},
     observe::Observation,
     plan::Plan,
@@ -208,7 +209,31 @@ fn events(plan: &Plan, before: &Group0UpgradeStatus) -> Vec<Event> {
         message: why.to_string(),
         is_warning: why.needs_human(),
     };
-    first.map(event).into_iter().collect()
+    first.map(event).into_iter().chain(health_events(plan, before)).collect()
+}
+
+/// Returns an event for each new problem of the cluster's health, and one when the last has ended.
+fn health_events(plan: &Plan, before: &Group0UpgradeStatus) -> Vec<Event> {
+    let problems = |health: Option<&'_ HealthStatus>| -> Vec<HealthFinding> {
+        let findings = health.into_iter().flat_map(|health| &health.findings);
+        findings.filter(|it| it.severity == Severity::Problem.name()).cloned().collect()
+    };
+    let (now, known) = (problems(plan.report.health.as_ref()), problems(before.health.as_ref()));
+    let new = now
+        .iter()
+        .filter(|it| !known.iter().any(|old| (&old.code, &old.hosts) == (&it.code, &it.hosts)));
+    let warning = |finding: &HealthFinding| {
+        let reason = Code::ALL.iter().map(|code| code.name()).find(|it| *it == finding.code)?;
+        Some(Event { reason, pod: None, message: finding.message.clone(), is_warning: true })
+    };
+    let has_ended = now.is_empty() && !known.is_empty();
+    let ended = has_ended.then(|| Event {
+        reason: "ProblemsEnded",
+        pod: None,
+        message: "the cluster has no problem any more".into(),
+        is_warning: false,
+    });
+    new.filter_map(warning).chain(ended).collect()
 }
 
 fn plan_and_audit<N: Rules>(

@@ -1,15 +1,18 @@
 //! The problems that a dialect finds in a cluster. Each has a code, which never changes.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 macro_rules! codes {
     ($(#[doc = $doc:literal])+ $codes:ident { $($name:ident,)+ }) => {
         $(#[doc = $doc])+
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
         #[expect(missing_docs, reason = "the manual explains each code")]
         pub enum $codes { $($name,)+ }
 
         impl $codes {
+            /// Every code.
+            pub const ALL: &[Self] = &[$(Self::$name,)+];
+
             pub(crate) const fn name(self) -> &'static str {
                 match self { $(Self::$name => stringify!($name),)+ }
             }
@@ -26,6 +29,28 @@ pub enum Outcome {
     Unknown,
     /// Something is left to do.
     Todo,
+}
+
+/// How much a finding on the health of a cluster matters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Severity {
+    /// The state is normal, or passes by itself.
+    Note,
+    /// Group 0 works, but is exposed to one failure, or cannot be seen in full.
+    Risk,
+    /// Something does not work until a person acts.
+    Problem,
+}
+
+impl Severity {
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Note => "note",
+            Self::Risk => "risk",
+            Self::Problem => "problem",
+        }
+    }
 }
 
 /// One thing that keeps a cluster from being ready.
@@ -52,6 +77,22 @@ codes! {
         Excluded, TableUnreadable, NoGossip, GhostInGroup0, TooFewDistributedNodes,
         WouldBeJoiner, NoSchemaVersion, MarkerMissing, UntestedRelease, StalePeer,
         UnusedAddress,
+        NodeDown,
+        NodeFrozen,
+        NodeRestarting,
+        NodeJoining,
+        Group0Halted,
+        Group0Behind,
+        SchemaDiffers,
+        OperationBlocked,
+        OperationFailed,
+        BarrierStuck,
+        TabletMoveSlow,
+        TabletsMoving,
+        VotersInOneDataCenter,
+        VotersInOneRack,
+        NonVoters,
+        NoRestApi,
     }
 }
 

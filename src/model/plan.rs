@@ -2,7 +2,7 @@
 
 use super::{
     blocker::Blocker,
-    crd::Phase,
+    crd::{HealthStatus, Phase},
     journal::{Action, Journal, StallClass, Step},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -48,6 +48,8 @@ pub struct Report {
     pub outlook: Vec<String>,
     /// The plan for the recovery of a ScyllaDB cluster, if there is one.
     pub database_recovery: Option<DatabaseRecoveryReport>,
+    /// The health of group 0, if the dialect judges it.
+    pub health: Option<HealthStatus>,
 }
 
 /// The plan for the recovery of a ScyllaDB cluster, for people.
@@ -85,6 +87,7 @@ impl Report {
             deadline: None,
             outlook: Vec::new(),
             database_recovery: None,
+            health: None,
         }
     }
 }

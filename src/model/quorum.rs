@@ -16,4 +16,9 @@ impl Quorum {
     pub const fn is_majority(self) -> bool {
         self.up * 2 > self.voters
     }
+
+    /// Returns how many more voters may fail. `None` without a majority.
+    pub(crate) const fn spare(self) -> Option<usize> {
+        self.up.checked_sub(self.voters / 2 + 1)
+    }
 }

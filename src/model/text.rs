@@ -1,6 +1,7 @@
 //! Keeps text from servers and users as text: on a terminal, in a shell command and in CQL.
 
 use console::{Alignment::Left, measure_text_width, pad_str};
+use k8s_openapi::jiff::Timestamp;
 use std::fmt::Write as _;
 
 /// Whether a terminal would act on this character instead of showing it. Besides control codes,
@@ -82,6 +83,49 @@ pub fn aligned(rows: &[Vec<String>]) -> Vec<String> {
         cells.collect::<Vec<_>>().join("  ").trim_end().to_owned()
     };
     rows.iter().map(line).collect()
+}
+
+/// Returns the time between two moments in its two largest units, such as `2 h 5 min`.
+pub fn span(from: Timestamp, to: Timestamp) -> String {
+    let seconds = to.duration_since(from).as_secs().max(0);
+    let (days, hours, minutes) = (seconds / 86_400, seconds / 3_600 % 24, seconds / 60 % 60);
+    match (days, hours, minutes) {
+        (0, 0, 0) => format!("{seconds} s"),
+        (0, 0, minutes) => format!("{minutes} min {} s", seconds % 60),
+        (0, hours, minutes) => format!("{hours} h {minutes} min"),
+        (days, hours, _) => format!("{days} d {hours} h"),
+    }
+}
+
+/// Returns names as a list for a sentence. A long list ends with the number of the others.
+pub(crate) fn listed<T: AsRef<str>>(names: &[T]) -> String {
+    const NAMED_MAX: usize = 6;
+    let named: Vec<_> = names.iter().take(NAMED_MAX).map(AsRef::as_ref).collect();
+    match names.len() - named.len() {
+        0 => named.join(", "),
+        more => format!("{} and {more} more", named.join(", ")),
+    }
+}
+
+/// Returns a number with its noun, such as `1 voter` or `2 voters`.
+pub(crate) fn counted(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+/// Returns " Did you mean NAME?" with the known name that is most similar to `text`, or an empty
+/// string if no name is similar. The leading space lets the caller append it to a sentence.
+pub fn meant(text: &str, known: impl IntoIterator<Item = String>) -> String {
+    near(text, known).map_or_else(String::new, |name| format!(" Did you mean {name}?"))
+}
+
+/// Returns the known name that this text most resembles. Upper and lower case do not matter.
+pub fn near(text: &str, known: impl IntoIterator<Item = String>) -> Option<String> {
+    /// Below this similarity, a suggestion would rather confuse.
+    const SIMILAR: f64 = 0.75;
+    let text = text.to_lowercase();
+    let alike = |name: String| (strsim::jaro_winkler(&text, &name.to_lowercase()), name);
+    let best = known.into_iter().map(alike).max_by(|a, b| a.0.total_cmp(&b.0))?;
+    (best.0 >= SIMILAR).then_some(best.1)
 }
 
 #[cfg(test)]

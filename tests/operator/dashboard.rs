@@ -32,7 +32,7 @@ async fn each_query_of_the_dashboard_returns_data() {
     scene.complete().await;
     scene.upgrade_of(SECOND, SET, json!({})).await;
     change_the_schema(SocketAddr::from((scene.pod, 9042))).await;
-    check_queries(&prometheus, &scene.namespace, |_| true).await;
+    check_queries(&prometheus, &scene.namespace, |query| !is_of_health(query)).await;
     check_alerts(&prometheus).await;
     operator.terminate().await;
 }
@@ -56,6 +56,11 @@ async fn the_dashboard_shows_the_upgrade_of_a_scylladb_cluster() {
         |query: &str| metrics(query).iter().all(|metric| metric.starts_with("group0_operator_"));
     check_queries(&prometheus, &scene.namespace, is_of_operator).await;
     operator.terminate().await;
+}
+
+/// Whether a query needs the metrics that only ScyllaDB clusters have.
+fn is_of_health(query: &str) -> bool {
+    query.contains("group0_operator_health") || query.contains("group0_operator_voters_may_fail")
 }
 
 /// Checks that the queries of the dashboard which `is_meant` accepts return data.
@@ -85,7 +90,7 @@ async fn check_alerts(prometheus: &Prometheus) {
         serde_saphyr::from_str(&chart_file("alerts.yaml")).expect("the alerts are YAML");
     for alert in &alerts {
         let (name, query) = (text(&alert["alert"]), text(&alert["expr"]));
-        for metric in metrics(query) {
+        for metric in metrics(query).into_iter().filter(|metric| !is_of_health(metric)) {
             assert!(prometheus.query(metric, true).await > 0, "{name}: no data for {metric}");
         }
         let found = prometheus.query(query, true).await;

@@ -9,6 +9,7 @@
 mod authors;
 mod control_plane;
 mod dashboard;
+mod health;
 mod hidden;
 mod idle;
 mod killed;

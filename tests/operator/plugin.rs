@@ -28,21 +28,21 @@ const REFUSED: i32 = 3;
 
 /// The exit code and the output of a command.
 #[derive(Debug)]
-struct Said {
-    code: i32,
+pub struct Said {
+    pub code: i32,
     out: String,
     err: String,
 }
 
 /// A person with the plugin on the PATH.
-struct Person {
+pub struct Person {
     kubeconfig: PathBuf,
     folder: PathBuf,
     namespace: String,
 }
 
 impl Person {
-    fn new(scene: &Scene) -> Self {
+    pub fn new(scene: &Scene) -> Self {
         let folder = scene.folder.path().join("bin");
         fs::create_dir_all(&folder).unwrap();
         for name in ["kubectl-group0", "kubectl_complete-group0"] {
@@ -53,7 +53,7 @@ impl Person {
     }
 
     /// Runs the plugin in the namespace of the scene.
-    fn group0(&self, arguments: &str) -> Said {
+    pub fn group0(&self, arguments: &str) -> Said {
         let mut words: Vec<_> = arguments.split(' ').collect();
         words.extend(["-n", &self.namespace]);
         self.run(&self.folder.join("kubectl-group0"), &words)
@@ -61,7 +61,7 @@ impl Person {
 
     /// Runs the plugin, which must succeed. Returns its output with all whitespace collapsed to
     /// single spaces, so that a test can match a sentence that wraps over several lines.
-    fn does(&self, arguments: &str) -> String {
+    pub fn does(&self, arguments: &str) -> String {
         let said = self.group0(arguments);
         assert_eq!(said.code, 0, "{arguments}: {said:?}");
         said.out.split_whitespace().collect::<Vec<_>>().join(" ")

@@ -80,6 +80,7 @@ pub fn seen(state: &str, change: impl Fn(&mut ScyllaNode)) -> Observation {
                     Facts::read(&QUESTIONS.iter().filter_map(table).collect::<Answers>()).unwrap();
                 let api = Api { mode: Some("NORMAL".into()), ..Api::default() };
                 let mut database = ScyllaNode {
+                    samples: group0_operator::dialect::scylla::Samples::default(),
                     sequence: 1,
                     heartbeats: Some(heartbeats(&facts)),
                     facts,

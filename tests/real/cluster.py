@@ -42,14 +42,14 @@ class Ended(Exception):
 
 
 class Node:
-    def __init__(self, cluster: "Cluster", number: int, data_center: str) -> None:
+    def __init__(self, cluster: "Cluster", number: int, data_center: str, rack: str | None) -> None:
         self.cluster, self.address = cluster, f"{cluster.net}.{number}"
         self.folder = cluster.folder / f"node{number}"
         self.process: subprocess.Popen[bytes] | None = None
         self.settings: dict[str, Any] = {}
         self.has_served = False
         self.folder.mkdir()
-        (self.folder / "cassandra-rackdc.properties").write_text(f"dc={data_center}\nrack=rack{number}\n")
+        (self.folder / "cassandra-rackdc.properties").write_text(f"dc={data_center}\nrack={rack or f'rack{number}'}\n")
         # The steps of ScyllaDB's manual: a certificate without extensions, named in CN only.
         cluster.openssl(f"req -newkey rsa:2048 -nodes -subj /CN=node{number} -keyout {number}.key -out {number}.csr")
         cluster.openssl(f"x509 -req -in {number}.csr -CA ca.crt -CAkey ca.key -CAcreateserial -out {number}.crt")
@@ -100,20 +100,26 @@ class Node:
         self.stop()
         self.start(program)
 
-    def try_cql(self, statement: str) -> dict[str, Any]:
-        link = record.Cql(self.address, 120, SUPERUSER, record.context(self.cluster.folder / "ca.crt"))
-        with link.link, link.file:
-            return link.select(statement)
+    def connect(self) -> record.Cql:
+        return record.Cql(self.address, 120, SUPERUSER, record.context(self.cluster.folder / "ca.crt"))
 
-    def cql(self, statement: str) -> list[list[Any]]:
-        answer = self.try_cql(statement)
+    def try_cql(self, statement: str, level: str = "ONE") -> dict[str, Any]:
+        link = self.connect()
+        with link.link, link.file:
+            return link.select(statement, level)
+
+    def cql(self, statement: str, level: str = "ONE") -> list[list[Any]]:
+        answer = self.try_cql(statement, level)
         assert "rows" in answer, f"{statement}: {answer}"
         return answer["rows"]
 
-    def rest(self, method: str, path: str) -> Any:
-        request = urllib.request.Request(f"http://{self.address}:10000{path}", method=method)
+    def rest(self, method: str, path: str, body: object = None) -> Any:
+        request = urllib.request.Request(f"http://{self.address}:10000{path}", json.dumps(body).encode() if body else None, method=method)
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=300) as answer:
             return json.loads(answer.read() or "null")
+
+    def inject(self, name: str, is_on: bool = True, **parameters: str) -> None:
+        self.rest("POST" if is_on else "DELETE", f"/v2/error_injection/injection/{name}?one_shot=false", parameters)
 
     def host_id(self) -> str:
         return self.rest("GET", "/storage_service/hostid/local")
@@ -140,8 +146,8 @@ class Cluster:
     def openssl(self, arguments: str) -> None:
         subprocess.run(["openssl", *arguments.split()], cwd=self.folder, check=True, capture_output=True)
 
-    def add(self, data_center: str = "dc1") -> Node:
-        self.nodes.append(Node(self, len(self.nodes) + 1, data_center))
+    def add(self, data_center: str = "dc1", rack: str | None = None) -> Node:
+        self.nodes.append(Node(self, len(self.nodes) + 1, data_center, rack))
         return self.nodes[-1]
 
     def found(self, program: str, data_centers: list[str], settings: dict[str, Any]) -> None:

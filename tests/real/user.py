@@ -22,15 +22,15 @@ class Programs:
 class User:
     def __init__(self, name: str, cluster: Cluster, programs: Programs) -> None:
         self.name, self.cluster, self.programs = name, cluster, programs
-        self.began = time.monotonic()
+        self.began, self.timeout = time.monotonic(), "30s"
 
     def say(self, text: str) -> None:
         print(f"{self.name} {time.monotonic() - self.began:4.0f} s  {text}", flush=True)
 
     def run(self, command: str, *arguments: str) -> subprocess.CompletedProcess[str]:
-        host = next(node for node in self.cluster.nodes if node.runs()).address
+        host = ",".join(node.address for node in self.cluster.nodes if node.runs() and node.has_served)
         line = [str(self.programs.binaries / "group0-operator"), command, "--hosts", host, *self.cluster.access,
-                "--skip-name-check", "--timeout", "30s", *arguments]
+                "--skip-name-check", "--timeout", self.timeout, *arguments]
         return subprocess.run(line, capture_output=True, text=True)
 
     def check(self) -> dict[str, Any]:

@@ -1,8 +1,11 @@
-//! Runs `check` and `recovery-plan` against recorded answers of real ScyllaDB clusters. Each folder
+//! Runs the commands that read a cluster against recorded answers of real ScyllaDB clusters. Each folder
 //! has the scenes of one release, and `verdicts.txt` says what must be found in each.
 
 #![expect(clippy::unwrap_used, reason = "a panic reports the failure of a test")]
 
+mod gate;
+mod health;
+mod saved;
 mod scene;
 mod screens;
 
@@ -30,13 +33,15 @@ fn verdict(scene: Scene) -> String {
 fn each_scene_gets_its_verdict_and_no_node_is_harmed() {
     for row in rows() {
         let (name, node) = (row[0], row[1].parse().unwrap());
-        let replay = Scene::load(name).serve();
+        let without = Scene::load(name).serve_both().verdict(node, &WITHOUT_REST);
+        assert_eq!(&without, row.get(3).unwrap_or(&row[2]), "{name}");
+        let replay = Scene::load(name).serve_both();
         assert_eq!(replay.verdict(node, &[]), row[2], "{name}");
-        assert_eq!(&replay.verdict(node, &WITHOUT_REST), row.get(3).unwrap_or(&row[2]), "{name}");
         let is_on_raft = !row[2].contains("Topology");
         for request in replay.requests() {
             let (_, request) = request.split_once(' ').unwrap();
-            assert!(request.starts_with("SELECT ") || request.starts_with("GET "), "{request}");
+            let reads = ["SELECT ", "GET ", "POST /raft/read_barrier"];
+            assert!(reads.iter().any(|start| request.starts_with(start)), "{request}");
             let can_abort = request.contains("cluster_status") || request.contains("/nodes/");
             assert!(!(can_abort && is_on_raft), "{name}: {request}");
         }
@@ -107,7 +112,8 @@ fn every_node_is_asked_once_however_it_is_found() {
     let again = [replay.address(2), replay.address(1), replay.address(9)].join(",");
     assert_eq!(replay.verdict(1, &["--hosts", &again]), "0 UnusedAddress");
     let requests = replay.requests();
-    assert_eq!(requests.iter().collect::<BTreeSet<_>>().len(), requests.len(), "{requests:#?}");
+    let first = requests.iter().filter(|request| request.ends_with("FROM system.versions"));
+    assert_eq!(first.count(), 3, "{requests:#?}");
 }
 
 /// Returns the titles of the steps of the plan for a scene whose nodes 3 to 5 are lost.

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Serves a scene of record.py on loopback, as if its cluster were running.
 
-    replay.py SCENE.json.gz NET [--switch SECONDS] [--sample 1|2] [--as-recorded]
+    replay.py SCENE.json.gz NET [--switch SECONDS] [--sample 1|2] [--by-connection] [--as-recorded]
 
 The node recorded at x.y.z.N listens on NET.N (NET is 127.a.b): CQL on 9042, REST on 10000, metrics on 9180.
 A node that was down does not listen; one that hung accepts connections and stays silent. Prints "ready" when it
@@ -100,13 +100,18 @@ def load(path, net, as_recorded):
 
 class Replay:
     def __init__(self, scene, sample):
-        self.scene, self.sample, self.since = scene, sample, time.time()
+        self.scene, self.shown, self.since = scene, sample, time.time()
+        self.by_connection, self.connected, self.own = False, set(), threading.local()
         self.visited = threading.Event()
         self.listeners = {}
 
+    @property
+    def sample(self):
+        return getattr(self.own, "sample", self.shown)
+
     def show(self, sample):
         """Switches to a sample, and opens and closes the ports to match."""
-        self.sample, self.since = sample, time.time()
+        self.shown, self.since = sample, time.time()
         for name, (port, serve) in SERVERS.items():
             for node, states in self.scene["ports"][name].items():
                 if states[sample] == "refused" and (name, node) in self.listeners:
@@ -124,9 +129,12 @@ class Replay:
             except OSError:
                 return
             self.visited.set()
-            background(self.talk, link, name, node, serve)
+            background(self.talk, link, name, node, serve, (name, node) in self.connected)
+            self.connected.add((name, node))
 
-    def talk(self, link, name, node, serve):
+    def talk(self, link, name, node, serve, is_again):
+        if self.by_connection:
+            self.own.sample = int(is_again)
         link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         with link, link.makefile("rb") as file:
             try:
@@ -321,15 +329,17 @@ def main():
     parser.add_argument("net")
     parser.add_argument("--switch", type=float, default=3, help="seconds from the first connection to the second sample")
     parser.add_argument("--sample", type=int, choices=(1, 2), help="serve this sample only")
+    parser.add_argument("--by-connection", action="store_true", help="only the first connection to a port gets the first sample")
     parser.add_argument("--as-recorded", action="store_true", help="do not move the times")
     args = parser.parse_args()
     if not re.fullmatch(r"127\.\d+\.\d+", args.net):
         parser.error("NET must be 127.a.b")
 
     replay = Replay(load(args.scene, args.net, args.as_recorded), 0)
+    replay.by_connection = args.by_connection
     replay.show(1 if args.sample == 2 else 0)
     print("ready", flush=True)
-    if args.sample is None:
+    if args.sample is None and not args.by_connection:
         replay.visited.wait()
         time.sleep(args.switch)
         replay.show(1)

@@ -14,7 +14,7 @@ use tempfile::NamedTempFile;
 
 pub const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/scenes");
 
-/// The answers of a cluster, in the format that `record.py` describes. The second sample is served.
+/// The answers of a cluster, in the format that `record.py` describes.
 pub struct Scene(Value);
 
 impl Scene {
@@ -28,9 +28,8 @@ impl Scene {
     pub fn answer(mut self, table: &str, nodes: &[u8], change: impl Fn(&mut Value)) -> Self {
         for (address, samples) in self.0["tables"][table].as_object_mut().unwrap() {
             let is_meant = nodes.iter().any(|node| address.ends_with(&format!(".{node}")));
-            if is_meant && samples[1].is_object() {
-                change(&mut samples[1]);
-            }
+            let samples = samples.as_array_mut().unwrap().iter_mut();
+            samples.filter(|it| is_meant && it.is_object()).for_each(&change);
         }
         self
     }
@@ -50,6 +49,33 @@ impl Scene {
         self.set("system.versions", nodes, "version", &json!(release))
     }
 
+    /// Sets a key of `system.config`, which must exist.
+    pub fn setting(self, nodes: &[u8], key: &str, value: &str) -> Self {
+        self.answer("system.config", nodes, |answer| {
+            let place =
+                answer["columns"].as_array().unwrap().iter().position(|it| it[0] == "value");
+            let row = answer["rows"].as_array_mut().unwrap().iter_mut().find(|row| row[0] == key);
+            row.unwrap()[place.unwrap()] = json!(value);
+        })
+    }
+
+    /// Makes every node report that this one has announced its stop, some seconds before the scene.
+    pub fn stopped(mut self, node: u8, seconds: i64) -> Self {
+        let at = (self.0["times"][0].as_i64().unwrap() - seconds * 1000) * 1_000_000;
+        let answers = self.0["rest"]["GET /failure_detector/endpoints/"].as_object_mut().unwrap();
+        let samples = answers.values_mut().flat_map(|samples| samples.as_array_mut().unwrap());
+        let endpoints = samples.filter_map(|it| it.get_mut("body")?.as_array_mut()).flatten();
+        for it in
+            endpoints.filter(|it| it["addrs"].as_str().unwrap().ends_with(&format!(".{node}")))
+        {
+            it["update_time"] = json!(at);
+            let states = it["application_state"].as_array_mut().unwrap();
+            let status = states.iter_mut().find(|state| state["application_state"] == 0);
+            status.unwrap()["value"] = json!("shutdown,true");
+        }
+        self
+    }
+
     /// Sets a key of `system.scylla_local`, or deletes it.
     pub fn marker(self, nodes: &[u8], key: &str, value: Option<&str>) -> Self {
         self.answer("system.scylla_local", nodes, |answer| {
@@ -59,14 +85,24 @@ impl Scene {
         })
     }
 
+    /// Serves the second sample.
     pub fn serve(self) -> Replay {
+        self.serve_with("--sample=2")
+    }
+
+    /// Serves the first sample on the first connection to each port, and then the second.
+    pub fn serve_both(self) -> Replay {
+        self.serve_with("--by-connection")
+    }
+
+    fn serve_with(self, option: &str) -> Replay {
         let (subnet, file) = (Subnet::take(), NamedTempFile::new().unwrap());
         let mut packed = GzEncoder::new(&file, Compression::fast());
         packed.write_all(self.0.to_string().as_bytes()).unwrap();
         packed.finish().unwrap();
         let first = subnet.host(0).to_string();
         let mut process = Command::new("python3")
-            .args(["-B", &format!("{FOLDER}/replay.py"), "--sample", "2"])
+            .args(["-B", &format!("{FOLDER}/replay.py"), option])
             .arg(file.path())
             .arg(first.rsplit_once('.').unwrap().0)
             .stdout(Stdio::piped())
@@ -77,6 +113,14 @@ impl Scene {
         assert_eq!(lines.next().as_deref(), Some("ready"));
         Replay { subnet, process, requests: Some(thread::spawn(|| lines.collect())) }
     }
+}
+
+/// Runs `group0-operator`. Returns its exit code, its output and its errors.
+pub fn run(arguments: &[&str]) -> (i32, String, String) {
+    let output =
+        Command::new(env!("CARGO_BIN_EXE_group0-operator")).args(arguments).output().unwrap();
+    let text = |bytes| String::from_utf8(bytes).unwrap();
+    (output.status.code().unwrap(), text(output.stdout), text(output.stderr))
 }
 
 /// A scene that is being served, until this value is dropped.
@@ -94,12 +138,9 @@ impl Replay {
 
     /// Runs `group0-operator` against one node. Returns its exit code and its output.
     pub fn run(&self, command: &str, node: u8, more: &[&str]) -> (i32, String) {
-        let output = Command::new(env!("CARGO_BIN_EXE_group0-operator"))
-            .args([command, "--hosts", &self.address(node)])
-            .args(more)
-            .output()
-            .unwrap();
-        (output.status.code().unwrap(), String::from_utf8(output.stdout).unwrap())
+        let (code, out, _) =
+            run(&[&[command, "--hosts", &self.address(node), "--gap", "0.2"], more].concat());
+        (code, out)
     }
 
     /// The same, with the report on the cluster as JSON.

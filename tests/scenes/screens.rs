@@ -51,6 +51,7 @@ async fn observe(name: &str, first: u8) -> Observation {
                     *address = [127, 0, 0, self::number(*address)].into();
                 }
                 known(ScyllaNode {
+                    samples: group0_operator::dialect::scylla::Samples::default(),
                     sequence: 1,
                     facts,
                     api: asked.api,

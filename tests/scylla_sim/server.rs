@@ -399,6 +399,7 @@ impl Cluster {
             (self.under_way(now), suggest_recovery(&facts).then(Details::default));
         let sequence = number(now);
         Ok(Ok(ScyllaNode {
+            samples: group0_operator::dialect::scylla::Samples::default(),
             sequence,
             facts,
             api,

@@ -8,9 +8,12 @@ use uuid::Uuid;
 /// The port of CQL, unless a node is configured otherwise.
 pub(crate) const CQL_PORT: u16 = 9042;
 
+/// The default of `--gap`.
+pub(crate) const GAP: Duration = Duration::from_secs(5);
+
 /// Arguments of `check`.
 #[derive(Args, Debug)]
-#[command(group = ArgGroup::new("cluster").required(true).args(["hosts", "namespace"]))]
+#[command(group = ArgGroup::new("cluster").required(true).args(["hosts", "namespace", "from"]))]
 #[command(group = ArgGroup::new("trust").multiple(true).args(["ca", "cqlshrc"]))]
 #[command(
     after_help = "Exit code: 0 if nothing is left to do on the cluster's current ScyllaDB release, \
@@ -82,6 +85,16 @@ pub struct CheckArguments {
     /// How long one answer may take: seconds, or a duration such as 500ms, 30s or 1m.
     #[arg(long, value_name = "DURATION", default_value = "5", value_parser = seconds)]
     pub timeout: Duration,
+    /// The time between two samples. A second sample is taken only if the first proves nothing.
+    #[arg(long, value_name = "DURATION", default_value = "5", value_parser = seconds)]
+    pub gap: Duration,
+    /// Also write the facts to this file. It has names and addresses, but no password, no key and no
+    /// user data.
+    #[arg(long, value_name = "FILE")]
+    pub save: Option<PathBuf>,
+    /// Judge the facts in a file of --save, instead of a cluster.
+    #[arg(long, value_name = "FILE", conflicts_with = "save")]
+    pub from: Option<PathBuf>,
     /// The format of the output.
     #[arg(short, long, value_enum, default_value_t = Output::Text)]
     pub output: Output,
@@ -196,7 +209,7 @@ fn listed_host(text: &str) -> Result<Host, String> {
     }
 }
 
-fn seconds(text: &str) -> Result<Duration, String> {
+pub(crate) fn seconds(text: &str) -> Result<Duration, String> {
     let number = text.parse().ok().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
     let with_unit = text.parse::<kube::core::Duration>().ok().filter(|it| !it.is_negative());
     let time = number.or(with_unit.map(Duration::from)).filter(|time| !time.is_zero());

@@ -5,6 +5,7 @@ use super::{pods::Found, settings::Settings, shell::Shell};
 use crate::{
     dialect::scylla::{
         client::route::Route,
+        health::finding::Remedy,
         readiness::verdict::Node,
         recovery::{
             pods,
@@ -52,14 +53,18 @@ impl<'a> Target<'a> {
         format!("{kubectl} exec{terminal} -n {namespace} {pod} -c {container} -- {command}")
     }
 
-    /// Returns the command that sends `POST path`. By default the API listens on 127.0.0.1 alone.
     pub fn post(&self, path: &str) -> String {
+        self.rest("POST", path)
+    }
+
+    /// Returns the command that sends a request. By default the API listens on 127.0.0.1 alone.
+    fn rest(&self, method: &str, path: &str) -> String {
         let host = match self.api_host {
             Some(host) if host.parse::<Ipv6Addr>().is_ok() => format!("[{host}]"),
             host => host.unwrap_or("127.0.0.1").to_owned(),
         };
         let url = shell_word(&format!("http://{host}:{}{path}", self.api_port));
-        self.inside("", &format!("curl -sS -X POST {url}"))
+        self.inside("", &format!("curl -sS -X {method} {url}"))
     }
 
     /// Returns `nodetool` with these arguments, for the machine or the container of the node.
@@ -81,17 +86,48 @@ fn path_word(path: &Path) -> String {
 }
 
 /// Writes the commands for the nodes of one cluster.
-pub(super) struct Commands<'a> {
+pub(crate) struct Commands<'a> {
     pub settings: &'a Settings,
     pub found: &'a Found,
+    pub nodes: &'a [Node],
 }
 
 impl Commands<'_> {
+    fn target<'n>(&self, name: &'n str) -> Target<'n> {
+        let node = self.nodes.iter().find(|node| node.name == name);
+        Target::new(name, node, self.settings.access.api_port, &self.found.shell)
+    }
+
+    /// Returns the lines that apply a remedy to a node.
+    pub fn remedy(&self, node: &str, remedy: &Remedy) -> Vec<String> {
+        let (target, pod) = (self.target(node), shell_word(node));
+        let line = match (remedy, &target.pod) {
+            (Remedy::Restart, _) => return self.of(&NodeRequest::new(node, Request::Restart)),
+            (Remedy::Nodetool(arguments), _) => target.inside("", &target.nodetool(arguments)),
+            (Remedy::Rest(method, path), _) => target.rest(method, path),
+            (Remedy::Start, None) => "sudo systemctl start scylla-server".into(),
+            (Remedy::Stop, None) => "sudo systemctl stop scylla-server".into(),
+            (Remedy::Kill, None) => {
+                "sudo systemctl kill -s KILL scylla-server; sudo systemctl restart scylla-server"
+                    .into()
+            }
+            // Kubernetes starts a pod by itself, unless something keeps it from that.
+            (Remedy::Start, Some((kubectl, namespace, _))) => {
+                format!("{kubectl} describe pod -n {namespace} {pod}")
+            }
+            (Remedy::Stop, Some((kubectl, namespace, _))) => {
+                pods::isolation_by(kubectl, namespace, node)
+            }
+            (Remedy::Kill, Some((kubectl, namespace, _))) => {
+                format!("{kubectl} delete pod -n {namespace} {pod} --grace-period=1")
+            }
+        };
+        vec![line]
+    }
+
     /// Returns the lines that carry out a request.
     pub fn of(&self, order: &NodeRequest) -> Vec<String> {
-        let Found { nodes, shell, .. } = self.found;
-        let node = nodes.iter().find(|node| node.name == order.node);
-        let target = Target::new(&order.node, node, self.settings.access.api_port, shell);
+        let target = self.target(&order.node);
         let file = match self.found.config_maps.get(&order.node) {
             Some(name) => {
                 format!("scylla.yaml in the ConfigMap {name} (create it if it is missing)")
@@ -251,7 +287,9 @@ mod tests {
             ..Found::of_machines(Vec::new())
         };
         let order = NodeRequest { node: "db-0".into(), request, done: false };
-        let lines = Commands { settings: &settings.unwrap(), found: &found }.of(&order).join("\n");
+        let lines = Commands { settings: &settings.unwrap(), found: &found, nodes: &found.nodes }
+            .of(&order)
+            .join("\n");
         let script = format!("kubectl() {{ printf '[%s]' \"$@\"; echo; }}\n{lines}");
         let output = Command::new("bash").args(["-ec", &script]).output().unwrap();
         assert!(output.status.success(), "{lines}");

@@ -1,12 +1,18 @@
 //! Finds the nodes of a cluster from some of them. Asks the addresses that [`super::search`] names,
 //! all at once.
 
+pub use crate::dialect::scylla::client::sample::AT_ONCE;
+
 use super::{
     args::Host,
     search::{Address, Search},
 };
 use crate::dialect::scylla::{
-    client::{ask::Access, route::Route},
+    client::{
+        ask::Access,
+        route::Route,
+        sample::{Depth, Sampler},
+    },
     readiness::{addresses::addresses, facts::Facts, identity::unlisted, verdict::Node},
 };
 use futures::{StreamExt as _, future::join_all, stream::FuturesUnordered};
@@ -19,21 +25,22 @@ use std::{
 use tokio::{net::lookup_host, sync::Semaphore, time::timeout};
 use uuid::Uuid;
 
-/// The number of nodes that are queried at the same time. Each takes two of the 1,024 files that a
-/// process may usually open.
-pub const AT_ONCE: usize = 400;
-
 /// A node, and the way to it.
 pub(super) type Located = (Node, Route);
 
 /// Finds and queries all nodes of a cluster: each of `hosts`, and every member that one of them
 /// lists. If none of the given hosts answers, returns each of them with its error.
 pub async fn from_hosts(access: &mut Access, hosts: &[Host]) -> Vec<Node> {
-    locate(access, hosts).await.into_iter().map(|(node, _)| node).collect()
+    locate(&Sampler::new(access, Depth::Facts), hosts)
+        .await
+        .into_iter()
+        .map(|(node, _)| node)
+        .collect()
 }
 
 /// The same, with the way to each node.
-pub(super) async fn locate(access: &Access, hosts: &[Host]) -> Vec<Located> {
+pub(super) async fn locate(sampler: &Sampler<'_>, hosts: &[Host]) -> Vec<Located> {
+    let access = sampler.access;
     let resolve = async |host: &Host| {
         let port = host.port.unwrap_or(access.cql_port);
         let found = timeout(access.limit, lookup_host((host.name.as_str(), port))).await;
@@ -42,25 +49,25 @@ pub(super) async fn locate(access: &Access, hosts: &[Host]) -> Vec<Located> {
         (Address { host: host.name.clone(), port }, only)
     };
     let given = join_all(hosts.iter().filter(|host| !host.name.is_empty()).map(resolve)).await;
-    run(access, Search::new(given, access.cql_port), &[]).await
+    run(sampler, Search::new(given, access.cql_port), &[]).await
 }
 
 /// Finds and queries the members that these nodes list, but that are none of them.
-pub(super) async fn others(access: &Access, nodes: &[Node]) -> Vec<Located> {
+pub(super) async fn others(sampler: &Sampler<'_>, nodes: &[Node]) -> Vec<Located> {
     let known: Vec<_> = nodes.iter().filter_map(|node| node.answer.as_ref().ok()).collect();
-    let mut search = Search::new(Vec::new(), access.cql_port);
+    let mut search = Search::new(Vec::new(), sampler.access.cql_port);
     for facts in &known {
         search.follow(facts, None);
     }
-    run(access, search, &known).await
+    run(sampler, search, &known).await
 }
 
-async fn run(access: &Access, mut search: Search, known: &[&Facts]) -> Vec<Located> {
+async fn run(sampler: &Sampler<'_>, mut search: Search, known: &[&Facts]) -> Vec<Located> {
     let route = |at: &Address| Route::Port { host: at.host.clone(), cql_port: at.port };
     let (turns, bar) = (Semaphore::new(AT_ONCE), progress());
     let ask = async |address: Address| {
         let _turn = turns.acquire().await;
-        let node = access.ask(&route(&address)).await;
+        let node = sampler.ask(&route(&address)).await;
         (address, node)
     };
     let mut open: FuturesUnordered<_> = search.due().into_iter().map(ask).collect();

@@ -9,7 +9,12 @@ use super::{
 use crate::{
     dialect::scylla::{
         CONTAINER,
-        client::{ask::Access, cql::Login, route::Route},
+        client::{
+            ask::Access,
+            cql::Login,
+            route::Route,
+            sample::{Depth, Sampler},
+        },
         readiness::{
             identity::{add_remote, keep_strangers_out},
             verdict::{Node, ReadFailure},
@@ -124,6 +129,11 @@ impl Namespace {
 
     /// Queries all pods that should run a database node, and returns the clusters that they form.
     pub async fn clusters(&self, access: &Access) -> Result<Vec<Found>, Error> {
+        self.sample(&Sampler::new(access, Depth::Facts)).await
+    }
+
+    pub(super) async fn sample(&self, sampler: &Sampler<'_>) -> Result<Vec<Found>, Error> {
+        let access = sampler.access;
         let failed = |error: &kube::Error| {
             Error::mistake(format!("the namespace {}: {}", self.name, api_error_text(error)))
         };
@@ -149,7 +159,7 @@ impl Namespace {
         let bar = find::progress();
         bar.set_length(candidates.len() as u64);
         let asked = candidates.into_iter().map(|candidate| async {
-            let node = access.ask(&self.route(&candidate.pod)).await;
+            let node = sampler.ask(&self.route(&candidate.pod)).await;
             bar.inc(node.answer.is_ok().into());
             (candidate, node)
         });
@@ -159,7 +169,7 @@ impl Namespace {
         let running = pods.list(&ListParams::default()).await.map_err(|error| failed(&error))?;
         let mut found = Vec::new();
         for pods in clusters(asked) {
-            found.push(self.cluster(access, pods, &sets, &running.items).await);
+            found.push(self.cluster(sampler, pods, &sets, &running.items).await);
         }
         Ok(found)
     }
@@ -167,7 +177,7 @@ impl Namespace {
     /// Completes the cluster of these pods with its members that have no pod here.
     async fn cluster(
         &self,
-        access: &Access,
+        sampler: &Sampler<'_>,
         pods: Vec<(Candidate, Node)>,
         sets: &[&StatefulSet],
         running: &[Pod],
@@ -180,7 +190,7 @@ impl Namespace {
         }
         keep_strangers_out(&mut nodes);
         let Found { nodes: mut remote, mut routes, .. } =
-            Found::of_machines(find::others(access, &nodes).await);
+            Found::of_machines(find::others(sampler, &nodes).await);
         for node in &mut remote {
             if let Err(ReadFailure::Other(why)) = &mut node.answer {
                 *why = format!("it has no pod in this namespace, and at its address: {why}");

@@ -5,31 +5,20 @@
 use super::{
     args::{Lost, RecoveryPlanArguments},
     commands::Commands,
-    discover,
-    find::AT_ONCE,
-    json,
-    pods::Found,
-    print,
+    json, print,
     report::title,
     shell::Shell,
+    source::{Cluster, Purpose, Source},
 };
 use crate::{
     cli::terminal::{Output, WIDTH, wrapped},
-    dialect::scylla::{
-        client::ask::Access,
-        readiness::{
-            facts::Table,
-            verdict::{Node, ReadFailure},
-        },
-        recovery::{
-            Plan, RecoveryInput, is_over,
-            losses::{Level, ReplicaLoss},
-            plan,
-            refusal::Refusal,
-            rehearsal, remaining,
-            survivors::{Details, questions},
-            text::{Line, lines},
-        },
+    dialect::scylla::recovery::{
+        Plan, RecoveryInput, is_over,
+        losses::{Level, ReplicaLoss},
+        plan,
+        refusal::Refusal,
+        remaining,
+        text::{Line, lines},
     },
     model::{
         error::Error,
@@ -37,7 +26,6 @@ use crate::{
         text::{aligned, printable, shell_word},
     },
 };
-use futures::{StreamExt as _, stream};
 
 /// The number of keyspaces in one row of the table.
 const NAMED_MAX: usize = 3;
@@ -45,17 +33,17 @@ const NAMED_MAX: usize = 3;
 /// Prints the plan. Returns the exit code: 0 if there is a plan, 1 if no recovery is needed, 2 if a
 /// safety check refuses the recovery.
 pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
-    let (settings, clusters) = discover(&arguments.cluster).await?;
+    let mut source = Source::of(&arguments.cluster).await?;
+    let clusters = source.read(Purpose::Recovery).await?;
     let mut code = 1;
     let (mut texts, mut reports) = (Vec::new(), Vec::new());
-    for found in &clusters {
-        let situation = situation(&settings.access, found, arguments.lost.as_ref()).await;
+    for cluster in &clusters {
+        let (found, situation) = (&cluster.found, situation(cluster, arguments.lost.as_ref()));
         let outcome = plan(&situation);
         code = code_of(&outcome, code);
-        let title =
-            found.nodes.iter().find_map(|it| Some(it.answer.as_ref().ok()?.cluster.clone()));
-        let writer = Writer(Commands { settings: &settings, found });
-        let mut text = writer.text(title.as_deref(), &outcome);
+        let title = cluster.name();
+        let writer = Writer(source.commands(cluster));
+        let mut text = writer.text(title, &outcome);
         let mut left = Vec::new();
         if code_of(&outcome, 1) == 1 && !situation.lost.is_empty() && is_over(&situation) {
             let place = match &found.shell {
@@ -79,7 +67,7 @@ pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
         });
     }
     print(match arguments.cluster.output {
-        Output::Text => Ok(texts.join("\n")),
+        Output::Text | Output::Prometheus => Ok(texts.join("\n")),
         Output::Json => json(&reports),
     })?;
     Ok(code)
@@ -97,50 +85,14 @@ fn code_of(outcome: &Result<Plan, Vec<Refusal>>, before: u8) -> u8 {
     }
 }
 
-/// Reads the rest of the facts from the nodes that have answered. With a login, also tests whether
-/// the role could run the statements of a plan.
-async fn situation(access: &Access, found: &Found, lost: Option<&Lost>) -> RecoveryInput {
-    let mut situation = RecoveryInput {
-        nodes: found.nodes.clone(),
+fn situation(cluster: &Cluster, lost: Option<&Lost>) -> RecoveryInput {
+    RecoveryInput {
+        nodes: cluster.survey.nodes.clone(),
+        details: cluster.details.clone(),
         lost: lost.cloned().unwrap_or_default().0,
         none_lost: lost.is_some_and(|Lost(hosts)| hosts.is_empty()),
-        obstacles: found.obstacles.clone(),
-        ..RecoveryInput::default()
-    };
-    let read = async |node: &Node| {
-        let route = found.routes.get(&node.name).filter(|_| node.answer.is_ok())?;
-        let read = async {
-            let mut session = access.open(route).await?;
-            let details = Details::read(&session.answers(&questions()).await?);
-            let mut denied = None;
-            if access.login.is_some() {
-                denied = session.answers(&[rehearsal::PERMISSION]).await.err();
-            }
-            let denied = denied.filter(|why| matches!(why, ReadFailure::NoWriteRights { .. }));
-            Ok::<_, ReadFailure>((details.map_err(ReadFailure::Refused)?, denied))
-        };
-        Some(read.await)
-    };
-    let answers: Vec<_> = stream::iter(&found.nodes).map(read).buffered(AT_ONCE).collect().await;
-    let mut denial = None;
-    for (node, answer) in situation.nodes.iter_mut().zip(answers) {
-        match (answer, &mut node.answer) {
-            (Some(Ok((details, denied))), Ok(facts)) => {
-                situation.details.insert(facts.host_id, details);
-                denial = denial.or(denied);
-            }
-            (Some(Err(why)), Ok(facts)) => {
-                facts.unread.insert(Table::Keyspaces, why.to_string());
-            }
-            _ => {}
-        }
+        obstacles: cluster.found.obstacles.clone(),
     }
-    situation.obstacles.extend(denial.map(|why| {
-        let message =
-            format!("The plan could not be carried out: {why}. Give such a role with --user.");
-        Refusal::new(RefusalCode::MissingRights, vec![], message)
-    }));
-    situation
 }
 
 /// Writes a plan for people.

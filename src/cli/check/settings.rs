@@ -17,7 +17,7 @@ use crate::{
 use std::path::{Path, PathBuf};
 
 /// How the nodes are reached.
-pub(super) struct Settings {
+pub(crate) struct Settings {
     pub access: Access,
     /// The cqlshrc that was read.
     pub cqlshrc: Option<PathBuf>,
@@ -32,9 +32,16 @@ pub(super) struct Settings {
 }
 
 impl Settings {
+    /// Returns the settings for connections that no option has described.
+    pub fn of(access: Access) -> Self {
+        let user = access.login.as_ref().map(|login| login.user.clone());
+        Self { access, cqlshrc: None, user, identity: None, has_identity: false, ca: None }
+    }
+
     /// Reads the files that the options name. The options win over the cqlshrc.
     pub fn new(arguments: &CheckArguments, cqlshrc: Option<&Path>) -> Result<Self, Error> {
-        if arguments.namespace.is_none() && arguments.hosts.iter().all(|it| it.name.is_empty()) {
+        let has_hosts = arguments.namespace.is_none() && arguments.from.is_none();
+        if has_hosts && arguments.hosts.iter().all(|it| it.name.is_empty()) {
             return Err(Error::mistake("--hosts is empty: give the address of a node"));
         }
         let file = cqlshrc.map(Cqlshrc::read).transpose()?.unwrap_or_default();

@@ -1,6 +1,12 @@
 //! The command line of the plugin.
 
-use crate::model::crd::Dialect;
+use crate::{
+    cli::{
+        health::args::{GATE_EXIT_CODES, HEALTH_EXIT_CODES, HealthOptions, Remove, Stop, formats},
+        terminal::Output,
+    },
+    model::crd::Dialect,
+};
 use clap::{
     Args, Parser, Subcommand, ValueEnum,
     builder::{PossibleValuesParser, TypedValueParser as _},
@@ -75,6 +81,12 @@ pub enum PluginCommand {
     Override(OverrideArguments),
     /// Check whether a cluster is ready: for its upgrade, or for ScyllaDB its next release.
     Check(CheckTarget),
+    /// Show whether group 0 is healthy, and what blocks it.
+    Health(HealthTarget),
+    /// Say whether pods may be stopped now.
+    OkToStop(StopTarget),
+    /// Say whether a host may be removed from its cluster now.
+    OkToRemove(RemoveTarget),
     /// Explain a reason, a guard or a class of stalls with the pages of the manual.
     Explain(ExplainArguments),
     /// Write an archive for a bug report: the cluster's objects and logs, filtered.
@@ -190,6 +202,56 @@ pub struct CheckTarget {
     /// The upgrade. Without any in the namespace, its ScyllaDB clusters are checked.
     #[command(flatten)]
     pub target: Target,
+}
+
+/// Arguments of `health`.
+#[derive(Args, Debug)]
+#[command(about = None, long_about = None, after_help = HEALTH_EXIT_CODES)]
+pub struct HealthTarget {
+    #[command(flatten)]
+    pub(super) target: Target,
+    #[command(flatten)]
+    pub(super) options: HealthOptions,
+    /// Also write the facts to this file. It has no password, no key and no user data.
+    #[arg(long, value_name = "FILE")]
+    pub(super) save: Option<PathBuf>,
+    /// Judge the facts in a file of --save, instead of a cluster.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["save", "name"])]
+    pub(super) from: Option<PathBuf>,
+    /// The format of the output.
+    #[arg(short, long, default_value = "text", value_parser = formats())]
+    pub(super) output: Output,
+}
+
+/// Arguments of `ok-to-stop`.
+#[derive(Args, Debug)]
+#[command(about = None, long_about = None, after_help = GATE_EXIT_CODES)]
+pub struct StopTarget {
+    #[command(flatten)]
+    pub(super) stop: Stop,
+    #[command(flatten)]
+    pub(super) about: GateTarget,
+}
+
+/// Arguments of `ok-to-remove`.
+#[derive(Args, Debug)]
+#[command(about = None, long_about = None, after_help = GATE_EXIT_CODES)]
+pub struct RemoveTarget {
+    #[command(flatten)]
+    pub(super) remove: Remove,
+    #[command(flatten)]
+    pub(super) about: GateTarget,
+}
+
+/// The cluster of a question, and the format of its answer.
+#[derive(Args, Debug)]
+pub(super) struct GateTarget {
+    /// The Group0Upgrade with the login and the certificates, if the namespace has several.
+    #[arg(long, value_name = "NAME")]
+    pub upgrade: Option<String>,
+    /// The format of the output.
+    #[arg(short, long, value_enum, default_value_t = Output::Text)]
+    pub output: Output,
 }
 
 /// Arguments of `explain`.

@@ -10,12 +10,12 @@ use super::{
 };
 use crate::{
     cli::{
-        check::{self, pods::Namespace},
+        check::{self, pods::Namespace, source::Source},
         terminal::{self, Output, text_width, wrapped},
     },
-    dialect::profile,
+    dialect::{profile, scylla::client::ask::Access},
     model::{
-        crd::{ClusterRef, Group0Upgrade, Phase},
+        crd::{Group0Upgrade, Phase, ScyllaAccess},
         error::Error,
     },
     platform::kubernetes::credentials::Stored,
@@ -29,39 +29,57 @@ const ANSWER_MAX: Duration = Duration::from_secs(5);
 
 /// Checks the cluster. Returns the exit code of `group0-operator check`.
 pub async fn run(cluster: &Cluster, target: &Target) -> Result<u8, Error> {
-    let object = match target.name {
-        Some(_) => Some(cluster.find(target).await?),
-        None => cluster.only_if_known().await?,
-    };
-    match object {
+    match object(cluster, target).await? {
         Some(object) if profile(object.spec.cluster_ref.dialect).has_guards => {
             let (code, text) = of_guards(&object, Timestamp::now(), text_width());
             terminal::write(&text);
             Ok(code)
         }
-        object => of_database(cluster, object.as_ref()).await,
+        object => check::of_source(source(cluster, object.as_ref()).await?, Output::Text).await.map_err(|error| match object {
+ Some(_) => error,
+ None => Error::mistake(format!(
+"{error}; to check a cluster of group0-node, create a Group0Upgrade for it, with \
+ dryRun: true"
+)),
+}),
     }
 }
 
-/// Queries the ScyllaDB nodes of the namespace, with the ports, the login and the certificates of
+/// Returns the upgrade that the user means, if the namespace has one.
+pub(super) async fn object(
+    cluster: &Cluster,
+    target: &Target,
+) -> Result<Option<Group0Upgrade>, Error> {
+    match target.name {
+        Some(_) => cluster.find(target).await.map(Some),
+        None => cluster.only_if_known().await,
+    }
+}
+
+/// Returns the way to the nodes of the namespace, with the ports, the login and the certificates of
 /// the upgrade.
-async fn of_database(cluster: &Cluster, object: Option<&Group0Upgrade>) -> Result<u8, Error> {
+pub(super) async fn source(
+    cluster: &Cluster,
+    object: Option<&Group0Upgrade>,
+) -> Result<Source, Error> {
     let reference = object.map(|object| &object.spec.cluster_ref);
-    let plain = ClusterRef::new(Vec::new());
-    let named = reference.unwrap_or(&plain);
-    let stored = Stored::read(&cluster.client, &cluster.namespace, named).await;
-    let access = stored.and_then(|it| it.access(named, ANSWER_MAX)).map_err(Error::failure)?;
+    // The certificate of a `group0-node` is that of its Admin service.
+    let access = match reference.filter(|it| !profile(it.dialect).has_guards) {
+        Some(named) => {
+            let stored = Stored::read(&cluster.client, &cluster.namespace, named).await;
+            stored.and_then(|it| it.access(named, ANSWER_MAX)).map_err(Error::failure)?
+        }
+        None => plain_access(),
+    };
     let sets = reference.map(|reference| reference.stateful_sets.clone());
-    let namespace =
-        Namespace::new(cluster.client.clone(), &cluster.namespace, sets).by(&cluster.choice);
-    let reports = check::of_namespace(&namespace, &access).await.map_err(|error| match object {
-        Some(_) => error,
-        None => Error::mistake(format!(
-            "{error}; to check a cluster of group0-node, create a Group0Upgrade for it, with \
-             dryRun: true"
-        )),
-    })?;
-    check::print_all(&reports, Output::Text)
+    let namespace = Namespace::new(cluster.client.clone(), &cluster.namespace, sets);
+    Ok(Source::of_namespace(namespace.by(&cluster.choice), access))
+}
+
+/// Returns the usual ports, without a login.
+pub(super) fn plain_access() -> Access {
+    let ScyllaAccess { cql_port, api_port, .. } = ScyllaAccess::default();
+    Access { login: None, tls: None, cql_port, api_port, limit: ANSWER_MAX }
 }
 
 /// Returns the exit code, and the result of each guard as far as the operator has published it.

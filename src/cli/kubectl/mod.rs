@@ -11,6 +11,7 @@ pub mod change;
 pub mod check;
 pub mod complete;
 pub mod explain;
+mod health;
 mod place;
 pub mod report;
 pub mod screen;
@@ -18,7 +19,10 @@ mod status;
 pub mod view;
 pub mod write;
 
-use super::terminal::{self, Layout};
+use super::{
+    health::gate::Question,
+    terminal::{self, Layout},
+};
 use crate::model::{error::Error, manual};
 use args::{
     ConfirmAliveArguments, ConfirmDeadArguments, ExplainArguments, OverrideArguments, Plugin,
@@ -76,6 +80,13 @@ pub async fn run(plugin: &Plugin) -> Result<u8, Error> {
         PluginCommand::Completion(arguments) => {
             return complete::script(arguments.shell).map(|()| 0);
         }
+        PluginCommand::Health(arguments) => return health::show(&plugin.place, arguments).await,
+        PluginCommand::OkToStop(it) => {
+            return health::gate(&plugin.place, Question::Stop(&it.stop), &it.about).await;
+        }
+        PluginCommand::OkToRemove(it) => {
+            return health::gate(&plugin.place, Question::Remove(&it.remove), &it.about).await;
+        }
         _ => {}
     }
     let cluster = &Cluster::connect(&plugin.place).await?;
@@ -107,12 +118,17 @@ pub async fn run(plugin: &Plugin) -> Result<u8, Error> {
             let (guard, reason) = (guard.clone(), reason.clone());
             (change, Request::Override { guard, reason, until }, Consent::default())
         }
-        PluginCommand::Explain(_) | PluginCommand::Completion(_) => return Ok(0),
+        PluginCommand::Explain(_)
+        | PluginCommand::Completion(_)
+        | PluginCommand::Health(_)
+        | PluginCommand::OkToStop(_)
+        | PluginCommand::OkToRemove(_) => return Ok(0),
     };
     write::run(cluster, change, &request, &consent).await
 }
 
-fn explain(ExplainArguments { topic, dialect }: &ExplainArguments) -> Result<u8, Error> {
+/// Prints a topic of the manual, or the list of all topics. Returns the exit code.
+pub fn explain(ExplainArguments { topic, dialect }: &ExplainArguments) -> Result<u8, Error> {
     let look = Layout::of_stdout();
     let text = match topic {
         None => explain::list(look),

@@ -1,5 +1,7 @@
 //! Shows the view of an upgrade as text of a limited width.
 
+pub use crate::model::text::span;
+
 use super::{
     advice::{self, Advice},
     change::declarations,
@@ -199,16 +201,4 @@ fn nodes(view: &View, now: Timestamp) -> String {
         cells
     };
     format!("\n{}", lines(&heading, view.nodes.iter().map(row)))
-}
-
-/// Returns the time between two moments in its two largest units, such as `2 h 5 min`.
-pub fn span(from: Timestamp, to: Timestamp) -> String {
-    let seconds = to.duration_since(from).as_secs().max(0);
-    let (days, hours, minutes) = (seconds / 86_400, seconds / 3_600 % 24, seconds / 60 % 60);
-    match (days, hours, minutes) {
-        (0, 0, 0) => format!("{seconds} s"),
-        (0, 0, minutes) => format!("{minutes} min {} s", seconds % 60),
-        (0, hours, minutes) => format!("{hours} h {minutes} min"),
-        (days, hours, _) => format!("{days} d {hours} h"),
-    }
 }

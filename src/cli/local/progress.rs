@@ -38,7 +38,7 @@ impl Progress {
         let text = match self.output {
             Output::Json => serde_json::to_string(status).unwrap_or_default(),
             Output::Text if self.on_terminal => table(status),
-            Output::Text => line(status),
+            Output::Text | Output::Prometheus => line(status),
         };
         if text == self.last {
             return;

@@ -4,6 +4,7 @@ use super::{
     audit,
     node::{Observation, PlanInput, ScyllaNode},
     plan::{
+        answers,
         recovery::{self, Outcome},
         stall, topology,
     },
@@ -43,15 +44,19 @@ impl Rules for ScyllaNode {
     fn record(_: &Observation, _: &BTreeSet<HostId>, _: &mut Journal) {}
 
     fn decide(input: &PlanInput<'_>) -> Plan {
-        match recovery::decide(input) {
+        let health = answers::health(input);
+        let status = health.status();
+        let mut plan = match recovery::decide(input) {
             Outcome::Recover(plan) => plan,
             Outcome::Continue { journal, blockers, report } => {
-                let mut plan = topology::decide(&input.with(&journal));
+                let mut plan = topology::decide(&input.with(&journal), health.readiness);
                 plan.report.blockers.splice(0..0, blockers);
                 plan.report.database_recovery = report;
                 plan
             }
-        }
+        };
+        plan.report.health = Some(status);
+        plan
     }
 
     fn outlook(input: &PlanInput<'_>, plan: &Plan) -> Vec<String> {

@@ -1,5 +1,5 @@
 //! The conditions of the `Group0Upgrade`. Every condition is always present, except
-//! `RecoveryPossible`, which only ScyllaDB clusters have. `Ready`, `Reconciling` and `Stalled`
+//! `Healthy` and `RecoveryPossible`, which only ScyllaDB clusters have. `Ready`, `Reconciling` and `Stalled`
 //! follow the kstatus conventions.
 
 use super::bounded;
@@ -24,7 +24,7 @@ pub(super) fn all(
     generation: i64,
     now: Timestamp,
 ) -> Vec<Condition> {
-    // All conditions but `RecoveryPossible` share the reason and the message of the status.
+    // All other conditions share the reason and the message of the status.
     let reason =
         plan.report.blockers.first().map_or(phase_reason(plan.report.phase), Blocker::reason);
     let condition = |(kind, value): (&str, Option<bool>)| {
@@ -49,6 +49,16 @@ pub(super) fn all(
             Preparation::NotChecked(text) => (None, "NotChecked", text.as_str()),
         };
         let condition = condition(("RecoveryPossible", value));
+        conditions.push(Condition { reason: reason.into(), message: bounded(text), ..condition });
+    }
+    if let Some(health) = &plan.report.health {
+        let value = (health.status != "unknown").then(|| health.status == "healthy");
+        let first = health.findings.first().filter(|_| value != Some(true));
+        let (reason, text) = first
+            .map_or(("Healthy", "group 0 works, and nothing blocks it"), |it| {
+                (it.code.as_str(), it.message.as_str())
+            });
+        let condition = condition(("Healthy", value));
         conditions.push(Condition { reason: reason.into(), message: bounded(text), ..condition });
     }
     conditions

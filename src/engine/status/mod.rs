@@ -64,6 +64,7 @@ fn of_report(
         blocked_by: first.map_or_else(String::new, |why| why.code().into()),
         message: first.map_or_else(|| message(plan), |why| with_link(why, cluster.page.as_deref())),
         findings: plan.report.blockers.iter().filter_map(finding).take(MAX_FINDINGS).collect(),
+        health: plan.report.health.clone(),
         leader: nodes::leader(cluster),
         observed_generation: object.generation,
         synchronize_window_millis: cluster

@@ -54,6 +54,12 @@ const NOT_AUTOMATIC: &str = "self.clusterRef.dialect != 'ScyllaDB' || !has(self.
         type_ = "string",
         json_path = ".status.findings[0].code",
         priority = 1
+    ),
+    printcolumn(
+        name = "HEALTH",
+        type_ = "string",
+        json_path = ".status.health.status",
+        priority = 1
     )
 )]
 #[x_kube(validation = Rule::new(NOT_AUTOMATIC).message("spec.recovery.mode: Automatic is not offered for ScyllaDB clusters, whose nodes hold user data"))]

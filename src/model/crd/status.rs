@@ -5,8 +5,8 @@
 //! these fields only from objects that release 0.1.0 wrote.
 
 use super::status_parts::{
-    FailedActionStatus, FindingStatus, HaltStatus, IntentStatus, KnownCommit, NodeStatus, Phase,
-    RecoveryStatus, Run, SetVersion, Stall, UnresponsiveHostStatus,
+    FailedActionStatus, FindingStatus, HaltStatus, HealthStatus, IntentStatus, KnownCommit,
+    NodeStatus, Phase, RecoveryStatus, Run, SetVersion, Stall, UnresponsiveHostStatus,
 };
 use crate::model::journal::Journal;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
@@ -46,6 +46,10 @@ pub struct Group0UpgradeStatus {
     #[schemars(length(max = 16))]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub findings: Vec<FindingStatus>,
+    /// The health of group 0 in a ScyllaDB cluster. It is reported for as long as this object
+    /// exists, also in a dry run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub health: Option<HealthStatus>,
     /// The pod whose node leads group 0, if known.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 253))]
@@ -175,7 +179,7 @@ pub struct Group0UpgradeStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 10))]
     pub history: Vec<Run>,
-    /// The conditions. Each is always present, except RecoveryPossible, which only ScyllaDB
+    /// The conditions. Each is always present, except Healthy and RecoveryPossible, which only ScyllaDB
     /// clusters have. Ready, Reconciling and Stalled follow the conventions of kstatus.
     #[schemars(length(max = 32))]
     #[x_kube(merge_strategy = ListMerge::Map(vec!["type".into()]))]

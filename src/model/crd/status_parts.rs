@@ -440,3 +440,38 @@ pub struct FindingStatus {
     #[serde(default)]
     pub transient: bool,
 }
+
+/// The health of group 0 in a ScyllaDB cluster, as `kubectl group0 health` judges it.
+#[derive(JsonSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq)]
+#[serde(rename_all = "camelCase")]
+pub struct HealthStatus {
+    /// healthy, unhealthy, or unknown if facts are missing.
+    #[schemars(length(max = 16))]
+    pub status: String,
+    /// How many more voters may fail. Absent without a majority.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub voters_may_fail: Option<i32>,
+    /// The findings, the most severe first, and each cause before its consequences.
+    #[schemars(length(max = 16))]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub findings: Vec<HealthFinding>,
+}
+
+/// A finding on the health of a cluster.
+#[derive(JsonSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq)]
+#[serde(rename_all = "camelCase")]
+pub struct HealthFinding {
+    /// Its code, which `kubectl group0 explain` explains.
+    #[schemars(length(max = 64))]
+    pub code: String,
+    /// problem, risk or note.
+    #[schemars(length(max = 16))]
+    pub severity: String,
+    /// The ids of the hosts at fault.
+    #[schemars(length(max = 16), inner(length(max = 36)))]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub hosts: Vec<String>,
+    /// The finding and its remedy, after the nodes that have it.
+    #[schemars(length(max = 1024))]
+    pub message: String,
+}

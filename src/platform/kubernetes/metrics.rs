@@ -2,7 +2,8 @@
 
 use crate::model::{
     blocker::Blocker,
-    crd::{Group0Upgrade, Group0UpgradeStatus, Phase},
+    crd::{Group0Upgrade, Group0UpgradeStatus, HealthStatus, Phase},
+    finding::Severity,
     journal::StallClass,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
@@ -44,6 +45,7 @@ pub struct Metrics {
     stall_reasons: CurrentValues,
     /// The values of the metric `blocked`: the safety checks that forbid a recovery now.
     refusals: CurrentValues,
+    health: Health,
     progress: Family<ObjectLabels, Gauge>,
     reconciles: Family<ObjectLabels, Counter>,
     failures: Family<ObjectLabels, Counter>,
@@ -79,6 +81,23 @@ impl Default for Metrics {
             "When the upgrade last made progress",
             progress.clone(),
         );
+        let health = Health::default();
+        registry.register(
+            "health",
+            "1 for the present health of the cluster",
+            health.status.clone(),
+        );
+        registry.register(
+            "health_problem",
+            "1 for each problem of the cluster",
+            health.problems.clone(),
+        );
+        registry.register("health_risk", "1 for each risk of the cluster", health.risks.clone());
+        registry.register(
+            "voters_may_fail",
+            "Voters that may fail before group 0 loses its majority; -1 if it has none",
+            health.may_fail.clone(),
+        );
         registry.register("looks", "Reconciles of the Group0Upgrade", reconciles.clone());
         registry.register("look_failures", "Reconciles that failed", failures.clone());
         let (registry, stall_reasons, refusals) =
@@ -92,6 +111,7 @@ impl Default for Metrics {
             blocked,
             stall_reasons,
             refusals,
+            health,
             progress,
             reconciles,
             failures,
@@ -129,10 +149,14 @@ impl Metrics {
     /// because only the current leader reports them. The counters of reconciles are kept.
     pub fn lead(&self, leads: bool) {
         self.leads.set(leads.into());
-        for value_labels in [&self.phase, &self.nodes, &self.stalled, &self.blocked] {
+        for value_labels in [&self.phase, &self.nodes, &self.stalled, &self.blocked]
+            .into_iter()
+            .chain(self.health.families())
+        {
             value_labels.clear();
         }
         self.progress.clear();
+        self.health.may_fail.clear();
     }
 
     /// Records the outcome of a reconcile.
@@ -174,6 +198,7 @@ impl Metrics {
         let refusals = blockers.iter().filter(|blocker| blocker.refuses_recovery());
         let guards = refusals.map(|blocker| blocker.reason().to_owned()).collect();
         self.refusals.replace(&self.blocked, &object, guards);
+        self.health.set(&object, status.health.as_ref());
         if let Some(at) = &status.last_progress_at {
             self.progress.get_or_create(&object).set(at.0.as_second());
         }
@@ -198,9 +223,47 @@ impl Metrics {
         }
         self.stall_reasons.replace(&self.stalled, &object, BTreeSet::new());
         self.refusals.replace(&self.blocked, &object, BTreeSet::new());
+        self.health.set(&object, None);
         self.progress.remove(&object);
         self.reconciles.remove(&object);
         self.failures.remove(&object);
+    }
+}
+
+/// The metrics of `status.health`.
+#[derive(Clone, Debug, Default)]
+struct Health {
+    status: Family<ValueLabels, Gauge>,
+    problems: Family<ValueLabels, Gauge>,
+    risks: Family<ValueLabels, Gauge>,
+    /// The values of these three.
+    current: [CurrentValues; 3],
+    may_fail: Family<ObjectLabels, Gauge>,
+}
+
+impl Health {
+    const fn families(&self) -> [&Family<ValueLabels, Gauge>; 3] {
+        [&self.status, &self.problems, &self.risks]
+    }
+
+    fn set(&self, object: &ObjectLabels, health: Option<&HealthStatus>) {
+        let codes = |severity: Severity| {
+            let findings = health.into_iter().flat_map(|health| &health.findings);
+            findings.filter(|it| it.severity == severity.name()).map(|it| it.code.clone()).collect()
+        };
+        let status = health.map(|health| health.status.clone()).into_iter().collect();
+        let values = [status, codes(Severity::Problem), codes(Severity::Risk)];
+        for ((family, current), values) in
+            self.families().into_iter().zip(&self.current).zip(values)
+        {
+            current.replace(family, object, values);
+        }
+        match health.filter(|it| it.status != "unknown" || it.voters_may_fail.is_some()) {
+            Some(it) => drop(
+                self.may_fail.get_or_create(object).set(it.voters_may_fail.unwrap_or(-1).into()),
+            ),
+            None => drop(self.may_fail.remove(object)),
+        }
     }
 }
 

@@ -258,6 +258,12 @@ impl Platform for KubernetesPlatform {
             .object
             .as_ref()
             .ok_or_else(|| Failure::Refused("the object has not been read".into()))?;
+        // The API server keeps times in whole seconds, so a status can differ only in memory.
+        let text = |status: Option<&Group0UpgradeStatus>| serde_json::to_string(&status).ok();
+        let is_current = stored.metadata.resource_version.as_deref() == Some(version);
+        if is_current && text(stored.status.as_ref()) == text(Some(status)) {
+            return Ok(version.to_owned());
+        }
         let is_first = !has_journal(stored);
         let mut object = stored.clone();
         object.metadata.resource_version = Some(version.into());

@@ -27,6 +27,9 @@ const EVENT_AFTER: u32 = 5;
 /// The maximum time between two reconciles of a finished upgrade. This time can be long, because a
 /// change of a Kubernetes object or of a node starts a reconcile at once.
 const IDLE: Duration = Duration::from_mins(5);
+/// The same if the health of the cluster is judged. Some findings depend on an age alone.
+const IDLE_WITH_HEALTH: Duration = Duration::from_secs(15);
+
 /// How long to wait after a change, so that further changes are handled by the same reconcile.
 const COLLECT_CHANGES_FOR: Duration = Duration::from_millis(20);
 /// The pause after a failed reconcile. It doubles with each further failure.
@@ -100,7 +103,7 @@ async fn wait(platform: &KubernetesPlatform, plan: &Plan, context: &mut TaskCont
     }
     let is_over = matches!(plan.report.phase, Phase::Complete | Phase::Cancelled);
     if is_over && plan.report.blockers.is_empty() {
-        until = IDLE;
+        until = if plan.report.health.is_some() { IDLE_WITH_HEALTH } else { IDLE };
     }
     let nodes_changed = platform.nodes_changed();
     let something = async {

@@ -10,6 +10,8 @@ mod run;
 pub use crate::dialect::group0::guard::overridable as guards;
 pub use guard::refusing;
 
+pub use crate::model::text::{meant, near};
+
 use crate::model::crd::{Group0Upgrade, Group0UpgradeStatus, Phase};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
@@ -172,22 +174,6 @@ impl<'a> Upgrade<'a> {
             _ => format!("it is in phase {} ({progress}): {message}", self.phase),
         }
     }
-}
-
-/// Returns " Did you mean NAME?" with the known name that is most similar to `text`, or an empty
-/// string if no name is similar. The leading space lets the caller append it to a sentence.
-pub fn meant(text: &str, known: impl IntoIterator<Item = String>) -> String {
-    near(text, known).map_or_else(String::new, |name| format!(" Did you mean {name}?"))
-}
-
-/// Returns the known name that this text most resembles. Upper and lower case do not matter.
-pub fn near(text: &str, known: impl IntoIterator<Item = String>) -> Option<String> {
-    /// Below this similarity, a suggestion would rather confuse.
-    const SIMILAR: f64 = 0.75;
-    let text = text.to_lowercase();
-    let alike = |name: String| (strsim::jaro_winkler(&text, &name.to_lowercase()), name);
-    let best = known.into_iter().map(alike).max_by(|a, b| a.0.total_cmp(&b.0))?;
-    (best.0 >= SIMILAR).then_some(best.1)
 }
 
 #[cfg(test)]

@@ -15,6 +15,7 @@ pages! {
     "recover-scylladb-by-hand",
     "scylladb",
     "scylladb-connect",
+    "scylladb-health",
     "how-to/approve",
     "how-to/cancel",
     "how-to/certificates",

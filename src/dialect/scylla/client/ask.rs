@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
-        node::Heartbeats,
+        heartbeats::Heartbeats,
         readiness::{
             facts::{Answers, Facts, Migration, Query, Table, Unread},
             may_read_cluster_status,
@@ -56,6 +56,13 @@ pub struct Session {
     /// Whether the REST API is known to be that of the node behind `cql`.
     is_rest_matched: bool,
     user: String,
+    /// The commit index of a node that was asked only about itself.
+    pub(super) commit_index: Option<i64>,
+    /// The hosts that gossip knew when it was last read.
+    pub(super) gossip: Vec<Endpoint>,
+    /// Whether `system.cluster_status` stands in for a missing REST API, where that is safe. It may
+    /// still log an error on the node, so only commands that run once set this.
+    pub(super) wants_view: bool,
 }
 
 impl Access {
@@ -84,7 +91,16 @@ impl Access {
         let (cql, (rest, is_rest_local)) =
             tokio::try_join!(self.open_cql(route), async { Ok(self.open_rest(route).await) })?;
         let user = self.login.as_ref().map_or("anonymous", |login| &login.user).to_owned();
-        Ok(Session { cql, rest, is_rest_local, is_rest_matched: false, user })
+        Ok(Session {
+            cql,
+            rest,
+            is_rest_local,
+            is_rest_matched: false,
+            user,
+            commit_index: None,
+            gossip: Vec::new(),
+            wants_view: false,
+        })
     }
 
     async fn open_cql(&self, route: &Route) -> Result<Connection, ReadFailure> {
@@ -151,23 +167,39 @@ impl Session {
         let own = first.get(&Table::Local).and_then(|rows| rows.first()?.get("host_id")?.as_str());
         self.match_rest(own.and_then(|id| id.parse().ok())).await;
         let avoids_table = version(&first).and_then(|it| Behavior::ClusterStatusCanAbort.of(it));
-        let gossip = if avoids_table == Some(false) { None } else { self.endpoints().await.ok() };
-        first.extend(gossip.is_some().then(|| (Table::Gossip, Vec::new())));
-        if may_read_cluster_status(&first, &unread) {
+        let has_gossip = avoids_table != Some(false) && self.read_gossip().await.is_ok();
+        first.extend(has_gossip.then(|| (Table::Gossip, Vec::new())));
+        let is_on_gossip = may_read_cluster_status(&first, &unread);
+        let stands_in = self.wants_view
+            && !has_gossip
+            && !is_on_gossip
+            && Facts::read_partly(&first, unread).is_ok_and(|it| it.survives_internal_errors);
+        if is_on_gossip || stands_in {
             results.extend(self.send(&[CLUSTER_STATUS]).await);
             questions.push(CLUSTER_STATUS);
         }
-        let (mut answers, unread) = self.sort(&questions, &results, usize::MAX)?;
-        answers.extend(gossip.map(|all| (Table::Gossip, all.iter().map(Endpoint::row).collect())));
-        Facts::read_partly(&answers, unread).map_err(ReadFailure::Refused)
+        let (mut answers, mut unread) = self.sort(&questions, &results, usize::MAX)?;
+        let mut has_unnamed_joiner = false;
+        if has_gossip {
+            answers.insert(Table::Gossip, self.gossip.iter().map(Endpoint::row).collect());
+        } else if stands_in {
+            let rows = answers.remove(&Table::ClusterStatus);
+            answers.extend(rows.map(|rows| (Table::Gossip, rows)));
+            unread.remove(&Table::ClusterStatus);
+            has_unnamed_joiner = results.has_read_failure(questions.len() - 1);
+        }
+        let facts = Facts::read_partly(&answers, unread).map_err(ReadFailure::Refused)?;
+        Ok(Facts { has_unnamed_joiner, ..facts })
     }
 
-    /// Reads only what the node says of itself. The lists of hosts in the result are incomplete.
+    /// Reads only what the node says of itself, so that the cost does not grow with the cluster.
     pub(crate) async fn own_facts(&mut self) -> Result<Facts, ReadFailure> {
         let questions = without_lists();
         let results = self.send(&questions).await;
         let (answers, unread) = self.sort(&questions, &results, FIRST_ROWS)?;
-        let facts = Facts::read_partly(&answers, unread).map_err(ReadFailure::Refused)?;
+        let mut facts = Facts::read_partly(&answers, unread).map_err(ReadFailure::Refused)?;
+        self.commit_index = facts.commit_index;
+        forget_others(&mut facts);
         self.match_rest(Some(facts.host_id)).await;
         Ok(facts)
     }
@@ -241,17 +273,24 @@ impl Session {
         }
     }
 
+    /// Stops using the REST API, whose connection is in an unknown state.
+    pub(super) fn give_up_rest(&mut self, why: Error) {
+        self.rest = Err(why);
+    }
+
     pub(super) fn rest(&mut self) -> Result<&mut rest::Connection, Error> {
         self.rest.as_mut().map_err(|why| Error::NoRest(Box::new(why.clone())))
     }
 
-    async fn endpoints(&mut self) -> Result<Vec<Endpoint>, Error> {
-        gossip::endpoints(self.rest()?).await
+    pub(super) async fn read_gossip(&mut self) -> Result<(), Error> {
+        self.gossip = Vec::new();
+        self.gossip = gossip::endpoints(self.rest()?).await?;
+        Ok(())
     }
 
     /// Returns the last heartbeat that this node has received from each host.
     pub(crate) async fn last_heartbeats(&mut self) -> Result<Heartbeats, Error> {
-        self.endpoints().await.map(gossip::heartbeats)
+        self.read_gossip().await.map(|()| gossip::heartbeats(&self.gossip))
     }
 
     /// Whether the CQL connection can carry further statements.
@@ -280,4 +319,19 @@ impl Session {
 fn odd(why: &str) -> Api {
     let complaint = format!("its REST API gives no usable answer: {}", shortened(why, 200));
     Api { complaint: Some(complaint), ..Api::default() }
+}
+
+/// Keeps only what a node says of itself. In a large cluster, the lists of all members from all
+/// members would not fit into memory. Some other nodes supply these lists.
+pub(super) fn forget_others(facts: &mut Facts) {
+    let own = facts.host_id;
+    facts.members = facts.members.iter().filter(|it| it.host_id == Some(own)).cloned().collect();
+    (facts.peers, facts.joiners, facts.lacks_gossip) = (Vec::new(), Vec::new(), true);
+    // One host of each list shows that the node has a topology on Raft, and that it runs group 0.
+    // Without a commit index, this configuration never counts.
+    facts.in_topology = facts.in_topology.iter().copied().take(1).collect();
+    facts.voters = facts.in_group().copied().take(1).collect();
+    facts.removed.clear();
+    facts.non_voters.clear();
+    (facts.joint, facts.commit_index) = (None, None);
 }

@@ -78,3 +78,10 @@ pub enum Failure {
     #[error("{0}")]
     Foreign(String),
 }
+
+impl Failure {
+    /// Whether the node's release lacks the table or the column.
+    pub(crate) const fn is_missing(&self) -> bool {
+        matches!(self, Self::Refused { code: ErrorType::Invalid, .. })
+    }
+}

@@ -4,11 +4,12 @@
 use super::{error::Error, rest::Connection};
 use crate::{
     dialect::scylla::{
-        node::{Heartbeat, Heartbeats},
+        heartbeats::{Heartbeat, Heartbeats},
         readiness::{facts::Row, rows::kept},
     },
     model::observe::HostId,
 };
+use k8s_openapi::jiff::Timestamp;
 use serde::Deserialize;
 use serde_json::json;
 use std::net::IpAddr;
@@ -25,6 +26,9 @@ struct Listed {
     generation: i64,
     version: i64,
     is_alive: bool,
+    /// When the last news of it arrived, in nanoseconds.
+    #[serde(default)]
+    update_time: i64,
     #[serde(default)]
     application_state: Vec<State>,
 }
@@ -43,6 +47,7 @@ pub(super) struct Endpoint {
     status: String,
     is_alive: bool,
     heartbeat: Heartbeat,
+    heard: Option<Timestamp>,
 }
 
 impl From<Listed> for Endpoint {
@@ -58,6 +63,9 @@ impl From<Listed> for Endpoint {
             host: state(HOST_ID).and_then(|id| id.parse().ok()),
             status: kept(status),
             is_alive: listed.is_alive,
+            heard: Timestamp::from_nanosecond(listed.update_time.into())
+                .ok()
+                .filter(|it| it.as_second() > 0),
             heartbeat: Heartbeat {
                 generation: listed.generation.try_into().unwrap_or_default(),
                 version: listed.version.try_into().unwrap_or_default(),
@@ -67,6 +75,11 @@ impl From<Listed> for Endpoint {
 }
 
 impl Endpoint {
+    /// Returns the host and the time of its stop, if it has announced one.
+    pub fn stopped(&self) -> Option<(Uuid, Timestamp)> {
+        self.host.zip(self.heard).filter(|_| self.status == "shutdown")
+    }
+
     /// Returns the row that `system.cluster_status` would have for this host.
     pub fn row(&self) -> Row {
         let address = self.address.unwrap_or(IpAddr::from([0; 4]));
@@ -88,7 +101,8 @@ pub(super) async fn endpoints(rest: &mut Connection) -> Result<Vec<Endpoint>, Er
 }
 
 /// Returns the last heartbeat that a node has received from each host.
-pub(super) fn heartbeats(mut endpoints: Vec<Endpoint>) -> Heartbeats {
+pub(super) fn heartbeats(endpoints: &[Endpoint]) -> Heartbeats {
+    let mut endpoints: Vec<_> = endpoints.iter().collect();
     // Gossip may list a host under a former address, too. The last entry wins.
     endpoints.sort_by_key(|endpoint| endpoint.heartbeat.generation);
     endpoints.iter().filter_map(|it| Some((HostId(it.host?), it.heartbeat))).collect()

@@ -4,14 +4,18 @@
 //! The tables of the keyspace `system` contain different rows on each node, so this client connects
 //! to each node separately.
 
+mod activity;
 pub mod ask;
 pub mod cql;
 pub(crate) mod error;
 mod gossip;
 mod json;
+mod placement;
 pub(crate) mod poll;
 pub mod recovery;
 pub mod rest;
 pub mod route;
+pub(crate) mod sample;
 pub mod tls;
 pub mod topology;
+mod vitals;

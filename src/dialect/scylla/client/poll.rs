@@ -1,17 +1,20 @@
 //! Polls one ScyllaDB node, and keeps its last answer.
 
 use super::{
-    ask::{Access, Session},
+    ask::{Access, Session, forget_others},
     route::Route,
 };
 use crate::{
     dialect::{
         follow::{Follow, StatusSource},
         scylla::{
-            node::{HeartbeatLog, ScyllaNode},
+            health::survey::Samples,
+            heartbeats::HeartbeatLog,
+            node::ScyllaNode,
             readiness::{
                 facts::{Facts, Table},
-                verdict::ReadFailure,
+                quorum,
+                verdict::{Api, ReadFailure},
             },
             recovery::{
                 rehearsal::{self, Rehearsal},
@@ -37,6 +40,9 @@ use uuid::Uuid;
 
 /// The pause between two polls of a member without a pod.
 const POLL_REMOTE_EVERY: Duration = Duration::from_secs(5);
+/// The time between two samples of a node for the health of its cluster.
+const SAMPLE_EVERY: Duration = Duration::from_secs(10);
+
 /// The time between two rehearsals of a recovery on each node.
 const REHEARSE_EVERY: Duration = Duration::from_hours(1);
 /// The same after a failed rehearsal, so that the status soon shows a granted permission.
@@ -94,6 +100,9 @@ struct Poll {
     last: Option<(u64, u64)>,
     /// The last rehearsal of a recovery, and when it took place.
     rehearsed: Option<(Rehearsal, Instant)>,
+    samples: Samples,
+    /// When the last of these was taken.
+    sampled: Option<Instant>,
 }
 
 impl StatusSource<ScyllaNode> for Poll {
@@ -118,6 +127,8 @@ impl Poll {
             heartbeats: HeartbeatLog::default(),
             last: None,
             rehearsed: None,
+            samples: Samples::default(),
+            sampled: None,
         }
     }
 
@@ -150,8 +161,8 @@ impl Poll {
         let facts =
             if self.is_brief { session.own_facts().await } else { session.partial_facts().await };
         let mut facts = facts?;
-        self.is_brief |= self.remote.is_some() && facts.members.len() > MAX_NODES;
-        if self.is_brief {
+        if self.remote.is_some() && facts.members.len() > MAX_NODES {
+            self.is_brief = true;
             forget_others(&mut facts);
         }
         if self.remote.is_some_and(|host| host != facts.host_id) {
@@ -182,8 +193,18 @@ impl Poll {
             }
         }
         let rehearsal = self.rehearsed.as_ref().map(|(rehearsal, _)| rehearsal.clone());
-        let node =
-            ScyllaNode { sequence: 0, facts, api, heartbeats: None, under_way, rehearsal, details };
+        self.sample(&mut session, &facts, &api).await;
+        let samples = self.samples.clone();
+        let node = ScyllaNode {
+            sequence: 0,
+            facts,
+            api,
+            heartbeats: None,
+            under_way,
+            rehearsal,
+            details,
+            samples,
+        };
         // A REST API that does not answer now may do so on a new connection.
         let is_whole = node.api.complaint.is_none() && session.is_usable();
         self.session = is_whole.then_some((session, route));
@@ -197,6 +218,28 @@ impl Poll {
         self.last = Some((digest, sequence));
         let heartbeats = reading.and_then(|(now, after)| self.heartbeats.add(now, after));
         Ok(ScyllaNode { sequence, heartbeats, ..node })
+    }
+
+    /// Takes a sample for the health of the cluster, if that is due.
+    async fn sample(&mut self, session: &mut Session, facts: &Facts, api: &Api) {
+        let age = self.sampled.map(|at| at.elapsed());
+        if age.is_some_and(|age| age < SAMPLE_EVERY) {
+            return;
+        }
+        // A sample from before an outage of the node says nothing about its progress now.
+        let earlier = self.samples.vitals.take().filter(|_| age < Some(3 * SAMPLE_EVERY));
+        // Without a majority a barrier only waits, and fills the node's log.
+        let is_up = |host| facts.members.iter().any(|it| it.host_id == Some(host) && it.up);
+        let vitals = session.vitals(facts, api, quorum::count(facts, is_up).is_majority()).await;
+        let is_same = earlier.as_ref().is_some_and(|it| it.history == vitals.history);
+        let activity = match self.samples.activity.take() {
+            _ if api.leader != Some(facts.host_id) => None,
+            // Requests and tablets change only through group 0.
+            Some(known) if is_same => Some(known),
+            _ => session.activity(&vitals).await.ok(),
+        };
+        self.samples = Samples { vitals: Some(vitals), earlier, activity };
+        self.sampled = Some(Instant::now());
     }
 
     /// Checks with a new login whether a recovery would be possible, if that is due. Changes nothing.
@@ -213,21 +256,6 @@ impl Poll {
             self.rehearsed = Some((Rehearsal::new(role, answers), Instant::now()));
         }
     }
-}
-
-/// Keeps only what a node says of itself. In a large cluster, the lists of all members from all
-/// members would not fit into the operator's memory. The nodes in pods supply these lists.
-fn forget_others(facts: &mut Facts) {
-    let own = facts.host_id;
-    facts.members = facts.members.iter().filter(|it| it.host_id == Some(own)).cloned().collect();
-    (facts.peers, facts.joiners, facts.lacks_gossip) = (Vec::new(), Vec::new(), true);
-    // One host of each list shows that the node has a topology on Raft, and that it runs group 0.
-    // Without a commit index, this configuration never counts.
-    facts.in_topology = facts.in_topology.iter().copied().take(1).collect();
-    facts.voters = facts.in_group().copied().take(1).collect();
-    facts.removed.clear();
-    facts.non_voters.clear();
-    (facts.joint, facts.commit_index) = (None, None);
 }
 
 /// Returns a number that changes with the answer, so that no second copy of it has to be kept.

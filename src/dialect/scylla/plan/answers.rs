@@ -2,15 +2,23 @@
 
 use crate::{
     dialect::scylla::{
+        health::{
+            Health, STUCK_AFTER, assess,
+            survey::{Probe, Samples, Survey},
+        },
         node::{NodeView, PlanInput, ScyllaNode},
         readiness::{
             identity::{add_remote, keep_strangers_out, unlisted},
             verdict::{Api, Node, ReadFailure},
         },
     },
-    model::observe::{HostId, Part, PodName, RemoteNode},
+    model::observe::{HostId, Part, Pod, PodName, PodState, RemoteNode},
 };
 use k8s_openapi::jiff::SignedDuration;
+use std::collections::BTreeSet;
+
+/// A node whose container has started counts as starting for this time, and then as down.
+const START_MAX: SignedDuration = SignedDuration::from_mins(5);
 
 /// The maximum age of the answer of a member without a pod. Such members are polled less often,
 /// because their heartbeats, not their answers, prove them alive.
@@ -61,4 +69,28 @@ pub(super) fn remote_answer(remote: &RemoteNode<ScyllaNode>) -> Result<&ScyllaNo
         Part::Known { age, .. } => Err(format!("its last answer is too old ({} s)", age.as_secs())),
         Part::Unknown(why) => Err(format!("at its address: {why}")),
     }
+}
+
+/// Judges the health of the cluster, and its readiness.
+pub(in crate::dialect::scylla) fn health(input: &PlanInput<'_>) -> Health {
+    let mut survey = Survey { at: input.now, nodes: nodes(input), ..Survey::default() };
+    let answering = survey.nodes.iter().filter(|node| node.answer.is_ok());
+    let answering: BTreeSet<_> = answering.filter_map(|node| node.host_id).collect();
+    for node in input.observed.all_answers().filter(|it| answering.contains(&it.facts.host_id)) {
+        let Samples { vitals, earlier, activity } = node.samples.clone();
+        survey.vitals.extend(vitals.map(|it| (node.facts.host_id, it)));
+        survey.earlier.extend(earlier.map(|it| (node.facts.host_id, it)));
+        survey.activity = survey.activity.take().or(activity);
+        node.heartbeats.iter().for_each(|pair| survey.hear(pair));
+    }
+    // A container that has just started stands for the REST API of a node that starts.
+    for (name, view) in &input.observed.nodes {
+        let pod = view.pod.known().filter(|pod| {
+            matches!(pod.state, PodState::Running | PodState::Changing)
+                && input.now.duration_since(pod.since) < START_MAX
+        });
+        let starts = |pod: &Pod| Probe::Runs { mode: "STARTING".into(), since: Some(pod.since) };
+        survey.probes.extend(pod.map(|pod| (name.name.clone(), starts(pod))));
+    }
+    assess(&survey, STUCK_AFTER)
 }

@@ -1,6 +1,6 @@
 //! Chooses the operator's next action in a ScyllaDB cluster, and says why it stalls.
 
-mod answers;
+pub(super) mod answers;
 pub(super) mod recovery;
 pub(super) mod stall;
 pub(super) mod topology;

@@ -9,7 +9,8 @@
 use super::answers::{nodes, remote_answer};
 use crate::{
     dialect::scylla::{
-        node::{MIN_READING_DISTANCE, NodeView, PlanInput, ScyllaNode},
+        heartbeats::MIN_READING_DISTANCE,
+        node::{NodeView, PlanInput, ScyllaNode},
         readiness::{
             facts::{Facts, Migration},
             identity::{belongs, main_cluster},
@@ -22,7 +23,7 @@ use crate::{
         crd::Phase,
         finding::{Code, Finding, Outcome},
         journal::{Action, Journal},
-        observe::{HostId, Part, PodName},
+        observe::{HostId, NodeFacts, Part, PodName},
         ownership,
         plan::Plan,
         quorum::Quorum,
@@ -51,9 +52,11 @@ const REQUEST_EVERY: SignedDuration = SignedDuration::from_mins(1);
 const SETTLING: SignedDuration = SignedDuration::from_mins(1);
 
 /// Plans the next step for a ScyllaDB cluster.
-pub(in crate::dialect::scylla) fn decide(input: &PlanInput<'_>) -> Plan {
-    let verdict = judge(&nodes(input));
-    if input.journal.completed_at.is_some() {
+pub(in crate::dialect::scylla) fn decide(input: &PlanInput<'_>, verdict: Verdict) -> Plan {
+    // A dry run stores nothing, so it could never finish the wait after a move.
+    let has_moved = input.observed.answers().next().is_some()
+        && input.observed.answers().all(NodeFacts::has_moved);
+    if input.journal.completed_at.is_some() || (input.spec.dry_run && has_moved) {
         // The upgrade stays complete, even if a later recovery moves the topology back to gossip.
         return input.wait(Phase::Complete, blockers(verdict.findings));
     }

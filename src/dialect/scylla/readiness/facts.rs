@@ -7,10 +7,10 @@ pub use super::{
 
 use super::{
     members::{self, Hosts},
-    release::Behavior,
+    release::{Behavior, Release},
     rows::{self, HOSTS_MAX, Local, Server, Setting, TopologyNode, at_most, kept, one},
 };
-use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::Ipv4Addr,
@@ -27,7 +27,7 @@ const TOPOLOGY_ROWS_MAX: usize = 5 * HOSTS_MAX;
 pub(crate) const DATA_CENTERS_MAX: usize = 64;
 
 /// How far a part of the metadata has moved to Raft.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Migration {
     /// The move has not begun.
     NotYet,
@@ -45,7 +45,8 @@ pub enum Migration {
 }
 
 /// The facts that one node reports.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Facts {
     /// The name of the cluster.
     pub cluster: String,
@@ -98,6 +99,8 @@ pub struct Facts {
     pub lacks_gossip: bool,
     /// The hosts that gossip with this node, but are not in its topology on Raft.
     pub joiners: Vec<Member>,
+    /// Whether there is such a host, although `joiners` cannot name it.
+    pub has_unnamed_joiner: bool,
     /// The hosts that have left the cluster, as far as the node still lists them.
     pub removed: BTreeSet<Uuid>,
     /// The members that are marked as permanently down, and can never start again.
@@ -105,6 +108,8 @@ pub struct Facts {
     /// Whether `force_gossip_topology_changes` is set. With this setting, a node refuses to start
     /// if the topology of its cluster is on Raft.
     pub forces_gossip: bool,
+    /// Whether `abort_on_internal_error` is known to be off.
+    pub survives_internal_errors: bool,
     /// The host in the setting `recovery_leader`.
     pub recovery_leader: Option<Uuid>,
     /// The replication factor of the keyspace `system_auth` in each data centre. This keyspace
@@ -239,6 +244,7 @@ impl Facts {
                 Some("force_gossip_topology_changes") | None => {
                     self.forces_gossip |= value == "true";
                 }
+                Some("abort_on_internal_error") => self.survives_internal_errors = value == "false",
                 Some(_) => {}
             }
         }
@@ -285,6 +291,11 @@ impl Facts {
     /// Whether the node's release has this behavior. A version that is no release has none.
     pub(crate) fn has(&self, behavior: Behavior) -> bool {
         behavior.of(&self.version) == Some(true)
+    }
+
+    /// Whether the server is `group0-node`, which stores no user data.
+    pub(crate) fn is_group0_node(&self) -> bool {
+        self.version.parse().is_ok_and(Release::is_group0_node)
     }
 
     /// Returns the members of the node's group 0, whether they vote or not.

@@ -21,8 +21,8 @@ mod rules;
 mod safe_reading;
 pub mod verdict;
 
-pub(crate) use rules::RESET_STATE;
 pub use rules::judge;
+pub(crate) use rules::{RESET_STATE, recovery_guide};
 pub use safe_reading::may_read_cluster_status;
 
 #[cfg(test)]

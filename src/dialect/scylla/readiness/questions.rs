@@ -1,7 +1,7 @@
 //! The statements that are sent to a node, and the rule that keeps the one harmful statement from a
 //! node that it could harm.
 
-use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Map, Value};
 use std::{collections::BTreeMap, fmt};
 
@@ -30,7 +30,7 @@ pub struct Query {
 /// it: a column that one release lacks then costs only its own statement. Two variants are no
 /// tables. `Permission` is the statement that tests whether the CQL role may write. `Gossip` is
 /// the list of endpoints from the REST API, with the columns of `ClusterStatus`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[allow(missing_docs, reason = "the variants are named after the tables")]
 pub enum Table {
     Versions,
@@ -130,7 +130,7 @@ pub const QUESTIONS: [Query; 10] = [
     question(
         Table::Config,
         "SELECT name, value FROM system.config WHERE name IN ('force_gossip_topology_changes', \
-         'recovery_leader')",
+         'recovery_leader', 'abort_on_internal_error')",
         true,
     ),
 ];

@@ -87,12 +87,18 @@ impl Release {
         Self { major, minor, patch }
     }
 
+    /// Whether this is a release of `group0-node`. No ScyllaDB with `system.versions` has its number.
+    pub(crate) const fn is_group0_node(self) -> bool {
+        self.major == 0
+    }
+
     /// Returns what this release requires of the cluster that runs it. Returns `None` for an
     /// unknown release, because its requirements cannot be guessed.
     pub fn rule(self) -> Option<Rule> {
         let before = |verdict| Some(Rule::Move { topology: false, views: false, verdict });
         let during = |verdict| Some(Rule::Move { topology: true, views: false, verdict });
         match (self.major, self.minor) {
+            _ if self.is_group0_node() => before("The schema is on Raft. Nothing is left to do."),
             (5, 4) => {
                 before("Upgrade to 6.0, where the topology can move to Raft. Then check again.")
             }

@@ -2,7 +2,7 @@
 //! the operator keeps the facts of each node in memory.
 
 use super::questions::{Answers, Table, all};
-use serde::{Deserialize, Deserializer, de::DeserializeOwned};
+use serde::{Deserialize, Deserializer, Serialize, de::DeserializeOwned};
 use std::{collections::BTreeMap, net::IpAddr};
 use uuid::Uuid;
 
@@ -12,7 +12,7 @@ pub(crate) const HOSTS_MAX: usize = 2_000;
 const NAME_CHARS_MAX: usize = 128;
 
 /// Another node, as `system.peers` describes it.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Peer {
     /// Its address for other nodes.
     pub peer: IpAddr,
@@ -29,7 +29,7 @@ pub struct Peer {
 }
 
 /// A member of the cluster, as the queried node sees it.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Member {
     /// Its address. Unspecified (0.0.0.0) if the queried node reports none.
     pub peer: IpAddr,

@@ -8,11 +8,12 @@ use crate::model::{
     finding::{Finding, Outcome},
     quorum::Quorum,
 };
+use serde::{Deserialize, Serialize};
 use std::fmt;
 use uuid::Uuid;
 
 /// A node of the cluster, and its answer.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Node {
     /// Its address, or the name of its pod.
     pub name: String,
@@ -25,7 +26,8 @@ pub struct Node {
 }
 
 /// Facts from the REST API of a node. All are `None` if the API does not answer.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Api {
     /// The operation mode. `NORMAL` once the node has started.
     pub mode: Option<String>,
@@ -38,7 +40,7 @@ pub struct Api {
 }
 
 /// The reason why a node reports no facts.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ReadFailure {
     /// The role with this name may not read the keyspace `system`.
     NoRights(String),

@@ -1,52 +1,10 @@
 //! Computes which replicas of the data are lost with the lost nodes.
 
-use crate::{
-    dialect::scylla::readiness::{facts::DATA_CENTERS_MAX, rows::kept},
-    model::quorum::Quorum,
-};
+pub use crate::dialect::scylla::placement::{Location, Replication};
+use crate::{dialect::scylla::placement::WHOLE_CLUSTER, model::quorum::Quorum};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
-
-/// The key that the strategies use for the whole cluster instead of one data centre.
-const WHOLE_CLUSTER: &str = "replication_factor";
-
-/// How often a keyspace stores each row.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Replication(
-    /// The number of replicas in each data centre. Empty if each node has its own data.
-    BTreeMap<String, usize>,
-    /// The racks that have these replicas, for each data centre in which the keyspace names them.
-    BTreeMap<String, BTreeSet<String>>,
-);
-
-impl Replication {
-    /// Reads the column `replication` of `system_schema.keyspaces`. The column gives each
-    /// replication factor as a number or as a list of racks.
-    pub fn read(column: &BTreeMap<String, String>) -> Self {
-        let count = |text: &str| match text.trim().strip_prefix('[') {
-            Some(racks) => racks
-                .split(',')
-                .filter(|rack| !rack.trim_end_matches(']').trim().is_empty())
-                .count(),
-            None => text.trim().parse().unwrap_or_default(),
-        };
-        let places = column.iter().filter(|(key, _)| *key != "class");
-        let counts = places.map(|(place, text)| (kept(place), count(text)));
-        let counts = counts.filter(|(_, count)| *count > 0).take(DATA_CENTERS_MAX);
-        Self(counts.collect(), BTreeMap::new())
-    }
-
-    /// Reads the column `replication_v2`, which has a key `DATA_CENTRE:N` for each named rack.
-    pub(super) fn add_racks(&mut self, column: &BTreeMap<String, String>) {
-        for (key, rack) in column.iter().take(DATA_CENTERS_MAX) {
-            let place = key.rsplit_once(':').map(|(place, _)| place);
-            if let Some(place) = place.filter(|place| self.0.contains_key(*place)) {
-                self.1.entry(place.to_owned()).or_default().insert(kept(rack));
-            }
-        }
-    }
-}
 
 /// The strongest consistency level at which every row can be read and written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -134,7 +92,7 @@ pub fn of(
 /// Whether the cluster can do without this lost host. `members` are those that store data. Every
 /// keyspace must keep as many nodes as it has replicas there, and with tablets the host's rack must
 /// keep a node.
-pub(super) fn can_remove(
+pub(crate) fn can_remove(
     host: Uuid,
     keyspaces: &BTreeMap<String, Replication>,
     has_tablets: bool,
@@ -195,17 +153,6 @@ fn level(left: usize, replicas: usize) -> Level {
         _ if (Quorum { up: left, voters: replicas }).is_majority() => Level::Quorum,
         _ => Level::One,
     }
-}
-
-/// Where a member is, as the survivors know it.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Location {
-    /// Its address.
-    pub address: String,
-    /// Its data centre.
-    pub data_center: Option<String>,
-    /// Its rack.
-    pub rack: Option<String>,
 }
 
 #[cfg(test)]

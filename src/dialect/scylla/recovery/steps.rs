@@ -151,7 +151,7 @@ pub struct NodeRequest {
 }
 
 impl NodeRequest {
-    pub(super) fn new(node: &str, request: Request) -> Self {
+    pub(crate) fn new(node: &str, request: Request) -> Self {
         Self { node: node.to_owned(), request, done: false }
     }
 }

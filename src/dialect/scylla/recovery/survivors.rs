@@ -9,7 +9,7 @@ use crate::dialect::scylla::readiness::{
     questions::RAFT_LOG,
     rows::{HOSTS_MAX, Log, at_most, kept},
 };
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
@@ -51,7 +51,8 @@ pub const fn tablets() -> Query {
 }
 
 /// More facts about one node.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Details {
     /// The keyspaces and their replication.
     pub keyspaces: BTreeMap<String, Replication>,

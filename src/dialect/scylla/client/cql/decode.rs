@@ -1,7 +1,7 @@
 //! Decodes the bodies of CQL responses. It trusts no count and no length in them, and does not
 //! recurse, so that no answer can exhaust memory or stack.
 
-use super::{ERROR, Failure, Frame, RESULT, unexpected};
+use super::{Cell, ERROR, Failure, Frame, RESULT, unexpected};
 use crate::{dialect::scylla::readiness::facts::Row, model::text::shortened};
 use cassandra_protocol::frame::{
     FromCursor as _, Version,
@@ -34,7 +34,7 @@ type Decoded<T> = Result<T, &'static str>;
 
 /// The rest of a body.
 #[derive(Clone, Copy)]
-struct Bytes<'a>(&'a [u8]);
+pub(super) struct Bytes<'a>(pub &'a [u8]);
 
 impl<'a> Bytes<'a> {
     fn take(&mut self, count: usize) -> Decoded<&'a [u8]> {
@@ -61,7 +61,7 @@ impl<'a> Bytes<'a> {
     }
 
     /// A value, or `None` for null.
-    fn cell(&mut self) -> Decoded<Option<&'a [u8]>> {
+    pub fn cell(&mut self) -> Decoded<Option<&'a [u8]>> {
         usize::try_from(self.int()?).ok().map(|length| self.take(length)).transpose()
     }
 
@@ -168,6 +168,23 @@ impl Page {
     /// Returns what the server needs to send the next page, if there is one.
     pub fn next(&self) -> Option<Vec<u8>> {
         self.head().ok()?.next.map(<[u8]>::to_vec)
+    }
+
+    /// Passes each row to `visit`. Cells beyond the columns of the result are null.
+    pub fn each_row<const N: usize>(
+        &self,
+        visit: &mut impl FnMut([Cell<'_>; N]),
+    ) -> Result<(), Failure> {
+        let Head { columns, rows, mut cells, .. } = self.head().map_err(garbled)?;
+        for _ in 0..rows {
+            let mut row = [Cell::default(); N];
+            for column in 0..columns.len() {
+                let cell = Cell(cells.cell().map_err(garbled)?);
+                row.get_mut(column).into_iter().for_each(|place| *place = cell);
+            }
+            visit(row);
+        }
+        Ok(())
     }
 
     fn head(&self) -> Decoded<Head<'_>> {

@@ -1,6 +1,7 @@
 //! A CQL connection to one node. It sends several statements at once, follows their pages, and
 //! limits the time and the memory that a server can make it spend.
 
+mod cell;
 mod decode;
 #[cfg(test)]
 mod tests;
@@ -15,6 +16,7 @@ use cassandra_protocol::{
     query::QueryParams,
     types::CBytes,
 };
+pub(crate) use cell::Cell;
 use decode::{Budget, Page};
 use std::{collections::BTreeMap, io, time::Duration};
 use tokio::{
@@ -40,6 +42,10 @@ const PAGES_MAX: usize = 1_000;
 /// The most bytes in the answers to the statements that are sent together. A node of a cluster with
 /// 1,000 members sends about 300 kB.
 const BYTES_MAX: usize = 8 << 20;
+/// The most bytes in one page of a scan. A server that ignores the page size sends 200,000 tablets
+/// in 30 MB.
+const SCANNED_BYTES_MAX: usize = 40 << 20;
+
 /// Statements that are sent together may take this many times the limit for one answer.
 const ANSWERS_IN_A_ROW: u32 = 3;
 /// The bytes of such answers that need no share of [`MEMORY`], so that other nodes cannot keep a
@@ -66,6 +72,8 @@ pub struct Connection {
     last_id: i16,
     /// Why the connection cannot be used, if it ended within a frame.
     broken: Option<Failure>,
+    /// The most bytes of the answers that are expected now.
+    bytes_max: usize,
 }
 
 /// A response, and its share of [`MEMORY`].
@@ -93,6 +101,12 @@ impl Results {
         each.collect()
     }
 
+    /// Whether the node has failed within while it read the rows of this statement.
+    pub fn has_read_failure(&self, number: usize) -> bool {
+        let failure = self.0.get(number).and_then(|result| result.as_ref().err());
+        matches!(failure, Some(Failure::Refused { code: ErrorType::ReadFailure(_), .. }))
+    }
+
     /// Adds the answers to further statements.
     pub fn extend(&mut self, more: Self) {
         self.0.extend(more.0);
@@ -106,8 +120,13 @@ impl Connection {
         login: Option<&Login>,
         limit: Duration,
     ) -> Result<Self, Failure> {
-        let mut connection =
-            Self { stream: BufReader::new(stream), limit, last_id: 0, broken: None };
+        let mut connection = Self {
+            stream: BufReader::new(stream),
+            limit,
+            last_id: 0,
+            broken: None,
+            bytes_max: BYTES_MAX,
+        };
         match connection.call(Envelope::new_req_startup(None, Version::V4)).await? {
             READY => Ok(connection),
             AUTHENTICATE => connection.log_in(login).await,
@@ -196,6 +215,38 @@ impl Connection {
         Results(results)
     }
 
+    /// Reads `columns` of all rows of a table, and passes each row to `visit`. Keeps one page at a
+    /// time. The last `optional` columns are null on releases that lack them.
+    pub(crate) async fn scan<const N: usize>(
+        &mut self,
+        table: &str,
+        columns: [&str; N],
+        optional: usize,
+        mut visit: impl FnMut([Cell<'_>; N]),
+    ) -> Result<(), Failure> {
+        let (mut count, mut state) = (N, None);
+        for _ in 0..PAGES_MAX {
+            let statement = format!("SELECT {} FROM {table}", columns[..count].join(", "));
+            self.bytes_max = SCANNED_BYTES_MAX;
+            let frame = self.exchange(page_request(&statement, state.clone())).await;
+            self.bytes_max = BYTES_MAX;
+            match Page::read(frame?) {
+                Err(Failure::Refused { code: ErrorType::Invalid, .. }) if count + optional > N => {
+                    count -= 1;
+                }
+                page => {
+                    let page = page?;
+                    page.each_row(&mut visit)?;
+                    state = page.next();
+                    if state.is_none() {
+                        return Ok(());
+                    }
+                }
+            }
+        }
+        Err(Failure::Foreign(format!("its answer has more than {PAGES_MAX} pages")))
+    }
+
     /// Whether a further request could be answered.
     pub(crate) const fn is_usable(&self) -> bool {
         self.broken.is_none()
@@ -208,13 +259,18 @@ impl Connection {
 
     /// Sends one request, and returns the opcode of its answer.
     async fn call(&mut self, request: Envelope) -> Result<u8, Failure> {
+        let frame = self.exchange(request).await?;
+        decode::refusal(&frame).map_or(Ok(frame.opcode), Err)
+    }
+
+    async fn exchange(&mut self, request: Envelope) -> Result<Frame, Failure> {
         let (id, end) = (self.next_id(), after(self.limit));
         let mut requests = vec![Envelope { stream_id: id, ..request }];
         loop {
             let frame = self.send_and_receive(&std::mem::take(&mut requests), 0, end).await?;
             // A server that refuses the protocol may not know the id of the request.
             if frame.id == id || frame.id == 0 {
-                return decode::refusal(&frame).map_or(Ok(frame.opcode), Err);
+                return Ok(frame);
             }
         }
     }
@@ -273,10 +329,11 @@ impl Connection {
         let [flags, high, low, opcode, length @ ..] = header;
         let length = u32::from_be_bytes(length);
         let size = usize::try_from(length).unwrap_or(usize::MAX);
-        if held.saturating_add(size) > BYTES_MAX {
+        if held.saturating_add(size) > self.bytes_max {
             return foreign(&format!(
                 "the server announces an answer of {length} bytes, but this client accepts at most \
-                 {BYTES_MAX} bytes"
+                 {} bytes",
+                self.bytes_max
             ));
         }
         let share = MEMORY.acquire_many(if held + size > BYTES_FREE { length } else { 0 });

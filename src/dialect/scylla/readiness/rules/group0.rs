@@ -107,10 +107,11 @@ impl Cluster<'_> {
             " No REST API answers, so a voter that this check cannot reach counts as down: \
              `nodetool status` on a node shows whether it is."
         };
+        let guide = self.furthest.map_or("", recovery_guide);
         let message = format!(
             "Only {up} of {voters} voters of group 0 are up, which is not a majority: schema and \
              topology cannot change.{joint} Start the nodes that are down. If they are permanently \
-             lost, `group0-operator recovery-plan` says what to do.{doubt}"
+             lost, `{guide}` says what to do.{doubt}"
         );
         Some(todo(Code::QuorumLost, vec![], message))
     }
@@ -168,5 +169,14 @@ impl Cluster<'_> {
             if_named(todo(Code::GhostInGroup0, vec![host.to_string()], message))
         };
         facts.in_group().filter(is_ghost).filter_map(finding).collect()
+    }
+}
+
+/// Returns the command that says how to recover the group 0 of this node.
+pub(crate) fn recovery_guide(facts: &Facts) -> &'static str {
+    if facts.is_group0_node() {
+        "kubectl group0 explain QuorumLost --dialect group0"
+    } else {
+        "group0-operator recovery-plan"
     }
 }

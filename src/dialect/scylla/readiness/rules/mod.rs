@@ -7,7 +7,7 @@ mod replicas;
 mod start;
 mod topology;
 
-pub(crate) use group0::RESET_STATE;
+pub(crate) use group0::{RESET_STATE, recovery_guide};
 
 use super::{
     facts::{Facts, Member},

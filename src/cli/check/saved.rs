@@ -1,0 +1,152 @@
+//! The facts about clusters, and their file for `--save` and `--from`. Every later release must read
+//! such a file, which `examples/dead-node.json` checks.
+
+use super::{files::unreadable, pods::Found, shell::Shell};
+use crate::{
+    dialect::scylla::{
+        health::survey::Survey,
+        placement::Placement,
+        recovery::{refusal::Refusal, survivors::Details},
+    },
+    model::error::Error,
+};
+use flate2::read::MultiGzDecoder;
+use group0_types::text::decode;
+use serde::{Deserialize, Serialize};
+use std::{
+    borrow::Cow,
+    collections::BTreeMap,
+    fs,
+    io::{self, Read},
+    path::Path,
+};
+use uuid::Uuid;
+
+/// Grows when an earlier release would misread the file.
+const FORMAT: u32 = 1;
+
+/// A cluster with 1,000 nodes needs about half of this.
+const FILE_BYTES_MAX: u64 = 512 << 20;
+
+/// Everything that was read of one cluster.
+pub(crate) struct Cluster {
+    /// The ways to its nodes. The nodes themselves are in `survey`.
+    pub found: Found,
+    pub survey: Survey,
+    pub details: BTreeMap<Uuid, Details>,
+    /// The places of its data, or why they are not known.
+    pub placement: Result<Placement, String>,
+}
+
+impl Cluster {
+    pub(super) fn new(found: Found, survey: Survey) -> Self {
+        Self {
+            found,
+            survey,
+            details: BTreeMap::new(),
+            placement: Err("they were not read".into()),
+        }
+    }
+
+    /// Returns its name, if a node has answered.
+    pub fn name(&self) -> Option<&str> {
+        self.survey.nodes.iter().find_map(|node| Some(&*node.answer.as_ref().ok()?.cluster))
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+struct File<Clusters> {
+    group0_facts: u32,
+    clusters: Clusters,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Saved<'a> {
+    survey: Cow<'a, Survey>,
+    details: Cow<'a, BTreeMap<Uuid, Details>>,
+    placement: Cow<'a, Result<Placement, String>>,
+    obstacles: Vec<Refusal>,
+    /// The namespace and the container of the nodes, if they run in pods.
+    pods: Option<(String, String)>,
+    config_maps: BTreeMap<String, String>,
+}
+
+/// Fails at once if no file can be written at this path.
+pub(super) fn check_place(path: &Path) -> Result<(), Error> {
+    let folder = path.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    if path.is_dir() || !folder.is_dir() {
+        return Err(unreadable(path, "cannot be written; give a file in a folder that exists"));
+    }
+    Ok(())
+}
+
+pub(super) fn write(path: &Path, clusters: &[Cluster]) -> Result<(), Error> {
+    let saved = clusters.iter().map(|Cluster { found, survey, details, placement }| Saved {
+        survey: Cow::Borrowed(survey),
+        details: Cow::Borrowed(details),
+        placement: Cow::Borrowed(placement),
+        obstacles: found.obstacles.clone(),
+        pods: match &found.shell {
+            Shell::Machine => None,
+            Shell::Pod { namespace, container, .. } => Some((namespace.clone(), container.clone())),
+        },
+        config_maps: found.config_maps.clone(),
+    });
+    let file = File { group0_facts: FORMAT, clusters: saved.collect::<Vec<_>>() };
+    let written = serde_json::to_string(&file).map_err(io::Error::from);
+    let written = written.and_then(|text| fs::write(path, text + "\n"));
+    written.map_err(|error| unreadable(path, &format!("cannot be written: {error}")))
+}
+
+/// Reads a file, which may be compressed with gzip.
+pub(super) fn read(path: &Path) -> Result<Vec<Cluster>, Error> {
+    let all = |reader: &mut dyn Read| {
+        let mut bytes = Vec::new();
+        let read = reader.take(FILE_BYTES_MAX).read_to_end(&mut bytes);
+        read.map(|_| bytes)
+    };
+    let bytes = fs::File::open(path).and_then(|mut file| all(&mut file)).and_then(|bytes| {
+        if bytes.starts_with(&[0x1F, 0x8B]) {
+            all(&mut MultiGzDecoder::new(&*bytes))
+        } else {
+            Ok(bytes)
+        }
+    });
+    let bytes = bytes.map_err(|error| unreadable(path, &format!("cannot be read: {error}")))?;
+    let wrong = |why: &dyn std::fmt::Display| {
+        let why =
+            crate::model::text::shortened(&crate::model::text::printable(&why.to_string()), 200);
+        unreadable(path, &format!("is no complete file of --save ({why}); save the facts again"))
+    };
+    let (text, _) = decode(&bytes).map_err(|why| wrong(&why))?;
+    let head: File<serde::de::IgnoredAny> = serde_json::from_str(&text).map_err(|it| wrong(&it))?;
+    if head.group0_facts > FORMAT {
+        return Err(unreadable(path, "was saved by a later release; use that release to read it"));
+    }
+    let file: File<Vec<Saved<'_>>> = serde_json::from_str(&text).map_err(|it| wrong(&it))?;
+    // The names become parts of commands that a person may run.
+    let is_name =
+        |name: &String| name.chars().all(|it| it.is_ascii_alphanumeric() || "._-:[]".contains(it));
+    let names = file.clusters.iter().flat_map(|it| &it.survey.nodes).map(|node| &node.name);
+    if file.clusters.is_empty() || !names.into_iter().all(is_name) {
+        return Err(wrong(&"it has no cluster, or a node with an impossible name"));
+    }
+    Ok(file.clusters.into_iter().map(Saved::into_cluster).collect())
+}
+
+impl Saved<'_> {
+    fn into_cluster(self) -> Cluster {
+        let shell = self.pods.map_or(Shell::Machine, |(namespace, container)| Shell::Pod {
+            namespace,
+            container,
+            options: String::new(),
+        });
+        let (obstacles, config_maps) = (self.obstacles, self.config_maps);
+        Cluster {
+            found: Found { obstacles, shell, config_maps, ..Found::of_machines(Vec::new()) },
+            survey: self.survey.into_owned(),
+            details: self.details.into_owned(),
+            placement: self.placement.into_owned(),
+        }
+    }
+}

@@ -1,0 +1,221 @@
+//! Reads the clusters that a command is about: from some addresses, from a Kubernetes namespace, or
+//! from a file.
+
+use super::{
+    args::{CheckArguments, GAP, Host},
+    commands::Commands,
+    cqlshrc,
+    find::{self, AT_ONCE},
+    pods::{Found, Namespace},
+    saved,
+    settings::Settings,
+};
+use crate::{
+    dialect::scylla::{
+        client::{
+            ask::Access,
+            sample::{Depth, Sampler},
+        },
+        readiness::{
+            facts::Table,
+            verdict::{Node, ReadFailure},
+        },
+        recovery::{
+            refusal::Refusal,
+            rehearsal,
+            survivors::{Details, questions},
+        },
+    },
+    model::{error::Error, finding::RefusalCode, text::printable},
+    platform::kubernetes::kubeconfig::Choice,
+};
+use futures::{StreamExt as _, stream};
+use std::{
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+pub(crate) use super::saved::Cluster;
+
+/// The command for which a cluster is read. Each reads only what it needs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    Check,
+    Health,
+    /// `ok-to-stop` and `ok-to-remove`.
+    Gate,
+    Recovery,
+}
+
+/// Where the nodes are.
+enum Place {
+    Hosts(Vec<Host>),
+    Namespace(Box<Namespace>),
+    File(PathBuf),
+}
+
+/// The way to the clusters of a command.
+pub(crate) struct Source {
+    pub settings: Settings,
+    /// The settings of the user's cqlshrc, unless options have given others. They are tried only if
+    /// the nodes refuse a plain connection: the file may be meant for another cluster.
+    fallback: Option<Result<Settings, Error>>,
+    place: Place,
+    gap: Duration,
+    save: Option<PathBuf>,
+}
+
+impl Source {
+    /// Reads the files and the Secret that the options name.
+    pub async fn of(arguments: &CheckArguments) -> Result<Self, Error> {
+        let mut settings = Settings::new(arguments, arguments.cqlshrc.as_deref())?;
+        let place = match (&arguments.from, &arguments.namespace) {
+            (Some(path), _) => Place::File(path.clone()),
+            (_, None) => Place::Hosts(arguments.hosts.clone()),
+            (_, Some(name)) => {
+                let choice = Choice {
+                    kubeconfig: arguments.kubeconfig.clone(),
+                    context: arguments.context.clone(),
+                    user: arguments.as_user.clone(),
+                    groups: arguments.as_groups.clone(),
+                };
+                let namespace = Namespace::chosen(&choice, name).await?;
+                if let Some(secret) = &arguments.credentials_secret {
+                    let login = namespace.login(secret).await?;
+                    (settings.user, settings.access.login) =
+                        (Some(login.user.clone()), Some(login));
+                }
+                Place::Namespace(Box::new(namespace))
+            }
+        };
+        let is_plain =
+            settings.cqlshrc.is_none() && arguments.user.is_none() && arguments.ca.is_none();
+        let path = cqlshrc::default_path().filter(|_| is_plain && matches!(place, Place::Hosts(_)));
+        let fallback = path.map(|path| Settings::new(arguments, Some(&path)));
+        Self { settings, fallback, place, gap: arguments.gap, save: None }
+            .saving(arguments.save.as_deref())
+    }
+
+    pub fn of_namespace(namespace: Namespace, access: Access) -> Self {
+        Self::plain(Place::Namespace(Box::new(namespace)), access)
+    }
+
+    pub fn of_file(path: &Path, access: Access) -> Self {
+        Self::plain(Place::File(path.to_owned()), access)
+    }
+
+    fn plain(place: Place, access: Access) -> Self {
+        Self { settings: Settings::of(access), fallback: None, place, gap: GAP, save: None }
+    }
+
+    /// Makes each reading write its facts to this file.
+    pub fn saving(self, path: Option<&Path>) -> Result<Self, Error> {
+        path.map(saved::check_place).transpose()?;
+        Ok(Self { save: path.map(Path::to_owned), ..self })
+    }
+
+    /// Whether another reading can have another result.
+    pub const fn is_live(&self) -> bool {
+        !matches!(self.place, Place::File(_))
+    }
+
+    /// Returns the writer of commands for the nodes of this cluster.
+    pub fn commands<'a>(&'a self, cluster: &'a Cluster) -> Commands<'a> {
+        Commands { settings: &self.settings, found: &cluster.found, nodes: &cluster.survey.nodes }
+    }
+
+    pub async fn read(&mut self, purpose: Purpose) -> Result<Vec<Cluster>, Error> {
+        let mut clusters = self.read_once(purpose).await?;
+        let nodes = || clusters.iter().flat_map(|cluster| &cluster.survey.nodes);
+        if nodes().all(|node| node.answer.is_err())
+            && let Some(other) = self.fallback.take().transpose()?
+            && (nodes().any(|node| !matches!(node.answer, Err(ReadFailure::Other(_))))
+                || other.access.cql_port != self.settings.access.cql_port)
+        {
+            let shown = printable(&other.cqlshrc.clone().unwrap_or_default().to_string_lossy());
+            eprintln!("No node can be read without further settings, so {shown} is used.");
+            self.settings = other;
+            clusters = self.read_once(purpose).await?;
+        }
+        self.save.as_deref().map(|path| saved::write(path, &clusters)).transpose()?;
+        Ok(clusters)
+    }
+
+    async fn read_once(&self, purpose: Purpose) -> Result<Vec<Cluster>, Error> {
+        // A file must serve every command.
+        let wants = |wanted: &[Purpose]| self.save.is_some() || wanted.contains(&purpose);
+        let depth = match (&self.place, purpose) {
+            _ if wants(&[Purpose::Check, Purpose::Gate]) => Depth::AllViews,
+            (Place::Hosts(_), Purpose::Health) => Depth::Views,
+            (_, Purpose::Health) => Depth::AllViews,
+            _ => Depth::Facts,
+        };
+        let sampler = Sampler::new(&self.settings.access, depth);
+        let all = match &self.place {
+            Place::File(path) => return saved::read(path),
+            Place::Hosts(hosts) => vec![Found::of_machines(find::locate(&sampler, hosts).await)],
+            Place::Namespace(namespace) => namespace.sample(&sampler).await?,
+        };
+        let mut clusters = Vec::new();
+        for mut found in all {
+            let mut survey = sampler.survey(std::mem::take(&mut found.nodes));
+            // A cluster with a silent node is not ready, whatever a second sample shows.
+            let is_open = wants(&[Purpose::Health, Purpose::Gate])
+                || (purpose == Purpose::Check && survey.nodes.iter().all(|it| it.answer.is_ok()));
+            if is_open && !survey.is_quiet() {
+                sampler.again(&mut survey, &found.routes, self.gap).await;
+            }
+            if is_open {
+                sampler.add_activity(&mut survey, &found.routes).await;
+            }
+            let mut cluster = Cluster::new(found, survey);
+            if wants(&[Purpose::Recovery]) {
+                add_details(sampler.access, &mut cluster).await;
+            }
+            if wants(&[Purpose::Gate]) {
+                cluster.placement = sampler.placement(&cluster.survey, &cluster.found.routes).await;
+            }
+            clusters.push(cluster);
+        }
+        Ok(clusters)
+    }
+}
+
+/// Reads what only a recovery needs from the nodes that have answered. With a login, also tests
+/// whether the role could run the statements of a plan.
+async fn add_details(access: &Access, cluster: &mut Cluster) {
+    let Cluster { found, survey, details, .. } = cluster;
+    let read = async |node: &Node| {
+        let route = found.routes.get(&node.name).filter(|_| node.answer.is_ok())?;
+        let read = async {
+            let mut session = access.open(route).await?;
+            let details = Details::read(&session.answers(&questions()).await?);
+            let mut denied = None;
+            if access.login.is_some() {
+                denied = session.answers(&[rehearsal::PERMISSION]).await.err();
+            }
+            let denied = denied.filter(|why| matches!(why, ReadFailure::NoWriteRights { .. }));
+            Ok::<_, ReadFailure>((details.map_err(ReadFailure::Refused)?, denied))
+        };
+        Some(read.await)
+    };
+    let answers: Vec<_> = stream::iter(&survey.nodes).map(read).buffered(AT_ONCE).collect().await;
+    let mut denial = None;
+    for (node, answer) in survey.nodes.iter_mut().zip(answers) {
+        match (answer, &mut node.answer) {
+            (Some(Ok((read, denied))), Ok(facts)) => {
+                details.insert(facts.host_id, read);
+                denial = denial.or(denied);
+            }
+            (Some(Err(why)), Ok(facts)) => {
+                drop(facts.unread.insert(Table::Keyspaces, why.to_string()))
+            }
+            _ => {}
+        }
+    }
+    found.obstacles.extend(denial.map(|why| {
+        let message =
+            format!("The plan could not be carried out: {why}. Give such a role with --user.");
+        Refusal::new(RefusalCode::MissingRights, vec![], message)
+    }));
+}

@@ -1,0 +1,146 @@
+//! The arguments of `health`, `ok-to-stop` and `ok-to-remove`.
+
+use crate::{
+    cli::{
+        check::args::{CheckArguments, seconds},
+        terminal::Output,
+    },
+    dialect::scylla::health::gate::Consistency,
+    model::{
+        finding::{Code, Severity},
+        text::meant,
+    },
+};
+use clap::{
+    ArgGroup, Args,
+    builder::{PossibleValuesParser, TypedValueParser},
+};
+use std::time::Duration;
+
+pub(crate) const HEALTH_EXIT_CODES: &str = "Exit code: 0 if there is no problem, 1 if there is one, \
+                                            2 if the command cannot tell.";
+
+pub(crate) const GATE_EXIT_CODES: &str = "Exit code: 0 for yes, 1 for no, 2 for wrong arguments. \
+                                          Unknown is no.\n\nA yes is no lock: another node can fail, \
+                                          or somebody else can stop one, a moment later.";
+
+/// Arguments of `health`.
+#[derive(Args, Debug)]
+#[command(about = None, long_about = None, after_help = HEALTH_EXIT_CODES)]
+#[command(mut_arg("output", |it| it.value_parser(formats())))]
+pub struct HealthArguments {
+    #[command(flatten)]
+    pub(super) cluster: CheckArguments,
+    #[command(flatten)]
+    pub(super) options: HealthOptions,
+}
+
+/// The options that `health` has in the plugin, too.
+#[derive(Args, Debug)]
+pub(crate) struct HealthOptions {
+    /// The least severity that gives exit code 1.
+    #[arg(long, value_name = "SEVERITY", default_value = "problem", value_parser = severities())]
+    pub fail_on: Severity,
+    /// Findings with these codes are shown, but do not count. Can be given several times.
+    #[arg(long, value_name = "CODE", value_delimiter = ',', value_parser = code)]
+    pub ignore: Vec<Code>,
+    /// A move that stands still for this time is a problem.
+    #[arg(long, value_name = "DURATION", default_value = "30m", value_parser = time)]
+    pub stuck_after: Duration,
+    /// Read the cluster again and again, until you press Ctrl-C.
+    #[arg(short, long, conflicts_with = "from")]
+    pub watch: bool,
+}
+
+/// Arguments of `ok-to-stop`.
+#[derive(Args, Debug)]
+#[command(about = None, long_about = None, after_help = GATE_EXIT_CODES)]
+pub struct StopArguments {
+    #[command(flatten)]
+    pub(super) stop: Stop,
+    #[command(flatten)]
+    pub(super) cluster: CheckArguments,
+}
+
+/// The nodes that are to stop together.
+#[derive(Args, Debug)]
+#[command(group = ArgGroup::new("stopped").required(true).multiple(true).args(["nodes", "rack", "data_center"]))]
+pub(crate) struct Stop {
+    /// Addresses, names, pods or host ids.
+    #[arg(value_name = "NODE", value_delimiter = ',', conflicts_with_all = ["rack", "data_center"])]
+    pub nodes: Vec<String>,
+    /// All nodes of this rack. If several data centres have its name, give --data-center, too.
+    #[arg(long, value_name = "NAME")]
+    pub rack: Option<String>,
+    /// All nodes of this data centre.
+    #[arg(long, alias = "datacenter", value_name = "NAME")]
+    pub data_center: Option<String>,
+    #[command(flatten)]
+    pub options: GateOptions,
+}
+
+/// Arguments of `ok-to-remove`.
+#[derive(Args, Debug)]
+#[command(about = None, long_about = None, after_help = GATE_EXIT_CODES)]
+pub struct RemoveArguments {
+    #[command(flatten)]
+    pub(super) remove: Remove,
+    #[command(flatten)]
+    pub(super) cluster: CheckArguments,
+}
+
+/// The host that is to leave the cluster.
+#[derive(Args, Debug)]
+pub(crate) struct Remove {
+    /// A host id, or the address, name or pod of its node.
+    pub host: String,
+    #[command(flatten)]
+    pub options: GateOptions,
+}
+
+/// The options of both questions.
+#[derive(Args, Debug)]
+pub(crate) struct GateOptions {
+    /// Ask again until the answer is yes, for at most this time.
+    #[arg(long, value_name = "DURATION", value_parser = time)]
+    pub wait: Option<Duration>,
+    /// The consistency levels that must keep working.
+    #[arg(long, value_name = "LEVEL", value_delimiter = ',', ignore_case = true)]
+    #[arg(default_value = "QUORUM,LOCAL_QUORUM", value_parser = levels())]
+    pub consistency: Vec<Consistency>,
+    /// A keyspace that may become unavailable, such as one with a single replica. Can be given
+    /// several times.
+    #[arg(long, value_name = "NAME", value_delimiter = ',')]
+    pub ignore_keyspace: Vec<String>,
+}
+
+pub(crate) fn formats() -> impl TypedValueParser<Value = Output> {
+    PossibleValuesParser::new(["text", "json", "prometheus"]).map(|name| match &*name {
+        "json" => Output::Json,
+        "prometheus" => Output::Prometheus,
+        _ => Output::Text,
+    })
+}
+
+fn severities() -> impl TypedValueParser<Value = Severity> {
+    let of = |name: String| if name == "risk" { Severity::Risk } else { Severity::Problem };
+    PossibleValuesParser::new(["problem", "risk"]).map(of)
+}
+
+fn levels() -> impl TypedValueParser<Value = Consistency> {
+    PossibleValuesParser::new(Consistency::ALL.map(Consistency::name)).map(|name| {
+        let mut all = Consistency::ALL.into_iter();
+        all.find(|level| level.name().eq_ignore_ascii_case(&name)).unwrap_or(Consistency::Quorum)
+    })
+}
+
+fn code(text: &str) -> Result<Code, String> {
+    let known = Code::ALL.iter().find(|code| code.name().eq_ignore_ascii_case(text.trim()));
+    let names = Code::ALL.iter().map(|code| code.name().to_owned());
+    known.copied().ok_or_else(|| format!("no finding has this code.{}", meant(text, names)))
+}
+
+/// Reads a duration that may be zero.
+fn time(text: &str) -> Result<Duration, String> {
+    if matches!(text, "0" | "0s") { Ok(Duration::ZERO) } else { seconds(text) }
+}

@@ -1,0 +1,150 @@
+//! Shows the health of a cluster on one screen.
+
+use super::judged::Judged;
+use crate::{
+    cli::terminal::{Layout, Style, wrapped},
+    dialect::scylla::health::{
+        Status, Voters,
+        finding::Finding,
+        members::{Member, State},
+    },
+    model::{
+        finding::Severity,
+        text::{aligned, counted, listed, printable, span},
+    },
+};
+use std::fmt::Write as _;
+
+/// A larger cluster shows one line for the nodes of a rack that are up and have no vote.
+const ROWS_MAX: usize = 24;
+
+/// The most commands that are shown for one finding. JSON has all.
+const COMMANDS_MAX: usize = 5;
+
+/// The width of the labels, in columns.
+const LABEL: usize = 9;
+
+pub(super) fn text(judged: &Judged<'_>, look: Layout) -> String {
+    let (health, at) = (&judged.health, judged.cluster.survey.at);
+    let field = |label: &str, text: &str| {
+        wrapped(text, &format!("{label:LABEL$}"), &" ".repeat(LABEL), look.width)
+    };
+    let mut text = verdict(judged, look);
+    if !health.members.is_empty() {
+        let _ = write!(text, "\n{}\n", map(&health.members));
+        text +=
+            &field("voters", &health.voters.as_ref().map_or("there is no group 0".into(), voters));
+        for (number, operation) in health.operations.iter().enumerate() {
+            let age = operation.since.map(|since| format!(", for {}", span(since, at)));
+            let label = if number == 0 { "running" } else { "" };
+            text += &field(label, &(operation.description.clone() + &age.unwrap_or_default()));
+        }
+    }
+    text.extend(health.findings.iter().map(|finding| self::finding(judged, finding, look)));
+    if let Some(first) = judged.counted().find(|finding| finding.severity > Severity::Note) {
+        let _ = writeln!(text, "\nMore: group0-operator explain {}", first.code.name());
+    }
+    text
+}
+
+fn verdict(judged: &Judged<'_>, look: Layout) -> String {
+    let status = judged.status();
+    let style = match status {
+        Status::Healthy => Style::Good,
+        Status::Unknown => Style::Waiting,
+        Status::Unhealthy => Style::Bad,
+    };
+    let count = |severity: Severity| {
+        let count = judged.counted().filter(|it| it.severity == severity).count();
+        (count > 0).then(|| format!(", {}", counted(count, severity.name())))
+    };
+    let counts: String =
+        [Severity::Problem, Severity::Risk].into_iter().filter_map(count).collect();
+    let name = printable(judged.cluster.name().unwrap_or("?"));
+    format!("cluster {name}: {}{counts}\n", look.colours.paint(style, &status.name()))
+}
+
+fn map(members: &[Member]) -> String {
+    let headings = ["DC", "RACK", "NODE", "STATE", "GROUP 0", "LAG", "HOST ID"];
+    let mut rows = vec![headings.map(str::to_owned).to_vec()];
+    let mut last = None;
+    for rack in members.chunk_by(|a, b| (&a.data_center, &a.rack) == (&b.data_center, &b.rack)) {
+        let is_plain =
+            |it: &&Member| members.len() > ROWS_MAX && it.state == State::Up && !it.voter;
+        let (plain, single): (Vec<_>, Vec<_>) = rack.iter().partition(is_plain);
+        let rest = (!plain.is_empty()).then(|| {
+            let lag = plain.iter().filter_map(|member| member.lag).max();
+            [
+                counted(plain.len(), "node"),
+                "up".into(),
+                "non-voter".into(),
+                number(lag),
+                String::new(),
+            ]
+        });
+        for (index, cells) in single.into_iter().map(cells).chain(rest).enumerate() {
+            let Member { data_center, rack, .. } = &rack[0];
+            let is_new = last.replace(data_center) != Some(data_center);
+            let place = [(data_center, is_new), (rack, index == 0)];
+            let place = place.map(|(name, shows)| if shows { name.clone() } else { String::new() });
+            rows.push(place.into_iter().chain(cells).collect());
+        }
+    }
+    aligned(&rows).into_iter().map(|line| line + "\n").collect()
+}
+
+fn number(value: Option<i64>) -> String {
+    value.map_or("-".into(), |value| value.to_string())
+}
+
+fn cells(member: &Member) -> [String; 5] {
+    let role = match (member.leader, member.voter) {
+        (Some(true), _) if member.failure.is_none() => "leader",
+        (_, true) => "voter",
+        (_, false) => "non-voter",
+    };
+    let host = member.host_id.to_string();
+    [member.node.clone(), member.state.name(), role.into(), number(member.lag), host]
+}
+
+fn voters(voters: &Voters) -> String {
+    let mut text = format!("{} of {} take part", voters.up, voters.total);
+    let _ = match voters.may_fail {
+        None => write!(text, ", which is no majority"),
+        Some(0) => write!(text, "; none may fail"),
+        Some(count) => write!(text, "; {count} may fail"),
+    };
+    let places = [("data centre", &voters.critical_data_centers), ("rack", &voters.critical_racks)];
+    let places = places.into_iter().filter(|(_, names)| !names.is_empty());
+    let places: Vec<_> = places.map(|(noun, names)| format!("{noun} {}", listed(names))).collect();
+    if !places.is_empty() {
+        let _ = write!(text, "; must not fail: {}", places.join("; "));
+    }
+    text
+}
+
+fn finding(judged: &Judged<'_>, finding: &Finding, look: Layout) -> String {
+    let style = match finding.severity {
+        Severity::Problem => Style::Bad,
+        Severity::Risk => Style::Waiting,
+        Severity::Note => Style::Strong,
+    };
+    let (lead, indent) =
+        if finding.caused_by.is_some() { ("  so: ", "      ") } else { ("\n", "  ") };
+    let severity = if judged.ignores(finding) { "ignored" } else { finding.severity.name() };
+    let title = look.colours.paint(style, &format!("{severity} {}", finding.code.name()));
+    let mut text = format!("{lead}{title} {}", printable(&listed(&finding.nodes)));
+    text = text.trim_end().to_owned() + "\n";
+    for (label, part) in
+        [("", &finding.message), ("Seen: ", &finding.evidence), ("Next: ", &finding.remedy)]
+    {
+        if !part.is_empty() {
+            text += &wrapped(&format!("{label}{part}"), indent, indent, look.width);
+        }
+    }
+    // A command is never wrapped, because people copy it.
+    for (node, command) in judged.commands(finding).into_iter().take(COMMANDS_MAX) {
+        let _ = writeln!(text, "{indent}  {}  # on {}", printable(&command), printable(node));
+    }
+    text
+}

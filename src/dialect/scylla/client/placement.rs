@@ -1,0 +1,88 @@
+//! Reads from one node where the data of its cluster lies.
+
+use super::{
+    ask::Session,
+    cql::{Cell, Failure},
+};
+use crate::dialect::scylla::{
+    placement::{Placement, Range, TabletTable},
+    readiness::rows::kept,
+    recovery::survivors::{Details, questions},
+};
+use uuid::Uuid;
+
+/// The most tablets and tokens that are read. A million need about 100 MB.
+const RANGES_MAX: usize = 2_000_000;
+
+/// Takes a table that the release lacks for an empty one.
+pub(super) fn missing_is_empty(scanned: Result<(), Failure>) -> Result<(), Failure> {
+    scanned.or_else(|failure| if failure.is_missing() { Ok(()) } else { Err(failure) })
+}
+
+/// Reads a list of replicas, each a host and its shard.
+pub(super) fn replicas(list: Cell<'_>) -> Vec<(Uuid, Option<i32>)> {
+    let replica = |item: Cell<'_>| {
+        let mut fields = item.fields();
+        Some((fields.next()?.uuid()?, fields.next().and_then(Cell::int)))
+    };
+    list.items().filter_map(replica).collect()
+}
+
+impl Session {
+    /// Reads the keyspaces, the tablets and the tokens. All are local, so no majority is needed.
+    pub(crate) async fn placement(&mut self) -> Result<Placement, String> {
+        let answers = self.answers(&questions()).await.map_err(|why| why.to_string())?;
+        let keyspaces = Details::read(&answers)?.keyspaces;
+        let mut placement = Placement { keyspaces, ..Placement::default() };
+        let mut count = 0;
+        let read = async {
+            self.tablets(&mut placement, &mut count).await?;
+            for table in ["system.peers", "system.local"] {
+                let note = |[host, tokens]: [Cell<'_>; 2]| {
+                    let tokens = tokens.items().filter_map(|it| it.text()?.parse().ok());
+                    let tokens: Vec<_> = tokens.take(RANGES_MAX.saturating_sub(count)).collect();
+                    count += tokens.len();
+                    placement.tokens.extend(host.uuid().map(|host| (host, tokens)));
+                };
+                self.cql.scan(table, ["host_id", "tokens"], 0, note).await?;
+            }
+            Ok::<_, Failure>(())
+        };
+        read.await.map_err(|why| format!("tablets and tokens cannot be read: {why}"))?;
+        if count >= RANGES_MAX {
+            return Err(format!("the cluster has more than {RANGES_MAX} tablets and tokens"));
+        }
+        Ok(placement)
+    }
+
+    async fn tablets(
+        &mut self,
+        placement: &mut Placement,
+        count: &mut usize,
+    ) -> Result<(), Failure> {
+        let Placement { with_tablets, tables, .. } = placement;
+        let note = |[name, initial]: [Cell<'_>; 2]| {
+            with_tablets.extend(name.text().filter(|_| !initial.is_null()).map(kept));
+        };
+        let columns = ["keyspace_name", "initial_tablets"];
+        missing_is_empty(self.cql.scan("system_schema.scylla_keyspaces", columns, 0, note).await)?;
+        // The rows of a table follow each other, in the order of their tokens.
+        let note = |[id, keyspace, name, last, hosts, base]: [Cell<'_>; 6]| {
+            *count += 1;
+            let Some(id) = id.uuid().filter(|_| *count < RANGES_MAX) else { return };
+            if tables.last().is_none_or(|table| table.id != id) {
+                let [keyspace, name] = [keyspace, name].map(|it| kept(it.text().unwrap_or("?")));
+                with_tablets.insert(keyspace.clone());
+                tables.push(TabletTable { id, keyspace, name, base: base.uuid(), tablets: vec![] });
+            }
+            let table = tables.last_mut().filter(|table| table.base.is_none());
+            if let Some((table, last)) = table.zip(last.bigint()) {
+                let replicas = replicas(hosts).iter().map(|(host, _)| *host).collect();
+                table.tablets.push(Range { last, replicas });
+            }
+        };
+        let columns =
+            ["table_id", "keyspace_name", "table_name", "last_token", "replicas", "base_table"];
+        missing_is_empty(self.cql.scan("system.tablets", columns, 1, note).await)
+    }
+}

@@ -1,0 +1,274 @@
+//! Samples all nodes of a cluster, twice if once proves nothing.
+
+use super::{
+    ask::{Access, Session},
+    error::Error,
+    gossip, rest,
+    route::Route,
+};
+use crate::dialect::scylla::{
+    health::survey::{Probe, Survey, Vitals},
+    heartbeats::{HeartbeatPair, Heartbeats},
+    placement::Placement,
+    readiness::{
+        identity::keep_strangers_out,
+        rows::kept,
+        verdict::{Api, Node, ReadFailure},
+    },
+};
+use futures::{StreamExt as _, stream};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+    sync::{Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+use tokio::time::{Instant, sleep_until, timeout};
+use uuid::Uuid;
+
+/// The number of nodes that are queried at the same time. Each takes two of the 1,024 files that a
+/// process may usually open.
+pub const AT_ONCE: usize = 400;
+
+/// With [`Depth::Views`], so many nodes report all members.
+const WITNESSES: usize = 16;
+
+/// The time for a connection to a machine that has kept an earlier one waiting.
+const CONNECT_MAX: Duration = Duration::from_millis(300);
+
+/// The time for the REST API of a node whose CQL port is closed.
+const PROBE_MAX: Duration = Duration::from_secs(3);
+
+/// How much is read of each node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Depth {
+    /// Its facts, once.
+    Facts,
+    /// Also its vitals. Only some nodes report all members, so the cost grows as the cluster does.
+    Views,
+    /// The same, but each node reports all members.
+    AllViews,
+}
+
+/// The vitals and the heartbeats of one node.
+struct Reading {
+    at: Instant,
+    vitals: Vitals,
+    heartbeats: Heartbeats,
+}
+
+#[derive(Default)]
+struct Notes {
+    readings: BTreeMap<Uuid, Reading>,
+    /// The nodes that have reported all members.
+    witnesses: usize,
+    /// The routes on which the time limit has passed.
+    hanging: BTreeSet<String>,
+}
+
+/// Asks nodes, and keeps their vitals.
+pub(crate) struct Sampler<'a> {
+    pub access: &'a Access,
+    depth: Depth,
+    began: Instant,
+    notes: Mutex<Notes>,
+}
+
+impl<'a> Sampler<'a> {
+    pub fn new(access: &'a Access, depth: Depth) -> Self {
+        Self { access, depth, began: Instant::now(), notes: Mutex::default() }
+    }
+
+    fn notes(&self) -> MutexGuard<'_, Notes> {
+        self.notes.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Takes the first sample of the node on this route.
+    pub async fn ask(&self, route: &Route) -> Node {
+        if self.depth == Depth::Facts {
+            return self.access.ask(route).await;
+        }
+        let began = Instant::now();
+        let is_witness = || {
+            let mut notes = self.notes();
+            notes.witnesses += 1;
+            self.depth == Depth::AllViews || notes.witnesses <= WITNESSES
+        };
+        let (node, reading) = self.read(route, is_witness).await;
+        let mut notes = self.notes();
+        notes.readings.extend(node.host_id.zip(reading));
+        if node.answer.is_err() && began.elapsed() >= self.access.limit {
+            notes.hanging.insert(route.to_string());
+        }
+        node
+    }
+
+    async fn read(
+        &self,
+        route: &Route,
+        is_witness: impl FnOnce() -> bool,
+    ) -> (Node, Option<Reading>) {
+        let read = async {
+            let mut session = self.access.open(route).await?;
+            session.wants_view = true;
+            let facts = if is_witness() {
+                session.partial_facts().await
+            } else {
+                session.own_facts().await
+            }?;
+            let (at, api) = (Instant::now(), session.api(&facts).await);
+            let vitals = session.vitals(&facts, &api, true).await;
+            let heartbeats = gossip::heartbeats(&session.gossip);
+            Ok((facts, api, Reading { at, vitals, heartbeats }))
+        };
+        let (answer, api, reading) = match read.await {
+            Ok((facts, api, reading)) => (Ok(facts), api, Some(reading)),
+            Err(why) => (Err(why), Api::default(), None),
+        };
+        let host_id = answer.as_ref().ok().map(|facts| facts.host_id);
+        (Node { name: route.to_string(), host_id, answer, api }, reading)
+    }
+
+    /// Returns the first sample of these nodes, which were asked before.
+    pub fn survey(&self, nodes: Vec<Node>) -> Survey {
+        let notes = self.notes();
+        let answering = nodes.iter().filter(|node| node.answer.is_ok());
+        let vitals = answering.filter_map(|node| {
+            let host = node.host_id?;
+            Some((host, notes.readings.get(&host)?.vitals.clone()))
+        });
+        Survey { at: Timestamp::now(), vitals: vitals.collect(), nodes, ..Survey::default() }
+    }
+
+    /// Asks each node again, `gap` after its first answer. A node that has kept the first sample
+    /// waiting gets only `gap` to answer, so both samples take at most one time limit and one gap.
+    pub async fn again(
+        &self,
+        survey: &mut Survey,
+        routes: &BTreeMap<String, Route>,
+        gap: Duration,
+    ) {
+        let mut ranked: Vec<_> = survey.vitals.iter().collect();
+        ranked.sort_by_key(|(_, vitals)| Reverse(vitals.position()));
+        let witnesses: BTreeSet<_> =
+            ranked.iter().take(WITNESSES).map(|(host, _)| **host).collect();
+        let ask = |node: Node| async {
+            let route = routes.get(&node.name);
+            let (Some(route), Ok(_) | Err(ReadFailure::Other(_))) = (route, &node.answer) else {
+                return (node, None, None);
+            };
+            let is_witness = self.depth == Depth::AllViews
+                || node.host_id.is_some_and(|host| witnesses.contains(&host));
+            self.ask_again(node, route, gap, is_witness).await
+        };
+        let nodes = std::mem::take(&mut survey.nodes);
+        let answers: Vec<_> = stream::iter(nodes).map(ask).buffered(AT_ONCE).collect().await;
+        survey.earlier = std::mem::take(&mut survey.vitals);
+        for (node, reading, probe) in answers {
+            if let Some((host, Reading { at, vitals, heartbeats })) = node.host_id.zip(reading) {
+                survey.vitals.insert(host, vitals);
+                if let Some(first) = self.notes().readings.remove(&host) {
+                    let between = (at - first.at).try_into().unwrap_or(SignedDuration::MAX);
+                    survey.hear(&HeartbeatPair {
+                        before: first.heartbeats,
+                        after: heartbeats,
+                        between,
+                    });
+                }
+            }
+            survey.probes.extend(probe.map(|probe| (node.name.clone(), probe)));
+            survey.nodes.push(node);
+        }
+        keep_strangers_out(&mut survey.nodes);
+        let answering: BTreeSet<_> = survey.nodes.iter().filter_map(|node| node.host_id).collect();
+        survey.vitals.retain(|host, _| answering.contains(host));
+        survey.at = Timestamp::now();
+    }
+
+    async fn ask_again(
+        &self,
+        first: Node,
+        route: &Route,
+        gap: Duration,
+        is_witness: bool,
+    ) -> (Node, Option<Reading>, Option<Probe>) {
+        let (answered, has_hung) = {
+            let notes = self.notes();
+            let reading = first.host_id.and_then(|host| notes.readings.get(&host));
+            (reading.map(|it| it.at), notes.hanging.contains(&route.to_string()))
+        };
+        let mut limit = Duration::MAX;
+        if has_hung {
+            limit = gap;
+        } else {
+            sleep_until(answered.unwrap_or(self.began) + gap).await;
+        }
+        let began = Instant::now();
+        let (mut node, reading) = match timeout(limit, self.read(route, || is_witness)).await {
+            Ok((node, reading)) => (Node { name: first.name, ..node }, reading),
+            Err(_) => (first.clone(), None),
+        };
+        if let (Some(host), Ok(facts)) = (first.host_id, &node.answer)
+            && facts.host_id != host
+        {
+            let cluster = Some(facts.cluster.clone());
+            let answer = Err(ReadFailure::OtherHost { host: facts.host_id, cluster });
+            return (Node { host_id: Some(host), answer, api: Api::default(), ..node }, None, None);
+        }
+        node.host_id = node.host_id.or(first.host_id);
+        let probe = match node.answer {
+            Err(ReadFailure::Other(_)) if began.elapsed() >= limit.min(self.access.limit) => {
+                let port = route.cql_port().unwrap_or(self.access.cql_port);
+                route.open(port, CONNECT_MAX).await.ok().map(|_| Probe::Silent)
+            }
+            Err(ReadFailure::Other(_)) => timeout(PROBE_MAX, self.mode(route)).await.ok().flatten(),
+            _ => None,
+        };
+        (node, reading, probe)
+    }
+
+    /// Asks the REST API, which opens long before the CQL port, how far the node has started.
+    async fn mode(&self, route: &Route) -> Option<Probe> {
+        let stream = route.open(self.access.api_port, self.access.limit).await.ok()?;
+        let mut rest = rest::Connection::start(stream, self.access.limit).await.ok()?;
+        let mode = match rest.read("/storage_service/operation_mode").await {
+            Ok(mode) => kept(mode.as_str()?),
+            // The routes appear one after the other.
+            Err(Error::Status { status: 404, .. }) => "STARTING".into(),
+            Err(_) => return None,
+        };
+        let uptime = rest.read("/system/uptime_ms").await.ok().and_then(|it| it.as_i64());
+        let since = uptime
+            .and_then(|it| Timestamp::now().checked_sub(SignedDuration::from_millis(it)).ok());
+        Some(Probe::Runs { mode, since })
+    }
+
+    /// Connects to the node that is furthest.
+    async fn furthest(
+        &self,
+        survey: &Survey,
+        routes: &BTreeMap<String, Route>,
+    ) -> Result<Session, String> {
+        let host = survey.furthest().map(|(host, _)| host);
+        let node = survey.nodes.iter().find(|node| host.is_some() && node.host_id == host);
+        let route = node.and_then(|node| routes.get(&node.name)).ok_or("no node answers")?;
+        self.access.open(route).await.map_err(|why| why.to_string())
+    }
+
+    /// Adds the operations, from one node.
+    pub async fn add_activity(&self, survey: &mut Survey, routes: &BTreeMap<String, Route>) {
+        let Ok(mut session) = self.furthest(survey, routes).await else { return };
+        let Some((_, vitals)) = survey.furthest() else { return };
+        survey.activity = session.activity(vitals).await.ok();
+    }
+
+    /// Reads where the data lies, from one node.
+    pub async fn placement(
+        &self,
+        survey: &Survey,
+        routes: &BTreeMap<String, Route>,
+    ) -> Result<Placement, String> {
+        self.furthest(survey, routes).await?.placement().await
+    }
+}

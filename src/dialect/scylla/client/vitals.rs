@@ -1,0 +1,108 @@
+//! Reads the facts of a node that change from second to second.
+
+use super::{ask::Session, error::Error, gossip::Endpoint};
+use crate::{
+    dialect::scylla::{
+        health::survey::{Barrier, Vitals},
+        readiness::{
+            facts::{Facts, Table},
+            rows::kept,
+            verdict::Api,
+        },
+    },
+    model::text::shortened,
+};
+use k8s_openapi::jiff::Timestamp;
+use serde_json::Value;
+use std::time::Duration;
+use tokio::time::timeout;
+use uuid::Uuid;
+
+const STATEMENTS: [&str; 4] = [
+    "SELECT state_id FROM system.group0_history LIMIT 1",
+    "SELECT version, fence_version, transition_state FROM system.topology LIMIT 1",
+    "SELECT gossip_generation FROM system.local",
+    // A schema that was read before the history could be older than it.
+    "SELECT schema_version FROM system.local",
+];
+
+/// A read barrier changes nothing. A halted node refuses it at once, so a short limit is enough.
+const READ_BARRIER: &str = "/raft/read_barrier?timeout=1";
+
+/// The limit for releases that ignore the one in the request.
+const READ_BARRIER_MAX: Duration = Duration::from_secs(2);
+
+const COMMAND: &str = "/storage_service/raft_topology/cmd_rpc_status";
+
+impl Session {
+    /// Reads the vitals of the node that has just reported these facts.
+    pub(super) async fn vitals(&mut self, facts: &Facts, api: &Api, with_barrier: bool) -> Vitals {
+        let rows = self.cql.select_all(&STATEMENTS).await.rows(|_| 1);
+        let cell = |number: usize, column: &str| -> Option<&Value> {
+            rows.get(number)?.as_ref().ok()?.first()?.get(column)
+        };
+        let id = |number, column| cell(number, column)?.as_str()?.parse::<Uuid>().ok();
+        let failure = rows.iter().find_map(|it| it.as_ref().err().filter(|it| !it.is_missing()));
+        let down = facts.members.iter().filter(|member| !member.up).filter_map(|it| it.host_id);
+        let joiners = facts.joiners.iter().filter(|it| it.up).filter_map(|it| it.host_id);
+        let started = cell(2, "gossip_generation").and_then(Value::as_i64);
+        let mut vitals = Vitals {
+            started: started.and_then(|second| Timestamp::from_second(second).ok()),
+            group: facts.group,
+            commit_index: facts.commit_index.or(self.commit_index),
+            history: id(0, "state_id"),
+            failure: failure.map(|why| format!("{} cannot be read: {why}", Table::History)),
+            schema_version: id(3, "schema_version").or(facts.schema_version),
+            topology_version: cell(1, "version").and_then(Value::as_i64),
+            fence_version: cell(1, "fence_version").and_then(Value::as_i64),
+            transition: cell(1, "transition_state").and_then(Value::as_str).map(kept),
+            leader: api.leader,
+            down: (!facts.lacks_gossip).then(|| down.collect()),
+            joiners: joiners.chain(facts.has_unnamed_joiner.then(Uuid::nil)).collect(),
+            ..Vitals::default()
+        };
+        let has_stopped = facts.members.iter().any(|member| member.status == "shutdown");
+        if has_stopped && self.gossip.is_empty() {
+            drop(self.read_gossip().await);
+        }
+        vitals.stopped = self.gossip.iter().filter_map(Endpoint::stopped).collect();
+        if api.leader == Some(facts.host_id) && vitals.transition.is_some() {
+            vitals.command = self.command().await;
+        }
+        // Only a node that runs group 0 is asked for its leader. Any other would raise an internal
+        // error at a barrier, too.
+        if with_barrier && api.leader.is_some() {
+            vitals.barrier = self.read_barrier().await;
+        }
+        vitals
+    }
+
+    async fn command(&mut self) -> Option<String> {
+        let answer = self.rest().ok()?.read(COMMAND).await.ok()?;
+        answer.as_str().map(|text| if text == "none" { String::new() } else { text.to_owned() })
+    }
+
+    async fn read_barrier(&mut self) -> Option<Barrier> {
+        let Ok(answer) = timeout(READ_BARRIER_MAX, self.rest().ok()?.order(READ_BARRIER)).await
+        else {
+            self.give_up_rest(Error::Timeout {
+                path: READ_BARRIER.into(),
+                limit: READ_BARRIER_MAX,
+            });
+            return None;
+        };
+        match answer {
+            Ok(()) => Some(Barrier::Passed),
+            // A node that shuts down stops its Raft server, too, but without a background error.
+            Err(Error::Status { message: Some(text), .. })
+                if text.contains("stopped_error") && text.contains("background error") =>
+            {
+                Some(Barrier::Stopped(shortened(&text, 400)))
+            }
+            Err(Error::Status { message: Some(text), .. }) if text.contains("no raft quorum") => {
+                Some(Barrier::NoQuorum)
+            }
+            Err(_) => None,
+        }
+    }
+}

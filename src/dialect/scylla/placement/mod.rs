@@ -1,0 +1,178 @@
+//! Says which hosts store each range of tokens: by the list of tablets, or by the [`ring`].
+
+mod ring;
+
+use super::readiness::{facts::DATA_CENTERS_MAX, rows::kept};
+use serde::{Deserialize, Serialize};
+use std::{
+    borrow::Cow,
+    collections::{BTreeMap, BTreeSet},
+};
+use uuid::Uuid;
+
+/// The key that the strategies use for the whole cluster instead of one data centre.
+pub(crate) const WHOLE_CLUSTER: &str = "replication_factor";
+
+/// The keyspaces that ScyllaDB creates for itself. Some ignore racks or have one replica, by design.
+const INTERNAL: [&str; 8] = [
+    "audit",
+    "system",
+    "system_auth",
+    "system_distributed",
+    "system_distributed_everywhere",
+    "system_replicated_keys",
+    "system_schema",
+    "system_traces",
+];
+
+/// How often a keyspace stores each row.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Replication(
+    /// The number of replicas in each data centre. Empty if each node has its own data.
+    pub(crate) BTreeMap<String, usize>,
+    /// The racks that have these replicas, for each data centre in which the keyspace names them.
+    pub(crate) BTreeMap<String, BTreeSet<String>>,
+);
+
+impl Replication {
+    /// Reads the column `replication` of `system_schema.keyspaces`. The column gives each
+    /// replication factor as a number or as a list of racks.
+    pub fn read(column: &BTreeMap<String, String>) -> Self {
+        let count = |text: &str| match text.trim().strip_prefix('[') {
+            Some(racks) => racks
+                .split(',')
+                .filter(|rack| !rack.trim_end_matches(']').trim().is_empty())
+                .count(),
+            None => text.trim().parse().unwrap_or_default(),
+        };
+        let places = column.iter().filter(|(key, _)| *key != "class");
+        let counts = places.map(|(place, text)| (kept(place), count(text)));
+        let counts = counts.filter(|(_, count)| *count > 0).take(DATA_CENTERS_MAX);
+        Self(counts.collect(), BTreeMap::new())
+    }
+
+    /// Reads the column `replication_v2`, which has a key `DATA_CENTRE:N` for each named rack.
+    pub(crate) fn add_racks(&mut self, column: &BTreeMap<String, String>) {
+        for (key, rack) in column.iter().take(DATA_CENTERS_MAX) {
+            let place = key.rsplit_once(':').map(|(place, _)| place);
+            if let Some(place) = place.filter(|place| self.0.contains_key(*place)) {
+                self.1.entry(place.to_owned()).or_default().insert(kept(rack));
+            }
+        }
+    }
+}
+
+/// Where a member is, as other nodes know it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Location {
+    /// Its address.
+    pub address: String,
+    /// Its data centre.
+    pub data_center: Option<String>,
+    /// Its rack.
+    pub rack: Option<String>,
+}
+
+/// The places of all user data, as one node knows them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Placement {
+    pub keyspaces: BTreeMap<String, Replication>,
+    /// The keyspaces whose tables have tablets.
+    pub with_tablets: BTreeSet<String>,
+    pub tables: Vec<TabletTable>,
+    /// The tokens of each host. A host without any stores no data.
+    pub tokens: BTreeMap<Uuid, Vec<i64>>,
+}
+
+/// A table with tablets.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct TabletTable {
+    pub id: Uuid,
+    pub keyspace: String,
+    pub name: String,
+    /// The table whose tablets it shares. It then lists none of its own.
+    pub base: Option<Uuid>,
+    pub tablets: Vec<Range>,
+}
+
+/// The tokens after those of the previous range, up to `last`. The first range follows the last one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Range {
+    pub last: i64,
+    pub replicas: Vec<Uuid>,
+}
+
+/// Data that is spread over the hosts in one way.
+pub(crate) struct Spread<'a> {
+    /// Its keyspaces. With tablets there is one.
+    pub keyspaces: Vec<&'a str>,
+    /// Its tables. Empty for all tables of keyspaces without tablets.
+    #[expect(dead_code, reason = "no message names tables")]
+    pub tables: Vec<&'a str>,
+    pub replication: &'a Replication,
+    pub ranges: Cow<'a, [Range]>,
+}
+
+impl Placement {
+    /// Returns the keyspaces of users.
+    pub fn of_users(&self) -> impl Iterator<Item = (&String, &Replication)> {
+        self.keyspaces.iter().filter(|(name, _)| !INTERNAL.contains(&name.as_str()))
+    }
+
+    /// Returns each way in which user data is spread. A ring is computed only when its turn comes.
+    pub fn spreads<'a>(
+        &'a self,
+        members: &'a BTreeMap<Uuid, Location>,
+    ) -> impl Iterator<Item = Spread<'a>> {
+        let mut sharing = BTreeMap::<Uuid, Vec<&str>>::new();
+        for table in &self.tables {
+            sharing.entry(table.base.unwrap_or(table.id)).or_default().push(&table.name);
+        }
+        let of_tablets = self.tables.iter().filter_map(move |table| {
+            let is_wanted = !table.tablets.is_empty() && !INTERNAL.contains(&&*table.keyspace);
+            Some(Spread {
+                keyspaces: vec![&table.keyspace],
+                tables: sharing.remove(&table.id)?,
+                replication: self.keyspaces.get(&table.keyspace).filter(|_| is_wanted)?,
+                ranges: Cow::Borrowed(&table.tablets),
+            })
+        });
+        let mut rings = BTreeMap::<_, Vec<&str>>::new();
+        for (name, replication) in self.of_users() {
+            if !self.with_tablets.contains(name) && !replication.0.is_empty() {
+                rings.entry(replication).or_default().push(name);
+            }
+        }
+        of_tablets.chain(rings.into_iter().map(|(replication, keyspaces)| Spread {
+            keyspaces,
+            tables: Vec::new(),
+            replication,
+            ranges: Cow::Owned(ring::ranges(&self.tokens, members, replication)),
+        }))
+    }
+}
+
+impl Spread<'_> {
+    /// Returns each range with the last token before it, and with its share of all tokens.
+    pub fn parts(&self) -> impl Iterator<Item = (i64, &Range, f64)> {
+        const TOKENS: f64 = 18_446_744_073_709_551_616.0;
+        let before = self.ranges.last().into_iter().chain(self.ranges.iter()).map(|it| it.last);
+        before.zip(self.ranges.iter()).map(|(before, range)| {
+            #[expect(clippy::cast_precision_loss, reason = "a share is shown with few digits")]
+            let width = range.last.wrapping_sub(before).cast_unsigned() as f64;
+            (before, range, if self.ranges.len() == 1 { 1.0 } else { width / TOKENS })
+        })
+    }
+}
+
+/// Returns a share for people. A share that is neither nothing nor all is never rounded to either.
+pub(crate) fn percent(share: f64) -> String {
+    match share * 100.0 {
+        all if all > 99.999_999 => "100 %".into(),
+        most if most > 99.9 => "over 99.9 %".into(),
+        little if little < 0.1 && little > 0.0 => "under 0.1 %".into(),
+        other => format!("{other:.1} %"),
+    }
+}
