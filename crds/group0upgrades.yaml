@@ -378,6 +378,12 @@ spec:
                     x-kubernetes-validations:
                     - message: must be at least 1s
                       rule: duration(self) >= duration('1s')
+                  deleteLostClaims:
+                    description: |-
+                      For ScyllaDB clusters only: delete the volume claims that the approved plan names, so that
+                      empty nodes replace the lost ones. These claims hold user data. If this is false, the
+                      operator prints the commands, and continues when a person has run them.
+                    type: boolean
                   mode:
                     default: Approve
                     description: |-

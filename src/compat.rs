@@ -333,6 +333,7 @@ pub mod observe {
             };
             let Self { object, sets, budgets, nodes, databases } = self;
             let reach = Reach {
+                hosting: Hosting::default(),
                 refusing: databases.refusing,
                 remote: databases.remote.into_iter().map(remote).collect(),
             };
@@ -760,6 +761,12 @@ pub mod quorum_loss {
                             Request::Post(removal_path(&host, &ignore)),
                             Some(Task::Remove { host, ignore }),
                         ),
+                        Request::Exclude(hosts) => {
+                            (Request::Post(super::today::writes::exclusion_path(&hosts)), None)
+                        }
+                        Request::Repair { tablets } => {
+                            (Request::Nodetool(today::repair_arguments(tablets).into()), None)
+                        }
                         Request::Restart => (Request::Restart, Some(Task::EnterRecovery)),
                         Request::Rejoin => (Request::Restart, Some(Task::Join)),
                         other => (other, None),
@@ -786,8 +793,8 @@ pub mod quorum_loss {
 
         pub fn lines(plan: &Plan, namespace: &str) -> Vec<String> {
             let steps = plan.steps.iter().map(Step::for_text).collect();
-            let plan = moved!(plan.clone() => today::Plan { procedure, group, lost, losses, afterwards; steps });
-            today::text::status_lines(&plan, namespace)
+            let plan = moved!(plan.clone() => today::Plan { procedure, group, lost, losses, afterwards; steps, led: None, data: None });
+            today::text::status_lines(&plan, namespace, false)
         }
     }
 

@@ -13,6 +13,7 @@ use group0_operator::{
         },
         local,
         local::args::{LocalCommand, LocalOther},
+        machines,
     },
     model::{crd, error::Error, manual},
     platform::kubernetes::{self, RunArguments},
@@ -56,6 +57,10 @@ fn main() -> ExitCode {
         Command::OkToStop(arguments) => {
             wait_for(health::ok_to_stop(&arguments)).map(ExitCode::from)
         }
+        Command::MoveTopology(arguments) => {
+            wait_for(machines::move_topology(&arguments)).map(ExitCode::from)
+        }
+        Command::Recover(arguments) => wait_for(machines::recover(&arguments)).map(ExitCode::from),
         Command::Kubectl(plugin) => run_plugin(&plugin),
         Command::Local(command) => run_local(command).map(done),
         Command::RecoveryPlan(arguments) => {

@@ -1,11 +1,21 @@
-//! Tests `group0-operator recovery-plan` with `group0-node` processes that imitate ScyllaDB. The
-//! test carries out the printed plan, and runs the command again before each step.
+//! Tests `recovery-plan`, `recover` and `move-topology` with `group0-node` processes that imitate
+//! ScyllaDB. `tests/real` runs them on the real server.
+
+#![allow(clippy::unwrap_used)]
 
 use group0_node::cql::client::{Answer, CqlClient};
-use group0_testkit::cluster::{Cluster, Start};
-use serde_json::Value;
-use std::time::{Duration, Instant};
-use tokio::process::Command;
+use group0_testkit::cluster::{Cluster, FINAL, Start, WAIT_MAX};
+use serde_json::{Value, json};
+use std::{
+    path::Path,
+    process::Stdio,
+    time::{Duration, Instant},
+};
+use tokio::{
+    io::{AsyncBufReadExt as _, BufReader},
+    process::Command,
+    time::timeout,
+};
 
 const NODES: usize = 3;
 const SURVIVOR: usize = 0;
@@ -58,8 +68,8 @@ async fn carry_out(cluster: &mut Cluster, order: &Value, start: &Start) {
     }
 }
 
-#[tokio::test]
-async fn a_cluster_that_lost_its_majority_is_recovered_by_the_printed_plan() {
+/// Starts a cluster whose schema is on Raft. Returns it with the ids of all hosts but the survivor.
+async fn founded() -> (Cluster, Start, String) {
     let mut cluster = Cluster::new(NODES);
     let start = Start { flag_and_hold: true, scylla_release: Some("6.0.4"), ..Start::default() };
     for index in 0..NODES {
@@ -69,21 +79,107 @@ async fn a_cluster_that_lost_its_majority_is_recovered_by_the_printed_plan() {
     for node in cluster.nodes() {
         node.proceed().await.expect("a settled node proceeds");
     }
+    cluster.complete().await;
+    (cluster, start, format!("{},{}", hosts[1].host_id, hosts[2].host_id))
+}
+
+async fn lose_majority(cluster: &mut Cluster) {
+    for lost in [1, 2] {
+        cluster.node(lost).stop().await;
+        cluster.nodes()[lost].wipe();
+    }
+}
+
+/// Returns a command that changes the cluster, with its journal in this folder.
+fn on_machines(cluster: &Cluster, folder: &Path, arguments: &[&str]) -> Command {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_group0-operator"));
+    command.args(arguments).args(["--timeout", "2", "--hosts"]);
+    command.arg(cluster.nodes()[SURVIVOR].address().to_string());
+    command.current_dir(folder).stdin(Stdio::null()).stdout(Stdio::piped()).kill_on_drop(true);
+    command
+}
+
+/// Runs a command until it has this exit code, and returns its output. Nodes see a change late.
+async fn until_exit(code: i32, mut command: Command) -> String {
+    let until = Instant::now() + WAIT_MAX;
+    loop {
+        let output = timeout(WAIT_MAX, command.output()).await.unwrap().unwrap();
+        if output.status.code() == Some(code) {
+            return String::from_utf8(output.stdout).unwrap();
+        }
+        assert!(Instant::now() < until, "{output:?}");
+        tokio::time::sleep(PAUSE).await;
+    }
+}
+
+#[tokio::test]
+async fn the_topology_moves_only_after_a_confirmation() {
+    let ((cluster, ..), folder) = (founded().await, tempfile::tempdir().unwrap());
+    let command = |arguments| on_machines(&cluster, folder.path(), arguments);
+    let is_left = async || {
+        until_exit(1, command(&["check", "-o", "json"])).await.contains("TopologyNotOnRaft")
+    };
+    assert!(until_exit(3, command(&["move-topology"])).await.contains("Not confirmed"));
+    assert!(is_left().await);
+    // It ends only a minute after the move.
+    let _moves = command(&["move-topology", "--yes"]).spawn().unwrap();
+    until_exit(0, command(&["check"])).await;
+}
+
+#[tokio::test]
+async fn recover_says_what_to_do_and_continues_after_a_kill() {
+    let ((mut cluster, start, lost), folder) = (founded().await, tempfile::tempdir().unwrap());
+    let former = cluster.complete().await;
+    until_exit(1, on_machines(&cluster, folder.path(), &["recover"])).await;
+    lose_majority(&mut cluster).await;
+    let asked =
+        until_exit(3, on_machines(&cluster, folder.path(), &["recover", "--lost", &lost])).await;
+    assert!(asked.contains("no way back") && asked.contains("Not confirmed"), "{asked}");
+
+    let (mut arguments, mut restarts) = (vec!["recover", "--yes", "--lost", &lost], 0);
+    let ended = 'runs: loop {
+        let mut child = on_machines(&cluster, folder.path(), &arguments).spawn().unwrap();
+        let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
+        loop {
+            let Some(line) = timeout(WAIT_MAX, lines.next_line()).await.unwrap().unwrap() else {
+                break 'runs child.wait().await.unwrap();
+            };
+            if line.starts_with("To do on") {
+                assert!(line.contains("restart the node"), "{line}");
+                break;
+            }
+        }
+        let second = on_machines(&cluster, folder.path(), &arguments).output().await.unwrap();
+        assert!(String::from_utf8_lossy(&second.stderr).contains("another process"), "{second:?}");
+        child.kill().await.unwrap();
+        carry_out(&mut cluster, &json!({"request": "restart"}), &start).await;
+        // The journal has the lost hosts and the approval.
+        (arguments, restarts) = (vec!["recover"], restarts + 1);
+    };
+    assert_eq!((ended.code(), restarts), (Some(0), 2));
+    assert_is_in_another_group(&cluster, &former).await;
+}
+
+async fn assert_is_in_another_group(cluster: &Cluster, former: &str) {
+    let status = cluster.nodes()[SURVIVOR]
+        .until("to be in a new group 0", |status| status.upgrade_state == FINAL);
+    assert_ne!(status.await.group.expect("it has one").id, former);
+}
+
+#[tokio::test]
+async fn a_cluster_that_lost_its_majority_is_recovered_by_the_printed_plan() {
+    let (mut cluster, start, lost) = founded().await;
     let group = cluster.complete().await;
     let survivor = cluster.nodes()[SURVIVOR].address().to_string();
     let (code, report) = recovery_plan(&survivor, "").await;
     assert_eq!((code, codes(&report)), (NOT_NEEDED, vec!["NotNeeded"]), "{report}");
 
-    for lost in [1, 2] {
-        cluster.node(lost).stop().await;
-        cluster.nodes()[lost].wipe();
-    }
+    lose_majority(&mut cluster).await;
     let (code, report) = recovery_plan(&survivor, "").await;
     assert_eq!(code, REFUSED, "{report}");
     assert!(codes(&report).contains(&"NotDeclaredLost"), "{report}");
-    let lost = format!("{},{}", hosts[1].host_id, hosts[2].host_id);
 
-    let until = Instant::now() + group0_testkit::cluster::WAIT_MAX;
+    let until = Instant::now() + WAIT_MAX;
     let mut steps = Vec::new();
     loop {
         assert!(Instant::now() < until, "the recovery does not end: {steps:?}");
@@ -114,10 +210,5 @@ async fn a_cluster_that_lost_its_majority_is_recovered_by_the_printed_plan() {
     // A node may need a moment after its last restart until it is in the new group 0.
     steps.dedup();
     assert_eq!(steps, [2, 3, 4, 5, 7, 8], "each step was shown as done after it was carried out");
-    let status = cluster.nodes()[SURVIVOR]
-        .until("to be in a new group 0", |status| {
-            status.upgrade_state == group0_testkit::cluster::FINAL
-        })
-        .await;
-    assert_ne!(status.group.expect("it has one").id, group);
+    assert_is_in_another_group(&cluster, &group).await;
 }

@@ -5,6 +5,7 @@ use super::{
     health::args::{HealthArguments, RemoveArguments, StopArguments},
     kubectl::args::{ExplainArguments, Plugin},
     local::args::LocalCommand,
+    machines::args::{MoveArguments, RecoverArguments},
 };
 use crate::{model::manual, platform::kubernetes::RunArguments};
 use clap::{Args, Parser, Subcommand};
@@ -38,10 +39,14 @@ pub enum Command {
     Kubectl(Plugin),
     /// Perform a Group0Upgrade on node processes of this machine.
     Local(LocalCommand),
+    /// Move the topology of a ScyllaDB cluster on machines to Raft.
+    MoveTopology(MoveArguments),
     /// Say whether a host may be removed from its cluster now. Changes nothing.
     OkToRemove(RemoveArguments),
     /// Say whether nodes may be stopped now. Changes nothing.
     OkToStop(StopArguments),
+    /// Recover a ScyllaDB cluster on machines that has permanently lost the majority of its voters.
+    Recover(RecoverArguments),
     /// Print how to recover a ScyllaDB cluster that has permanently lost the majority of its
     /// voters. Changes nothing.
     RecoveryPlan(RecoveryPlanArguments),

@@ -5,4 +5,5 @@ pub mod check;
 pub mod health;
 pub mod kubectl;
 pub mod local;
+pub mod machines;
 pub mod terminal;

@@ -320,6 +320,12 @@ fn record_success(journal: &mut Journal, action: &Action) {
                 journal.unresponsive.values_mut().filter(|host| host.pod.as_ref() == Some(node));
             lost_there.for_each(|host| host.replaced = true);
         }
+        Action::RecoverDatabase { node, task } => {
+            journal
+                .database_recovery
+                .iter_mut()
+                .for_each(|it| it.done.extend(task.mark(&node.name)));
+        }
         Action::TouchSet { set, .. } => {
             journal.intents.retain(|intent| intent.action != Action::lost_template(set));
         }

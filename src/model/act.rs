@@ -27,6 +27,11 @@ pub enum Failure {
     Unknown(String),
 }
 
+impl Failure {
+    /// The text of the unknown outcome of a long task that goes on. The same action asks again.
+    pub(crate) const RUNNING: &str = "it is still running";
+}
+
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -214,6 +214,11 @@ blockers! {
         "group 0 has lost its majority and needs a recovery: run group0-operator recovery-plan and \
          follow the steps that it prints; {why}"
     )).how_to("troubleshooting/scylladb-quorum-lost"),
+    /// The operator carries out the recovery of a ScyllaDB cluster, but leaves the next command of the
+    /// plan to a person. Ends when the nodes show its effect.
+    RecoveryNeedsCommand { why: &'static str }: ByRepair => row(format!(
+        "run the next kubectl command of status.recovery.plan, and the operator continues: {why}"
+    )).how_to("troubleshooting/scylladb-quorum-lost"),
     /// The operator waits for the effect of a step in the recovery of a ScyllaDB cluster. Removing
     /// a node or starting a node may take hours. Ends when the nodes show the effect.
     RecoveryStepRunning { step: String }: AsSpecified => row(format!(

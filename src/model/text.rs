@@ -100,10 +100,10 @@ pub fn span(from: Timestamp, to: Timestamp) -> String {
 /// Returns names as a list for a sentence. A long list ends with the number of the others.
 pub(crate) fn listed<T: AsRef<str>>(names: &[T]) -> String {
     const NAMED_MAX: usize = 6;
-    let named: Vec<_> = names.iter().take(NAMED_MAX).map(AsRef::as_ref).collect();
-    match names.len() - named.len() {
-        0 => named.join(", "),
-        more => format!("{} and {more} more", named.join(", ")),
+    let first: Vec<_> = names.iter().take(NAMED_MAX).map(AsRef::as_ref).collect();
+    match names.len() - first.len() {
+        0 => first.join(", "),
+        more => format!("{} and {more} more", first.join(", ")),
     }
 }
 

@@ -2,3 +2,4 @@
 
 pub mod kubernetes;
 pub mod local;
+pub(crate) mod machines;

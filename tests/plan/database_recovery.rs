@@ -71,6 +71,9 @@ fn begun() -> (Group0UpgradeSpec, Journal) {
         restarted: [].into(),
         last: None,
         ended_at: None,
+        led: None,
+        loss: None,
+        done: [].into(),
     };
     (spec, Journal { database_recovery: Some(recovery), ..journal() })
 }

@@ -70,8 +70,8 @@ impl Scene {
         {
             it["update_time"] = json!(at);
             let states = it["application_state"].as_array_mut().unwrap();
-            let status = states.iter_mut().find(|state| state["application_state"] == 0);
-            status.unwrap()["value"] = json!("shutdown,true");
+            let own = states.iter_mut().find(|state| state["application_state"] == 0);
+            own.unwrap()["value"] = json!("shutdown,true");
         }
         self
     }

@@ -53,6 +53,18 @@ impl Kubernetes {
         &mut self.object.spec
     }
 
+    /// A person approves the recovery plan that the status shows, if it waits for that.
+    pub fn approve_recovery(&mut self) {
+        let waits =
+            self.object.status.as_ref().filter(|status| status.blocked_by == "AwaitingApproval");
+        let hash = waits.and_then(|status| Some(status.recovery.as_ref()?.plan_hash.clone()));
+        if hash.as_ref().is_some_and(|hash| !hash.is_empty())
+            && self.object.spec.recovery.approved_plan_hash != hash
+        {
+            self.edit().recovery.approved_plan_hash = hash;
+        }
+    }
+
     /// Never returns once the operator's process is killed.
     pub async fn live(&self, now: Millis) {
         if self.dies_at.is_some_and(|at| at <= now) {

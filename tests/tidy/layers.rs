@@ -11,7 +11,7 @@ const LAYERS: [&[&str]; 8] = [
     &["dialect/group0", "dialect/scylla"],
     &["dialect"],
     &["engine"],
-    &["platform/kubernetes", "platform/local", "platform"],
+    &["platform/kubernetes", "platform/local", "platform/machines", "platform"],
     &["cli"],
     &["compat", "lib", "main"],
 ];

@@ -33,7 +33,8 @@
 - apiGroups: [""]
   resources: [secrets]
   verbs: [get]
-# To store copies of the schema before the point of no return.
+# To store copies of the schema before the point of no return, and to set keys of scylla.yaml in a
+# recovery.
 - apiGroups: [""]
   resources: [configmaps]
   verbs: [create, patch]

@@ -68,8 +68,10 @@ spec:
         variables.spec.?recovery.?mode.orValue('') == 'Automatic' &&
         duration(variables.spec.recovery.deadAfter) < duration(variables.old.?recovery.?deadAfter.orValue('0s'))
         ? 'recovery.deadAfter' : '',
-        variables.spec.?recovery.?carryOut.orValue(false) && !variables.old.?recovery.?carryOut.orValue(false)
-        ? 'recovery.carryOut' : '',
+        {{- range $field := list "carryOut" "deleteLostClaims" }}
+        variables.spec.?recovery.?{{ $field }}.orValue(false) && !variables.old.?recovery.?{{ $field }}.orValue(false)
+        ? 'recovery.{{ $field }}' : '',
+        {{- end }}
         variables.spec.?recovery.?replaceLostNodes.orValue(true) && !variables.old.?recovery.?replaceLostNodes.orValue(true)
         ? 'recovery.replaceLostNodes' : ''
         ].filter(field, field != '')

@@ -8,13 +8,12 @@ use crate::{
         health::finding::Remedy,
         readiness::verdict::Node,
         recovery::{
-            pods,
-            steps::{NodeRequest, Request},
-            writes::removal_path,
+            pods::{self, MANAGED_FILE},
+            steps::{NodeRequest, Request, repair_arguments},
+            writes::{REPLACE_KEY, exclusion_path, removal_path},
         },
     },
     model::text::shell_word,
-    platform::kubernetes::scylla_operator::CONFIG_FILE,
 };
 use std::{fmt::Write as _, net::Ipv6Addr, path::Path};
 
@@ -137,11 +136,15 @@ impl Commands<'_> {
         let is_managed = self.found.config_maps.contains_key(&order.node);
         let pod = shell_word(&order.node);
         // A change of a ConfigMap takes a minute to reach a pod. A restart before that misses it.
+        // A replacement runs in a new pod, which has the change at once.
         let edit = |comment: String, word: &str, text: &str| {
             let wait =
-                format!("{word} grep -qsF {} {CONFIG_FILE}; do sleep 2; done", shell_word(text));
+                format!("{word} grep -qsF {} {MANAGED_FILE}; do sleep 2; done", shell_word(text));
             let wait = target.inside("", &format!("bash -c {}", shell_word(&wait)));
-            [comment].into_iter().chain(is_managed.then_some(wait)).collect()
+            [comment.clone()]
+                .into_iter()
+                .chain((is_managed && !comment.contains(REPLACE_KEY)).then_some(wait))
+                .collect()
         };
         match (&order.request, &target.pod) {
             (Request::Cql(statements) | Request::Write { statements, .. }, _) => {
@@ -149,6 +152,10 @@ impl Commands<'_> {
             }
             (Request::Post(path), _) => vec![target.post(path)],
             (Request::Remove { host, ignore }, _) => vec![target.post(&removal_path(host, ignore))],
+            (Request::Exclude(hosts), _) => vec![target.post(&exclusion_path(hosts))],
+            (Request::Repair { tablets }, _) => {
+                vec![target.inside("", &target.nodetool(repair_arguments(*tablets)))]
+            }
             (Request::Nodetool(arguments), _) => {
                 vec![target.inside("", &target.nodetool(arguments))]
             }
@@ -190,15 +197,15 @@ impl Commands<'_> {
             (Request::Replace { host, ignore }, in_pod) => {
                 let ignore =
                     pods::ignore_setting(ignore).map(|it| format!("# add to {file}: {it}"));
-                let start = match in_pod {
-                    Some((kubectl, namespace, _)) if is_managed => {
-                        format!("{kubectl} label -n {namespace} service/{pod} scylla/replace=")
-                    }
-                    _ => format!(
-                        "# start a node with an empty disk in the same rack, with this in \
-                         scylla.yaml: replace_node_first_boot: {host}"
-                    ),
-                };
+                if let Some((kubectl, namespace, _)) = in_pod.as_ref().filter(|_| is_managed) {
+                    let claim = format!("data-{}", order.node);
+                    let empty = pods::emptying(kubectl, namespace, &order.node, [claim.as_str()]);
+                    return ignore.into_iter().chain(empty).collect();
+                }
+                let start = format!(
+                    "# start a node with an empty disk in the same rack, with this in scylla.yaml: \
+                     {REPLACE_KEY}: {host}"
+                );
                 let open = in_pod.as_ref().map(|(kubectl, namespace, _)| {
                     let first =
                         "# once the former disk is gone, so that the lost node cannot return:";

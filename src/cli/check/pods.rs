@@ -61,7 +61,7 @@ pub struct Found {
     /// The place where a user runs commands for its nodes.
     pub(super) shell: Shell,
     /// The way to each node, by its name.
-    pub(super) routes: BTreeMap<String, Route>,
+    pub(crate) routes: BTreeMap<String, Route>,
     /// For each pod that scylla-operator manages, the ConfigMap with its settings.
     pub(super) config_maps: BTreeMap<String, String>,
 }

@@ -26,6 +26,7 @@ use crate::{
         text::{aligned, printable, shell_word},
     },
 };
+use std::sync::Arc;
 
 /// The number of keyspaces in one row of the table.
 const NAMED_MAX: usize = 3;
@@ -85,14 +86,41 @@ fn code_of(outcome: &Result<Plan, Vec<Refusal>>, before: u8) -> u8 {
     }
 }
 
-fn situation(cluster: &Cluster, lost: Option<&Lost>) -> RecoveryInput {
+pub(crate) fn situation(cluster: &Cluster, lost: Option<&Lost>) -> RecoveryInput {
+    let (survey, mut details) = (&cluster.survey, cluster.details.clone());
+    for (host, details) in &mut details {
+        let both = survey.earlier.get(host).zip(survey.vitals.get(host));
+        details.is_at_rest = both.map(|(before, now)| before.position() == now.position());
+    }
+    if let Some(furthest) = survey.furthest().and_then(|(host, _)| details.get_mut(&host)) {
+        furthest.placement = cluster.placement.clone().ok().map(Arc::new);
+    }
+    // In the middle of a recovery, the cluster itself says which hosts are lost.
+    let answers = || survey.nodes.iter().flat_map(|node| &node.answer);
+    let excluded = answers().flat_map(|facts| {
+        facts.excluded.iter().filter(|host| facts.in_group().all(|it| it != *host))
+    });
     RecoveryInput {
-        nodes: cluster.survey.nodes.clone(),
-        details: cluster.details.clone(),
-        lost: lost.cloned().unwrap_or_default().0,
+        nodes: survey.nodes.clone(),
+        details,
+        lost: lost.map_or_else(|| excluded.copied().collect(), |Lost(hosts)| hosts.clone()),
         none_lost: lost.is_some_and(|Lost(hosts)| hosts.is_empty()),
         obstacles: cluster.found.obstacles.clone(),
+        is_in_pods: matches!(cluster.found.shell, Shell::Pod { .. }),
+        ..RecoveryInput::default()
     }
+}
+
+/// Returns the reasons against a plan as text, and the exit code for them.
+pub(crate) fn refused(refusals: &[Refusal]) -> (u8, String) {
+    let is_needless = refusals.iter().all(|refusal| refusal.code == RefusalCode::NotNeeded);
+    let mut text =
+        if is_needless { "No recovery is needed.\n" } else { "There is no plan:\n" }.to_owned();
+    for Refusal { nodes, message, .. } in refusals {
+        let about = if nodes.is_empty() { "the cluster".into() } else { nodes.join(", ") };
+        text += &(printable(&format!("- {about}: {message}")) + "\n");
+    }
+    (if is_needless { 1 } else { 2 }, text)
 }
 
 /// Writes a plan for people.
@@ -107,16 +135,7 @@ impl Writer<'_> {
         }
         match outcome {
             Ok(plan) => text.extend(lines(plan).into_iter().map(|line| self.line(line))),
-            Err(refusals) => {
-                let needless =
-                    refusals.iter().all(|refusal| refusal.code == RefusalCode::NotNeeded);
-                text += if needless { "No recovery is needed.\n" } else { "There is no plan:\n" };
-                for Refusal { nodes, message, .. } in refusals {
-                    let about =
-                        if nodes.is_empty() { "the cluster".into() } else { nodes.join(", ") };
-                    text += &(printable(&format!("- {about}: {message}")) + "\n");
-                }
-            }
+            Err(refusals) => text += &refused(refusals).1,
         }
         text
     }

@@ -18,6 +18,7 @@ use crate::{
         },
         readiness::{
             facts::Table,
+            release::Behavior,
             verdict::{Node, ReadFailure},
         },
         recovery::{
@@ -145,10 +146,8 @@ impl Source {
         // A file must serve every command.
         let wants = |wanted: &[Purpose]| self.save.is_some() || wanted.contains(&purpose);
         let depth = match (&self.place, purpose) {
-            _ if wants(&[Purpose::Check, Purpose::Gate]) => Depth::AllViews,
-            (Place::Hosts(_), Purpose::Health) => Depth::Views,
-            (_, Purpose::Health) => Depth::AllViews,
-            _ => Depth::Facts,
+            (Place::Hosts(_), Purpose::Health) if self.save.is_none() => Depth::Views,
+            _ => Depth::AllViews,
         };
         let sampler = Sampler::new(&self.settings.access, depth);
         let all = match &self.place {
@@ -162,7 +161,11 @@ impl Source {
             // A cluster with a silent node is not ready, whatever a second sample shows.
             let is_open = wants(&[Purpose::Health, Purpose::Gate])
                 || (purpose == Purpose::Check && survey.nodes.iter().all(|it| it.answer.is_ok()));
-            if is_open && !survey.is_quiet() {
+            // The choice of a recovery's leader needs logs that are at rest.
+            let mut answers = survey.nodes.iter().flat_map(|node| &node.answer);
+            let has_leader =
+                purpose == Purpose::Recovery && answers.any(|it| it.has(Behavior::RecoveryLeader));
+            if (is_open || has_leader) && !survey.is_quiet() {
                 sampler.again(&mut survey, &found.routes, self.gap).await;
             }
             if is_open {
@@ -172,7 +175,7 @@ impl Source {
             if wants(&[Purpose::Recovery]) {
                 add_details(sampler.access, &mut cluster).await;
             }
-            if wants(&[Purpose::Gate]) {
+            if wants(&[Purpose::Gate, Purpose::Recovery]) {
                 cluster.placement = sampler.placement(&cluster.survey, &cluster.found.routes).await;
             }
             clusters.push(cluster);
@@ -208,7 +211,7 @@ async fn add_details(access: &Access, cluster: &mut Cluster) {
                 denial = denial.or(denied);
             }
             (Some(Err(why)), Ok(facts)) => {
-                drop(facts.unread.insert(Table::Keyspaces, why.to_string()))
+                drop(facts.unread.insert(Table::Keyspaces, why.to_string()));
             }
             _ => {}
         }

@@ -113,14 +113,14 @@ impl Question<'_> {
         };
         let named: Vec<_> =
             health.members.iter().filter(|it| hosts.contains(&it.host_id)).collect();
-        let names = listed(&named.iter().map(|member| &member.node).collect::<Vec<_>>());
+        let list = listed(&named.iter().map(|member| &member.node).collect::<Vec<_>>());
         let is_dead = named.iter().all(|member| member.state.is_dead());
         let levels: Vec<_> = consistency.iter().map(|level| level.name()).collect();
         let kept =
             format!("Group 0 keeps its majority, and every keyspace {}.", levels.join(" and "));
         match self {
             Self::Stop(_) => Answer {
-                deed: format!("stop {}", if names.is_empty() { "any node" } else { &names }),
+                deed: format!("stop {}", if list.is_empty() { "any node" } else { &list }),
                 objections: gate.against_stop(&hosts),
                 assurance: if is_dead { "It is down already.".into() } else { kept },
                 hosts,
@@ -133,7 +133,7 @@ impl Question<'_> {
                     "It is up, so run this on it: nodetool decommission".into()
                 };
                 Answer {
-                    deed: format!("remove {}", if names.is_empty() { name } else { &names }),
+                    deed: format!("remove {}", if list.is_empty() { name } else { &list }),
                     objections: gate.against_removal(host),
                     assurance: format!("It can then never return. {how}"),
                     hosts,
@@ -149,14 +149,14 @@ impl Question<'_> {
         health: &Health,
         source: &Source,
     ) -> Result<BTreeSet<Uuid>, String> {
-        let names = match self {
+        let list = match self {
             _ if health.members.is_empty() => return Ok(BTreeSet::new()),
             Self::Stop(stop) if stop.nodes.is_empty() => return in_place(&health.members, stop),
             Self::Stop(Stop { nodes, .. }) => nodes.as_slice(),
             Self::Remove(Remove { host, .. }) => std::slice::from_ref(host),
         };
         let mut hosts = BTreeSet::new();
-        for name in names.iter().map(|name| name.trim()) {
+        for name in list.iter().map(|name| name.trim()) {
             let mut found = by_name(cluster, health, name);
             if found.is_empty() && source.is_live() && name.parse::<Uuid>().is_err() {
                 let addresses = timeout(source.settings.access.limit, lookup_host((name, 0))).await;

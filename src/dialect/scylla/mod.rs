@@ -10,7 +10,7 @@ pub mod client;
 pub(crate) mod health;
 mod heartbeats;
 mod node;
-pub(crate) mod placement;
+pub mod placement;
 mod plan;
 mod profile;
 pub mod readiness;

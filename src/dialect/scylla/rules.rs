@@ -78,6 +78,7 @@ impl Rules for ScyllaNode {
     fn hash_progress(observed: &Observation, hasher: &mut DefaultHasher) {
         for node in observed.answers() {
             let moved = (discriminant(&node.facts.schema), discriminant(&node.facts.topology));
+            (node.facts.group, node.facts.recovery_leader, &node.facts.in_topology).hash(hasher);
             (node.generation(), moved, node.facts.voters.len(), node.is_normal()).hash(hasher);
         }
     }

@@ -332,6 +332,11 @@ pub struct Recovery {
     /// false, the operator only describes the steps, and people carry them out.
     #[serde(default)]
     pub carry_out: bool,
+    /// For ScyllaDB clusters only: delete the volume claims that the approved plan names, so that
+    /// empty nodes replace the lost ones. These claims hold user data. If this is false, the
+    /// operator prints the commands, and continues when a person has run them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub delete_lost_claims: bool,
 }
 
 impl Default for Recovery {
@@ -343,6 +348,7 @@ impl Default for Recovery {
             approved_plan_hash: None,
             replace_lost_nodes: true,
             carry_out: false,
+            delete_lost_claims: false,
         }
     }
 }

@@ -186,7 +186,7 @@ impl Action {
             | Self::Proceed { .. }
             | Self::RetryUpgrade { .. }
             | Self::UpgradeTopology { .. }
-            | Self::RecoverDatabase { task: DatabaseTask::Write { .. }, .. }
+            | Self::RecoverDatabase { .. }
             | Self::Recover { .. } => {}
         }
         request
@@ -331,11 +331,34 @@ fn write_task(f: &mut fmt::Formatter<'_>, node: &PodName, task: &DatabaseTask) -
         DatabaseTask::Write { write: Write::LeaveRecovery, .. } => {
             write!(f, "make {node} start in normal mode the next time")
         }
-        DatabaseTask::RemoveHost { host, .. } => {
+        DatabaseTask::Write { write: Write::ForgetMembership, group } => {
+            write!(f, "make {node} forget group 0 {}", group.0)
+        }
+        DatabaseTask::Write { write: Write::ClearLeader, .. } => {
+            write!(f, "clear recovery_leader on {node}")
+        }
+        DatabaseTask::Write { write: Write::DeleteLog, group } => {
+            write!(f, "delete the log of the former group 0 {} on {node}", group.0)
+        }
+        DatabaseTask::Configure { key, value: Some(value) } => {
+            write!(f, "add to scylla.yaml of {node}: {key}: {value}")
+        }
+        DatabaseTask::Configure { key, value: None } => {
+            write!(f, "remove {key} from scylla.yaml of {node}")
+        }
+        DatabaseTask::Exclude { .. } => write!(f, "exclude the lost hosts, by a request to {node}"),
+        DatabaseTask::Replace { host, .. } => {
+            write!(f, "replace the lost host {host} by an empty node in {node}")
+        }
+        DatabaseTask::Repair { tablets: true } => {
+            write!(f, "repair all tablets, by a request to {node}")
+        }
+        DatabaseTask::Repair { tablets: false } => write!(f, "repair the primary ranges of {node}"),
+        DatabaseTask::RemoveHost { host, .. } | DatabaseTask::RemoveExcluded { host } => {
             write!(f, "permanently remove host {host} from the cluster, by a request to {node}")
         }
         DatabaseTask::RestartPod { .. } => {
-            write!(f, "restart {node}: delete its pod, and keep its volume claim")
+            write!(f, "restart {node}, and keep its data")
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Records how far the operator has carried out the recovery of a ScyllaDB cluster.
 
-use crate::model::observe::{GroupId, HostId, PodName};
+use crate::model::observe::{Claim, GroupId, HostId, PodName};
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,6 +29,125 @@ pub enum DatabaseTask {
         /// The UID that the pod must still have.
         uid: String,
     },
+    /// Set a key in the node's `scylla.yaml`, or remove it.
+    Configure {
+        /// The key.
+        key: String,
+        /// Its value. `None` removes the key.
+        value: Option<String>,
+    },
+    /// Mark lost hosts as permanently down, by a request to this node.
+    Exclude {
+        /// The lost hosts.
+        hosts: Vec<HostId>,
+    },
+    /// Remove an excluded host from the cluster, by a request to this node.
+    RemoveExcluded {
+        /// The lost host.
+        host: HostId,
+    },
+    /// Start an empty node in the place of this one, which is lost.
+    Replace {
+        /// The lost host.
+        host: HostId,
+        /// The volume claims to delete. Empty on machines.
+        claims: Vec<Claim>,
+    },
+    /// Repair data.
+    Repair {
+        /// Whether all tables with tablets are meant. Otherwise the node's primary ranges are.
+        tablets: bool,
+    },
+}
+
+/// The start of the mark of a replacement.
+const REPLACEMENT: &str = "replacement of ";
+
+impl DatabaseRecovery {
+    /// Returns the marks that hold for a changed plan, too. Every other task may be repeated.
+    pub(crate) fn replacements(&self) -> BTreeSet<String> {
+        self.done.iter().filter(|mark| mark.starts_with(REPLACEMENT)).cloned().collect()
+    }
+}
+
+impl DatabaseTask {
+    /// Returns the name under which the journal records that this task is done on a node. `None` if
+    /// the node's answers show that.
+    pub(crate) fn mark(&self, node: &str) -> Option<String> {
+        Some(match self {
+            Self::Configure { key, value } => {
+                format!("{node} {key}={}", value.as_deref().unwrap_or(""))
+            }
+            Self::Repair { tablets: true } => "repair of tablets".into(),
+            Self::Repair { tablets: false } => format!("{node} repair"),
+            Self::Replace { host, .. } => format!("{REPLACEMENT}{host}"),
+            Self::Write { .. }
+            | Self::RemoveHost { .. }
+            | Self::RestartPod { .. }
+            | Self::Exclude { .. }
+            | Self::RemoveExcluded { .. } => return None,
+        })
+    }
+}
+
+/// The choices of a recovery with `recovery_leader`, which its approval covers.
+#[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, Hash)]
+#[serde(rename_all = "camelCase")]
+pub struct LeaderPlan {
+    /// The survivor that founds the new group 0.
+    pub leader: HostId,
+    /// The fate of each lost host.
+    pub fates: BTreeMap<HostId, Fate>,
+}
+
+/// The end of one lost host.
+#[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, Hash)]
+#[serde(rename_all = "camelCase")]
+pub struct Fate {
+    /// The name of its node.
+    pub node: String,
+    /// Whether a new node takes its place. Otherwise it is removed.
+    pub is_replaced: bool,
+    /// The volume claims that its replacement deletes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub claims: Vec<Claim>,
+}
+
+/// The data of some tables that lay on lost hosts.
+#[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, Hash)]
+#[serde(rename_all = "camelCase")]
+pub struct TableLoss {
+    /// Each as `KEYSPACE.TABLE`, or as `KEYSPACE.*` without tablets.
+    pub tables: Vec<String>,
+    /// The share of all tokens that is exposed in each way, in billionths.
+    pub billionths: BTreeMap<Exposure, u32>,
+    /// The exposed ranges, the worst first. A journal keeps only so many.
+    pub ranges: Vec<LostRange>,
+}
+
+/// How a range of tokens is exposed to the loss of some of its replicas.
+#[derive(Serialize, Deserialize, Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+pub enum Exposure {
+    /// No replica lives, so every row is lost.
+    Lost,
+    /// Writes that were acknowledged at `QUORUM` may be missing.
+    Quorum,
+    /// The same at `LOCAL_QUORUM`.
+    LocalQuorum,
+    /// The same at `ONE` and `LOCAL_ONE`.
+    One,
+}
+
+/// The tokens above `after`, up to `last`. If `last` is not greater, the range wraps around.
+#[derive(Serialize, Deserialize, Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct LostRange {
+    /// The token before the range.
+    pub after: i64,
+    /// The last token of the range.
+    pub last: i64,
+    /// The worst way in which it is exposed.
+    pub exposure: Exposure,
 }
 
 /// The recovery of a ScyllaDB cluster after the permanent loss of the majority of its voters.
@@ -57,6 +176,15 @@ pub struct DatabaseRecovery {
     /// When every survivor was in the new group 0.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ended_at: Option<Timestamp>,
+    /// The choices of the procedure with `recovery_leader`. `None` in the other procedure.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub led: Option<LeaderPlan>,
+    /// The lost data, as it was before the first write. ScyllaDB later refills it empty.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub loss: Option<Vec<TableLoss>>,
+    /// The tasks that are done, and whose effect no node shows.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub done: BTreeSet<String>,
 }
 
 /// A task that was begun.
@@ -80,4 +208,10 @@ pub enum Write {
     ForgetGroup,
     /// Deletes the state `recovery`. With its next start, the node joins the new group 0.
     LeaveRecovery,
+    /// Deletes the id of the former group 0. With its next start, the node follows `recovery_leader`.
+    ForgetMembership,
+    /// Clears `recovery_leader` in the running node.
+    ClearLeader,
+    /// Deletes the log and the snapshots of the former group 0.
+    DeleteLog,
 }

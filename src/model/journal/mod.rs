@@ -12,7 +12,10 @@ mod recovery;
 mod stall;
 
 pub use action::Action;
-pub use database::{DatabaseRecovery, DatabaseTask, LastTask, Write};
+pub use database::{
+    DatabaseRecovery, DatabaseTask, Exposure, Fate, LastTask, LeaderPlan, LostRange, TableLoss,
+    Write,
+};
 pub use group0_types::{RecoveryPlan, RecoveryStep};
 pub use hosts::{Loss, LossEvidence, UnresponsiveHost};
 pub(crate) use recovery::for_each_step;

@@ -6,6 +6,7 @@
 //! dialect.
 
 mod facts;
+mod hosting;
 mod pod;
 mod set;
 
@@ -14,6 +15,7 @@ pub use group0_types::{
     Evidence, GroupId, HostId, Incarnation, Micros, PlanState, Position, Procedure, StoredPlan,
     UpgradeState, UpgradeStep, Wait, WaitKind,
 };
+pub use hosting::{Claim, Home, Hosting};
 pub use pod::{KubernetesNode, Pod, PodState};
 pub use set::{Owner, Set};
 
@@ -41,6 +43,12 @@ impl PodName {
     pub fn new(rack: usize, stateful_set: &str, ordinal: u32) -> Self {
         Self { rack, ordinal, name: format!("{stateful_set}-{ordinal}") }
     }
+
+    /// The name of a machine that stands in for a pod. Its ordinal is the number at its end, or 0.
+    pub(crate) fn of_machine(name: &str) -> Self {
+        let ordinal = name.rsplit_once('-').and_then(|(_, ordinal)| ordinal.parse().ok());
+        Self { rack: 0, ordinal: ordinal.unwrap_or_default(), name: name.into() }
+    }
 }
 
 impl From<PodName> for String {
@@ -55,12 +63,7 @@ impl TryFrom<String> for PodName {
     fn try_from(text: String) -> Result<Self, String> {
         let parse = || {
             let (rack, name) = text.split_once('/')?;
-            let (_, ordinal) = name.rsplit_once('-')?;
-            Some(Self {
-                rack: rack.parse().ok()?,
-                ordinal: ordinal.parse().ok()?,
-                name: name.into(),
-            })
+            Some(Self { rack: rack.parse().ok()?, ..Self::of_machine(name) })
         };
         parse().ok_or_else(|| format!("'{text}' is no pod: RACK/NAME is expected"))
     }
@@ -140,11 +143,13 @@ pub struct Reach<N> {
     pub refusing: BTreeSet<PodName>,
     /// The members that run in none of the pods, such as those of another Kubernetes cluster.
     pub remote: BTreeMap<HostId, RemoteNode<N>>,
+    /// The places in which the nodes run.
+    pub hosting: Hosting,
 }
 
 impl<N> Default for Reach<N> {
     fn default() -> Self {
-        Self { refusing: BTreeSet::new(), remote: BTreeMap::new() }
+        Self { refusing: BTreeSet::new(), remote: BTreeMap::new(), hosting: Hosting::default() }
     }
 }
 

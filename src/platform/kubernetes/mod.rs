@@ -30,6 +30,7 @@ mod scylla;
 pub(crate) mod scylla_operator;
 mod serve;
 pub(crate) mod set;
+mod settings;
 mod template;
 mod upgrade;
 mod volume;

@@ -6,7 +6,7 @@ use super::{
     caches::{Caches, ClusterCaches},
     event, group0,
     observed::{Cached, Reader},
-    pod, requests, scylla, set,
+    pod, requests, scylla, scylla_operator, set, settings,
 };
 use crate::{
     dialect::Observed,
@@ -16,7 +16,7 @@ use crate::{
         crd::{Dialect, Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
         error::api_error_text,
         journal::{Action, DatabaseTask},
-        observe::{Object, Observation, Part, PodName, Reach},
+        observe::{Claim, Object, Observation, Part, PodName, Reach},
     },
 };
 use k8s_openapi::{
@@ -188,6 +188,51 @@ impl KubernetesPlatform {
         Ok(())
     }
 
+    async fn configure(
+        &self,
+        node: &PodName,
+        key: &str,
+        value: Option<&str>,
+    ) -> Result<(), Failure> {
+        let cluster = self.spec().map(|spec| &spec.cluster_ref);
+        let cluster =
+            cluster.ok_or_else(|| Failure::Refused("the object has not been read".into()))?;
+        let set = self.reader.set(cluster.stateful_sets.get(node.rack).map_or("", String::as_str));
+        let set = set.map_err(Failure::Refused)?;
+        let place = settings::place(&set, cluster).map_err(|why| Failure::Refused(why.into()))?;
+        let maps = Api::namespaced(self.client.clone(), &self.reader.namespace);
+        settings::configure(&maps, &place, scylla_operator::manages(&set), key, value).await
+    }
+
+    /// Gives the pod of a lost ScyllaDB node an empty disk. Once the pod has other claims than these, it
+    /// may run the replacement, and is left alone. It is not evicted, because the lost pods have used
+    /// up the disruption budget.
+    async fn replace_database(&self, node: &PodName, claims: &[Claim]) -> Result<(), Failure> {
+        // The pod is read first: one that uses new claims is younger than these, and has another UID.
+        let pod = self
+            .reader
+            .caches
+            .pods
+            .get(Some(&self.reader.namespace), &node.name)
+            .map_err(Failure::Refused)?;
+        let api =
+            Api::<PersistentVolumeClaim>::namespaced(self.client.clone(), &self.reader.namespace);
+        let present =
+            api.list_metadata(&ListParams::default()).await.map_err(|it| requests::failure(&it))?;
+        let exists =
+            |claim: &&Claim| present.iter().any(|it| it.uid().as_ref() == Some(&claim.uid));
+        let old: Vec<_> = claims.iter().filter(exists).collect();
+        for Claim { name, uid } in &old {
+            requests::delete(&api, name, Some(uid)).await?;
+        }
+        match pod.filter(|_| !old.is_empty()) {
+            Some(pod) => {
+                requests::delete(&self.pods(), &node.name, pod.metadata.uid.as_deref()).await
+            }
+            None => Ok(()),
+        }
+    }
+
     /// Deletes the volume claims of a lost node, and then its pod. Kubernetes keeps the claims
     /// until the pod is gone, because the pod uses them. The controller of the StatefulSet then
     /// creates new claims and a new pod.
@@ -283,6 +328,7 @@ impl Platform for KubernetesPlatform {
             let (object, nodes, reach) = Default::default();
             return Observed::Group0(Observation { object, sets, budgets, nodes, reach });
         };
+        let upgrade = &object;
         let (spec, namespace) = (&object.spec, self.reader.namespace.clone());
         self.reader.upgrades = self.existing_upgrades(spec).await;
         let mut cached = self.read_caches(&object);
@@ -301,11 +347,10 @@ impl Platform for KubernetesPlatform {
                 Observed::Group0(Observation { object, sets, budgets, nodes, reach })
             }
             Dialect::ScyllaDb => {
-                let (cluster, limit) = (&spec.cluster_ref, spec.deadlines.rpc.into());
-                let nodes =
-                    self.scylla.observe(&cached, cluster, limit, &self.client, &namespace).await;
+                let nodes = self.scylla.observe(&cached, upgrade, &self.client, &namespace).await;
                 self.scylla.add_replacement(&self.client, &self.reader, &mut cached.sets).await;
-                let (sets, reach) = (cached.sets.clone(), self.scylla.reach(&cached));
+                let hosting = settings::hosting(&self.reader, &cached, &spec.cluster_ref);
+                let (sets, reach) = (cached.sets.clone(), self.scylla.reach(&cached, hosting));
                 Observed::Scylla(Observation { object, sets, budgets, nodes, reach })
             }
         };
@@ -337,6 +382,12 @@ impl Platform for KubernetesPlatform {
             Action::RecoverDatabase { node, task: DatabaseTask::RestartPod { uid } } => {
                 // An eviction would fail, because the lost pods use the disruption budget up.
                 requests::delete(&pods, &node.name, Some(uid)).await
+            }
+            Action::RecoverDatabase { node, task: DatabaseTask::Configure { key, value } } => {
+                self.configure(node, key, value.as_deref()).await
+            }
+            Action::RecoverDatabase { node, task: DatabaseTask::Replace { claims, .. } } => {
+                self.replace_database(node, claims).await
             }
             Action::ClaimEpoch { node }
             | Action::Restart { node, .. }

@@ -14,7 +14,8 @@ use crate::{
             NodeView, ScyllaNode,
             client::{
                 ask::Access,
-                poll::{self, Refuses},
+                job::Job,
+                poll::{self, Focus, Refuses, Shared},
                 route::Route,
             },
             readiness::{addresses::addresses, rows::HOSTS_MAX},
@@ -22,9 +23,9 @@ use crate::{
     },
     model::{
         act::Failure,
-        crd::{ClusterRef, MAX_NODES, ScyllaAccess},
+        crd::{ClusterRef, Group0Upgrade, MAX_NODES, ScyllaAccess},
         journal::Action,
-        observe::{HostId, Part, PodName, Reach, RemoteNode, Set},
+        observe::{HostId, Hosting, Part, PodName, Reach, RemoteNode, Set},
     },
 };
 use kube::{Api, Client};
@@ -59,6 +60,8 @@ pub struct Nodes {
     /// Each member without a pod, with the addresses at which it is sought.
     remote: BTreeMap<HostId, (Vec<IpAddr>, Refuses, Follow<ScyllaNode>)>,
     changed: Arc<Notify>,
+    focus: Focus,
+    job: Job,
 }
 
 impl Nodes {
@@ -72,6 +75,8 @@ impl Nodes {
             followed: Followed::default(),
             remote: BTreeMap::new(),
             changed,
+            focus: Focus::default(),
+            job: Job::default(),
         }
     }
 
@@ -80,11 +85,11 @@ impl Nodes {
     pub async fn observe(
         &mut self,
         cached: &Cached,
-        cluster: &ClusterRef,
-        limit: Duration,
+        object: &Group0Upgrade,
         client: &Client,
         namespace: &str,
     ) -> BTreeMap<PodName, NodeView> {
+        let (cluster, limit) = (&object.spec.cluster_ref, object.spec.deadlines.rpc.into());
         let settings = (cluster.scylla.clone().unwrap_or_default(), limit);
         if self.settings != settings {
             (self.settings, self.secret_data) = (settings, None);
@@ -92,7 +97,9 @@ impl Nodes {
         if self.secret_data.as_ref().is_none_or(|(_, at)| at.elapsed() >= READ_EVERY) {
             self.take(Stored::read(client, namespace, cluster).await, cluster, limit);
         }
-        let (access, changed) = (self.access.clone(), &self.changed);
+        let share =
+            |access| Shared { access, focus: self.focus.clone(), changed: self.changed.clone() };
+        let shared = self.access.clone().map(share);
         let pods = Api::namespaced(client.clone(), namespace);
         // A new pod has no address at first.
         let is_current = |(route, _): &(Route, _), member: &Member| {
@@ -101,18 +108,20 @@ impl Nodes {
         self.followed.update(cached, is_current, |name, member| {
             let address = member.admin.map(|admin| admin.ip());
             let route = Route::Pod { pods: pods.clone(), name: name.name.clone(), address };
-            let (refuses, follow) = poll::pod(access.clone()?, route.clone(), changed.clone());
+            let (refuses, follow) = poll::pod(&shared.clone()?, route.clone());
             Ok(((route, refuses), follow))
         });
         self.followed.first_answers(limit).await;
-        if let Ok(access) = &access {
-            self.follow_remote(access);
+        if let Ok(shared) = &shared {
+            self.follow_remote(shared);
         }
-        self.followed.views(cached)
+        let views = self.followed.views(cached);
+        self.focus.update(object, views.values().filter_map(|view| view.node.known()));
+        views
     }
 
     /// Polls the members that the pods list, but that answer in none of them.
-    fn follow_remote(&mut self, access: &Arc<Access>) {
+    fn follow_remote(&mut self, shared: &Shared) {
         let (mut in_pods, mut listed) = (BTreeSet::new(), BTreeMap::new());
         for polled in self.followed.all() {
             let Part::Known { value, .. } = polled.follow.last() else { continue };
@@ -129,8 +138,7 @@ impl Nodes {
         self.remote.retain(|host, (all, ..)| listed.get(&host.0) == Some(all));
         for (host, all) in listed {
             self.remote.entry(HostId(host)).or_insert_with(|| {
-                let (refuses, follow) =
-                    poll::remote(access.clone(), (host, &all), is_large, self.changed.clone());
+                let (refuses, follow) = poll::remote(shared, (host, &all), is_large);
                 (all, refuses, follow)
             });
         }
@@ -186,7 +194,7 @@ impl Nodes {
     }
 
     /// Returns why pods cannot be read, and the answers of the members without a pod.
-    pub fn reach(&self, cached: &Cached) -> Reach<ScyllaNode> {
+    pub fn reach(&self, cached: &Cached, hosting: Hosting) -> Reach<ScyllaNode> {
         let refuses = |(name, member): &(&PodName, &Member)| match self.followed.get(name) {
             Ok(polled) => polled.way.1.get(),
             Err(_) => self.access.is_err() || (member.pod.known().is_none() && !member.is_missing),
@@ -199,18 +207,15 @@ impl Nodes {
         Reach {
             refusing: cached.members.iter().filter(refuses).map(|(name, _)| name.clone()).collect(),
             remote: self.remote.iter().map(remote).collect(),
+            hosting,
         }
     }
 
     /// Carries out an action that is a request to this node.
-    pub async fn perform(&self, node: &PodName, action: &Action) -> Result<(), Failure> {
+    pub async fn perform(&mut self, node: &PodName, action: &Action) -> Result<(), Failure> {
         let access = self.access.as_ref().map_err(|why| Failure::Refused(why.clone()))?;
         let polled =
             self.followed.get(node).map_err(|why| Failure::Refused(format!("{node}: {why}")))?;
-        match action {
-            Action::UpgradeTopology { .. } => access.upgrade_topology(&polled.way.0).await,
-            Action::RecoverDatabase { task, .. } => access.recover(&polled.way.0, task).await,
-            other => Err(Failure::Refused(format!("ScyllaDB has no request to {other}"))),
-        }
+        self.job.perform(access, &polled.way.0, action).await
     }
 }

@@ -9,8 +9,6 @@ use kube::{
 
 /// The label that marks the StatefulSets of one cluster.
 pub const CLUSTER_LABEL: &str = "scylla/cluster";
-/// Where that container sees the user's part of `scylla.yaml`.
-pub const CONFIG_FILE: &str = "/mnt/scylla-config/scylla.yaml";
 /// The API group of scylla-operator.
 const GROUP: &str = "scylla.scylladb.com";
 /// The volume with the user's part of `scylla.yaml`.

@@ -58,7 +58,7 @@ pub async fn reconcile_until_deleted(
     let (mut pause, mut failures) = (FIRST_PAUSE, 0);
     platform.begin().await;
     loop {
-        match operator.reconcile(&mut platform, &unique::id().to_string()).await {
+        match Box::pin(operator.reconcile(&mut platform, &unique::id().to_string())).await {
             Ok(Reconciled::Planned(plan, status)) => {
                 context.metrics.reconciled(&object, &plan.report.blockers, &status);
                 (pause, failures) = (FIRST_PAUSE, 0);

@@ -255,14 +255,7 @@ impl World {
                 }
             }
         }
-        let status = self.api.object.status.as_ref();
-        let waits = status.filter(|status| status.blocked_by == "AwaitingApproval");
-        let hash = waits.and_then(|status| Some(status.recovery.as_ref()?.plan_hash.clone()));
-        if hash.as_ref().is_some_and(|hash| !hash.is_empty())
-            && self.api.object.spec.recovery.approved_plan_hash != hash
-        {
-            self.api.edit().recovery.approved_plan_hash = hash;
-        }
+        self.api.approve_recovery();
     }
 
     fn recovery_is_active(&self) -> bool {
@@ -388,7 +381,7 @@ impl World {
                     return Err(Failure::Unknown("no answer within 5 s".into()));
                 }
             }
-            DatabaseTask::RestartPod { .. } => unreachable!("it concerns the pod"),
+            other => unreachable!("{other:?} is no request of this procedure"),
         }
         Ok(())
     }

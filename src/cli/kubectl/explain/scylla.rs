@@ -8,12 +8,13 @@ use crate::model::{
 };
 
 /// The reasons that only the upgrade of a ScyllaDB cluster has, each with its page.
-const REASONS: [(&str, &str); 11] = [
+const REASONS: [(&str, &str); 12] = [
     ("ClusterNotReady", SCYLLA_FINDINGS),
     ("NodeNeeded", OVERVIEW),
     ("NodesReplaced", OVERVIEW),
     ("NoProofOfLife", OVERVIEW),
     ("RecoveryByHand", SCYLLA_RECOVERY),
+    ("RecoveryNeedsCommand", SCYLLA_RECOVERY),
     ("RecoveryRefused", SCYLLA_RECOVERY),
     ("RecoveryStepRunning", SCYLLA_RECOVERY),
     ("RollUnderWay", OVERVIEW),

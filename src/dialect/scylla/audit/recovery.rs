@@ -40,12 +40,19 @@ pub(in crate::dialect::scylla) fn audit(
         return vec!["to recover the cluster without a recovery in the journal".into()];
     };
     let audit = Audit { spec, observed, recovery };
+    let harmless = match &recovery.led {
+        Some(led) => super::leader::is_harmless(spec, observed, (recovery, led), node, task),
+        None => audit.is_harmless(node, task),
+    };
+    let action = Action::RecoverDatabase { node: node.clone(), task: task.clone() };
+    let harm = (!harmless)
+        .then(|| format!("to carry out this step although {node} is not ready for it: {action}"));
     [
         audit.approved(),
         audit.without_majority(),
         audit.lost_are_silent(),
         audit.all_survivors_answer(),
-        audit.harmless(node, task),
+        harm,
     ]
     .into_iter()
     .flatten()
@@ -105,14 +112,14 @@ impl Audit<'_> {
 
     /// Returns a violation if a host answers although it is declared lost. This rule no longer
     /// applies after a survivor has deleted its data of the former group 0, because the recovery
-    /// must then be completed.
+    /// must then be completed. With a leader it always applies: such a host would be admitted.
     fn lost_are_silent(&self) -> Option<String> {
         let mut answering = self.observed.nodes.values().filter_map(|view| match &view.node {
             Part::Known { value, age } if age.unsigned_abs() <= ALIVE => Some(value.host()),
             _ => None,
         });
         let alive = answering.find(|host| self.recovery.lost.contains(host));
-        alive.filter(|_| !self.has_forgotten()).map(|host| {
+        alive.filter(|_| !self.has_forgotten() || self.recovery.led.is_some()).map(|host| {
             format!("to recover the cluster although host {host}, which is declared lost, answers")
         })
     }
@@ -135,13 +142,13 @@ impl Audit<'_> {
         })
     }
 
-    fn harmless(&self, node: &PodName, task: &DatabaseTask) -> Option<String> {
+    fn is_harmless(&self, node: &PodName, task: &DatabaseTask) -> bool {
         let Some((_, facts)) = self.survivors().find(|(name, _)| *name == node) else {
-            return Some(format!("to recover {node}, which is lost or does not answer"));
+            return false;
         };
         let all_have_forgotten =
             || self.survivors().all(|(_, facts)| facts.group != Some(self.recovery.group.0));
-        let is_safe = match task {
+        match task {
             DatabaseTask::Write { write: Write::OrderRecovery, .. } => {
                 facts.group == Some(self.recovery.group.0)
             }
@@ -154,12 +161,7 @@ impl Audit<'_> {
             DatabaseTask::RestartPod { .. } => {
                 facts.schema == Migration::Recovery || all_have_forgotten()
             }
-        };
-        (!is_safe).then(|| {
-            format!(
-                "to carry out this step although {node} is not ready for it: {}",
-                Action::RecoverDatabase { node: node.clone(), task: task.clone() }
-            )
-        })
+            _ => false,
+        }
     }
 }

@@ -9,6 +9,7 @@ pub mod ask;
 pub mod cql;
 pub(crate) mod error;
 mod gossip;
+pub(crate) mod job;
 mod json;
 mod placement;
 pub(crate) mod poll;

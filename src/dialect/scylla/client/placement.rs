@@ -14,6 +14,9 @@ use uuid::Uuid;
 /// The most tablets and tokens that are read. A million need about 100 MB.
 const RANGES_MAX: usize = 2_000_000;
 
+/// The stages in which a tablet is written only to its new replicas.
+const ARRIVED: [&str; 3] = ["use_new", "cleanup", "end_migration"];
+
 /// Takes a table that the release lacks for an empty one.
 pub(super) fn missing_is_empty(scanned: Result<(), Failure>) -> Result<(), Failure> {
     scanned.or_else(|failure| if failure.is_missing() { Ok(()) } else { Err(failure) })
@@ -32,8 +35,8 @@ impl Session {
     /// Reads the keyspaces, the tablets and the tokens. All are local, so no majority is needed.
     pub(crate) async fn placement(&mut self) -> Result<Placement, String> {
         let answers = self.answers(&questions()).await.map_err(|why| why.to_string())?;
-        let keyspaces = Details::read(&answers)?.keyspaces;
-        let mut placement = Placement { keyspaces, ..Placement::default() };
+        let Details { keyspaces, history, .. } = Details::read(&answers)?;
+        let mut placement = Placement { history, keyspaces, ..Placement::default() };
         let mut count = 0;
         let read = async {
             self.tablets(&mut placement, &mut count).await?;
@@ -67,7 +70,7 @@ impl Session {
         let columns = ["keyspace_name", "initial_tablets"];
         missing_is_empty(self.cql.scan("system_schema.scylla_keyspaces", columns, 0, note).await)?;
         // The rows of a table follow each other, in the order of their tokens.
-        let note = |[id, keyspace, name, last, hosts, base]: [Cell<'_>; 6]| {
+        let note = |[id, keyspace, name, last, old, new, stage, base]: [Cell<'_>; 8]| {
             *count += 1;
             let Some(id) = id.uuid().filter(|_| *count < RANGES_MAX) else { return };
             if tables.last().is_none_or(|table| table.id != id) {
@@ -77,12 +80,22 @@ impl Session {
             }
             let table = tables.last_mut().filter(|table| table.base.is_none());
             if let Some((table, last)) = table.zip(last.bigint()) {
+                let hosts =
+                    if stage.text().is_some_and(|it| ARRIVED.contains(&it)) { new } else { old };
                 let replicas = replicas(hosts).iter().map(|(host, _)| *host).collect();
                 table.tablets.push(Range { last, replicas });
             }
         };
-        let columns =
-            ["table_id", "keyspace_name", "table_name", "last_token", "replicas", "base_table"];
+        let columns = [
+            "table_id",
+            "keyspace_name",
+            "table_name",
+            "last_token",
+            "replicas",
+            "new_replicas",
+            "stage",
+            "base_table",
+        ];
         missing_is_empty(self.cql.scan("system.tablets", columns, 1, note).await)
     }
 }

@@ -11,6 +11,7 @@ use crate::{
             health::survey::Samples,
             heartbeats::HeartbeatLog,
             node::ScyllaNode,
+            placement::Placement,
             readiness::{
                 facts::{Facts, Table},
                 quorum,
@@ -22,7 +23,10 @@ use crate::{
             },
         },
     },
-    model::crd::{Dialect, MAX_NODES},
+    model::{
+        crd::{Dialect, Group0Upgrade, MAX_NODES},
+        observe::NodeFacts as _,
+    },
 };
 use k8s_openapi::jiff::Timestamp;
 use std::{
@@ -30,7 +34,7 @@ use std::{
     hash::{DefaultHasher, Hasher as _},
     net::IpAddr,
     sync::{
-        Arc,
+        Arc, Mutex, PoisonError,
         atomic::{AtomicBool, Ordering},
     },
     time::{Duration, Instant},
@@ -42,6 +46,13 @@ use uuid::Uuid;
 const POLL_REMOTE_EVERY: Duration = Duration::from_secs(5);
 /// The time between two samples of a node for the health of its cluster.
 const SAMPLE_EVERY: Duration = Duration::from_secs(10);
+
+/// A log is at rest after this time without a change. A node stores its commit index before it
+/// applies the entries.
+const AT_REST_AFTER: Duration = Duration::from_secs(10);
+
+/// The least time between two readings of the tablets, of which there may be a million.
+const PLACEMENT_EVERY: Duration = Duration::from_secs(3);
 
 /// The time between two rehearsals of a recovery on each node.
 const REHEARSE_EVERY: Duration = Duration::from_hours(1);
@@ -58,32 +69,72 @@ impl Refuses {
     }
 }
 
+/// Tells the pollers of a cluster whether hosts are declared lost, and which host then reads the
+/// places of the data. Clones share their value.
+#[derive(Clone, Default)]
+pub struct Focus(Arc<Mutex<Option<Uuid>>>);
+
+impl Focus {
+    /// Chooses the leader of the recovery, or else the node that is furthest.
+    pub fn update<'a>(&self, object: &Group0Upgrade, nodes: impl Iterator<Item = &'a ScyllaNode>) {
+        let journal = object.status.as_ref().and_then(|status| status.journal.as_deref());
+        let active = journal.and_then(|journal| journal.active_database_recovery());
+        let lost: Vec<_> = object.spec.recovery.declared_dead().collect();
+        let leader = active.and_then(|it| it.led.as_ref()).map(|led| led.leader);
+        let rank = |node: &&ScyllaNode| {
+            let applied = node.details.as_ref().and_then(|it| it.history).and_then(quorum::created);
+            (leader == Some(node.host()), applied, node.facts.commit_index)
+        };
+        let furthest = nodes.filter(|node| !lost.contains(&node.host())).max_by_key(rank);
+        let is_needed = active.is_some() || !lost.is_empty();
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) =
+            is_needed.then(|| furthest.map(|node| node.facts.host_id).unwrap_or_default());
+    }
+
+    fn get(&self) -> Option<Uuid> {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// The things that all pollers of a cluster share.
+#[derive(Clone)]
+pub struct Shared {
+    pub access: Arc<Access>,
+    pub focus: Focus,
+    /// Notified of every change of a node.
+    pub changed: Arc<Notify>,
+}
+
 /// Polls the node of a pod.
-pub fn pod(
-    access: Arc<Access>,
-    route: Route,
-    changed: Arc<Notify>,
-) -> (Refuses, Follow<ScyllaNode>) {
-    let poll = Poll::new(access, vec![route], None);
-    (poll.refuses.clone(), Follow::poll(poll, Dialect::ScyllaDb.poll_every(), changed))
+pub fn pod(shared: &Shared, route: Route) -> (Refuses, Follow<ScyllaNode>) {
+    Poll::new(shared, vec![route], None).start(Dialect::ScyllaDb.poll_every())
+}
+
+/// Polls the node of a machine, whose REST API may be out of reach.
+pub fn machine(shared: &Shared, route: Route, every: Duration) -> (Refuses, Follow<ScyllaNode>) {
+    Poll { needs_rest: false, ..Poll::new(shared, vec![route], None) }.start(every)
 }
 
 /// Polls a member at the first of these addresses at which this very host answers. A member of a
 /// large cluster is asked only about itself, because the work would grow with the square of the
 /// members.
 pub fn remote(
-    access: Arc<Access>,
+    shared: &Shared,
     (host, at): (Uuid, &[IpAddr]),
     is_large: bool,
-    changed: Arc<Notify>,
 ) -> (Refuses, Follow<ScyllaNode>) {
     let routes = at.iter().map(|address| Route::Direct(address.to_string())).collect();
-    let poll = Poll { is_brief: is_large, ..Poll::new(access, routes, Some(host)) };
-    (poll.refuses.clone(), Follow::poll(poll, POLL_REMOTE_EVERY, changed))
+    Poll { is_brief: is_large, ..Poll::new(shared, routes, Some(host)) }.start(POLL_REMOTE_EVERY)
 }
 
 struct Poll {
-    access: Arc<Access>,
+    shared: Shared,
+    /// Whether an answer without the REST API counts as none.
+    needs_rest: bool,
+    /// The places of the data, and when they were read.
+    placement: Option<(Arc<Placement>, Instant)>,
+    /// The commit index and the history of the node, and since when they are the same.
+    position: Option<(Option<i64>, Option<Uuid>, Instant)>,
     routes: Vec<Route>,
     /// The host that must answer, if the node runs in no pod.
     remote: Option<Uuid>,
@@ -115,9 +166,17 @@ impl StatusSource<ScyllaNode> for Poll {
 }
 
 impl Poll {
-    fn new(access: Arc<Access>, routes: Vec<Route>, remote: Option<Uuid>) -> Self {
+    fn start(self, every: Duration) -> (Refuses, Follow<ScyllaNode>) {
+        let (refuses, changed) = (self.refuses.clone(), self.shared.changed.clone());
+        (refuses, Follow::poll(self, every, changed))
+    }
+
+    fn new(shared: &Shared, routes: Vec<Route>, remote: Option<Uuid>) -> Self {
         Self {
-            access,
+            shared: shared.clone(),
+            needs_rest: remote.is_none(),
+            placement: None,
+            position: None,
             routes,
             remote,
             is_brief: false,
@@ -139,9 +198,11 @@ impl Poll {
         {
             return Ok(node);
         }
+        // The node may have restarted.
+        (self.samples, self.position) = (Samples::default(), None);
         let mut failure = None;
         for route in self.routes.clone() {
-            let read = match self.access.open(&route).await {
+            let read = match self.shared.access.open(&route).await {
                 Ok(session) => self.read(session, route).await,
                 Err(why) => Err(why),
             };
@@ -177,18 +238,19 @@ impl Poll {
             if let Some(why) = api.complaint {
                 return Err(ReadFailure::Refused(why));
             }
-            let now = self.since.elapsed();
-            reading = Some((now, session.last_heartbeats().await?));
+            if self.needs_rest || api.mode.is_some() {
+                reading = Some((self.since.elapsed(), session.last_heartbeats().await?));
+            }
             self.rehearse(&route).await;
         }
         if api.mode.is_some() {
             under_way = session.work(&facts).await?;
         }
         let mut details = None;
-        if !self.is_brief && suggest_recovery(&facts) {
+        if !self.is_brief && (suggest_recovery(&facts) || self.shared.focus.get().is_some()) {
             let answers = session.answers(&questions()).await.map_err(|why| why.to_string());
             match answers.and_then(|answers| Details::read(&answers)) {
-                Ok(read) => details = Some(read),
+                Ok(read) => details = Some(self.complete(read, &mut session, &facts).await),
                 Err(why) => drop(facts.unread.insert(Table::Keyspaces, why)),
             }
         }
@@ -220,10 +282,35 @@ impl Poll {
         Ok(ScyllaNode { sequence, heartbeats, ..node })
     }
 
+    /// Adds whether the node's log is at rest, and the places of the data if it is this node's turn.
+    async fn complete(
+        &mut self,
+        details: Details,
+        session: &mut Session,
+        facts: &Facts,
+    ) -> Details {
+        let (index, history) = (facts.commit_index, details.history);
+        let same = self.position.filter(|it| (it.0, it.1) == (index, history));
+        let (.., since) = *self.position.insert(same.unwrap_or((index, history, Instant::now())));
+        let is_due = |(known, at): &(Arc<Placement>, Instant)| {
+            known.history != history && at.elapsed() >= PLACEMENT_EVERY
+        };
+        if self.shared.focus.get() != Some(facts.host_id) {
+            self.placement = None;
+        } else if self.placement.as_ref().is_none_or(is_due) {
+            let read = session.placement().await;
+            let read =
+                read.inspect_err(|why| tracing::warn!(why, "the places of the data are not known"));
+            self.placement = read.ok().map(|it| (Arc::new(it), Instant::now()));
+        }
+        let placement = self.placement.as_ref().map(|(placement, _)| placement.clone());
+        Details { is_at_rest: Some(since.elapsed() >= AT_REST_AFTER), placement, ..details }
+    }
+
     /// Takes a sample for the health of the cluster, if that is due.
     async fn sample(&mut self, session: &mut Session, facts: &Facts, api: &Api) {
         let age = self.sampled.map(|at| at.elapsed());
-        if age.is_some_and(|age| age < SAMPLE_EVERY) {
+        if age.is_some_and(|age| age < SAMPLE_EVERY) && self.samples.vitals.is_some() {
             return;
         }
         // A sample from before an outage of the node says nothing about its progress now.
@@ -249,10 +336,11 @@ impl Poll {
             at.elapsed() >= if has_failed { REHEARSE_AGAIN_AFTER } else { REHEARSE_EVERY }
         };
         if self.rehearsed.as_ref().is_none_or(is_due) {
-            let answers =
-                async { self.access.open(route).await?.answers(&rehearsal::QUESTIONS).await };
+            let answers = async {
+                self.shared.access.open(route).await?.answers(&rehearsal::QUESTIONS).await
+            };
             let answers = answers.await.map_err(|why| why.to_string());
-            let role = self.access.login.as_ref().map(|login| login.user.clone());
+            let role = self.shared.access.login.as_ref().map(|login| login.user.clone());
             self.rehearsed = Some((Rehearsal::new(role, answers), Instant::now()));
         }
     }

@@ -3,10 +3,14 @@
 
 use super::{
     ask::{Access, Session},
+    rest::Connection,
     route::Route,
 };
 use crate::{
-    dialect::scylla::recovery::writes::{is_in_recovery_mode, removal_path},
+    dialect::scylla::{
+        placement::Placement,
+        recovery::writes::{exclusion_path, is_in_recovery_mode, removal_path},
+    },
     model::{
         act::Failure,
         journal::{DatabaseTask, Write},
@@ -42,9 +46,29 @@ impl Access {
                     other => other,
                 }
             }
-            DatabaseTask::RestartPod { .. } => {
-                Err(refused("only Kubernetes can restart the pod".into()))
+            DatabaseTask::Exclude { hosts } => {
+                let hosts: Vec<_> = hosts.iter().map(|host| host.0).collect();
+                Ok(self.loopback(route).await?.patient().order(&exclusion_path(&hosts)).await?)
             }
+            DatabaseTask::RemoveExcluded { host } => {
+                let facts = session.facts().await.map_err(|why| refused(why.to_string()))?;
+                if !facts.in_topology.contains(&host.0) {
+                    return Ok(());
+                } else if !facts.excluded.contains(&host.0) {
+                    return Err(refused(format!("host {host} is not excluded")));
+                }
+                Ok(self.loopback(route).await?.patient().order(&removal_path(&host.0, &[])).await?)
+            }
+            DatabaseTask::Repair { tablets: true } => {
+                let placement = session.placement().await.map_err(refused)?;
+                repair_tablets(&mut self.loopback(route).await?.patient(), &placement).await
+            }
+            DatabaseTask::Repair { tablets: false } => {
+                repair_ranges(&mut self.loopback(route).await?.patient()).await
+            }
+            DatabaseTask::RestartPod { .. }
+            | DatabaseTask::Configure { .. }
+            | DatabaseTask::Replace { .. } => Err(refused("only its platform can do that".into())),
         }
     }
 }
@@ -52,10 +76,13 @@ impl Access {
 impl Session {
     async fn write(&mut self, write: Write, group: Uuid) -> Result<(), Failure> {
         let facts = self.facts().await.map_err(|why| Failure::Refused(why.to_string()))?;
+        if write == Write::ForgetMembership && facts.group.is_none() {
+            return Ok(());
+        }
         if let Some(why) = write.objection(&facts, group) {
             return Err(Failure::Refused(why));
         }
-        for statement in write.statements(&facts) {
+        for statement in write.statements_for(&facts, group) {
             self.cql
                 .execute(&statement)
                 .await
@@ -63,4 +90,39 @@ impl Session {
         }
         Ok(())
     }
+}
+
+/// Repairs one table after the other, as `nodetool cluster repair` does.
+async fn repair_tablets(rest: &mut Connection, placement: &Placement) -> Result<(), Failure> {
+    for table in placement.tables.iter().filter(|table| table.base.is_none()) {
+        let (keyspace, name) = (escaped(&table.keyspace), escaped(&table.name));
+        let query = format!("ks={keyspace}&table={name}&tokens=all&await_completion=true");
+        rest.order(&format!("/storage_service/tablets/repair?{query}")).await?;
+    }
+    Ok(())
+}
+
+/// Repairs one keyspace after the other, as `nodetool repair -pr` does.
+async fn repair_ranges(rest: &mut Connection) -> Result<(), Failure> {
+    let keyspaces = "/storage_service/keyspaces?type=non_local_strategy&replication=vnodes";
+    for name in rest.list(keyspaces, |name: String| name).await? {
+        let path = format!("/storage_service/repair_async/{}?primaryRange=true", escaped(&name));
+        // The id is 0 if the keyspace has nothing to repair.
+        let Some(id) = rest.call(&path).await?.as_u64().filter(|id| *id > 0) else { continue };
+        let result = rest.read(&format!("/storage_service/repair_status?id={id}")).await?;
+        if result != "SUCCESSFUL" {
+            return Err(Failure::Refused(format!(
+                "the repair of {name} has ended as {result}; see the node's log"
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// Returns a name as a part of a URL.
+fn escaped(name: &str) -> String {
+    let plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'_';
+    name.bytes()
+        .map(|it| if plain(it) { char::from(it).to_string() } else { format!("%{it:02X}") })
+        .collect()
 }

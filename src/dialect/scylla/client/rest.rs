@@ -71,6 +71,18 @@ impl Connection {
         Ok(items)
     }
 
+    /// Lets each answer take days, as a repair or a removal may.
+    pub(super) fn patient(mut self) -> Self {
+        self.limit = Duration::from_hours(7 * 24);
+        self
+    }
+
+    /// Sends `POST path` and returns the JSON answer.
+    pub(super) async fn call(&mut self, path: &str) -> Result<Value, Error> {
+        let body = self.answer(Method::POST, path, Splitter::default(), |_| Ok(())).await?;
+        serde_json::from_slice(&body).map_err(|_| Error::NoJson { path: path.into() })
+    }
+
     /// Sends `POST path`.
     pub(crate) async fn order(&mut self, path: &str) -> Result<(), Error> {
         self.answer(Method::POST, path, Splitter::default(), |_| Ok(())).await.map(drop)

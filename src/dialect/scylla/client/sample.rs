@@ -132,11 +132,11 @@ impl<'a> Sampler<'a> {
 
     /// Returns the first sample of these nodes, which were asked before.
     pub fn survey(&self, nodes: Vec<Node>) -> Survey {
-        let notes = self.notes();
+        let taken = self.notes();
         let answering = nodes.iter().filter(|node| node.answer.is_ok());
         let vitals = answering.filter_map(|node| {
             let host = node.host_id?;
-            Some((host, notes.readings.get(&host)?.vitals.clone()))
+            Some((host, taken.readings.get(&host)?.vitals.clone()))
         });
         Survey { at: Timestamp::now(), vitals: vitals.collect(), nodes, ..Survey::default() }
     }

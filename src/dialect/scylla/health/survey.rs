@@ -189,7 +189,7 @@ impl Vitals {
     }
 
     /// Returns a key that is greater for a node that is further.
-    pub fn position(&self) -> impl Ord + use<> {
+    pub fn position(&self) -> (Option<Timestamp>, Option<Timestamp>, Option<i64>) {
         (self.group.and_then(time_of), self.changed(), self.commit_index)
     }
 }

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use std::{
     borrow::Cow,
     collections::{BTreeMap, BTreeSet},
+    fmt,
 };
 use uuid::Uuid;
 
@@ -74,12 +75,16 @@ pub struct Location {
 }
 
 /// The places of all user data, as one node knows them.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct Placement {
+pub struct Placement {
+    /// The newest change of group 0 that the node had applied before this was read.
+    pub history: Option<Uuid>,
+    /// The replication of each keyspace.
     pub keyspaces: BTreeMap<String, Replication>,
     /// The keyspaces whose tables have tablets.
     pub with_tablets: BTreeSet<String>,
+    /// Those tables.
     pub tables: Vec<TabletTable>,
     /// The tokens of each host. A host without any stores no data.
     pub tokens: BTreeMap<Uuid, Vec<i64>>,
@@ -88,19 +93,25 @@ pub(crate) struct Placement {
 /// A table with tablets.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct TabletTable {
+pub struct TabletTable {
+    /// Its id.
     pub id: Uuid,
+    /// Its keyspace.
     pub keyspace: String,
+    /// Its name.
     pub name: String,
     /// The table whose tablets it shares. It then lists none of its own.
     pub base: Option<Uuid>,
+    /// Its tablets, in the order of their tokens.
     pub tablets: Vec<Range>,
 }
 
 /// The tokens after those of the previous range, up to `last`. The first range follows the last one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Range {
+pub struct Range {
+    /// Its last token.
     pub last: i64,
+    /// The hosts that store it.
     pub replicas: Vec<Uuid>,
 }
 
@@ -109,20 +120,31 @@ pub(crate) struct Spread<'a> {
     /// Its keyspaces. With tablets there is one.
     pub keyspaces: Vec<&'a str>,
     /// Its tables. Empty for all tables of keyspaces without tablets.
-    #[expect(dead_code, reason = "no message names tables")]
     pub tables: Vec<&'a str>,
     pub replication: &'a Replication,
     pub ranges: Cow<'a, [Range]>,
 }
 
+/// The tablets are left out, because there may be a million.
+impl fmt::Debug for Placement {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Placement").field("history", &self.history).finish_non_exhaustive()
+    }
+}
+
 impl Placement {
+    /// Whether a tablet has a replica on this host.
+    pub(crate) fn names(&self, host: Uuid) -> bool {
+        self.tables.iter().flat_map(|table| &table.tablets).any(|it| it.replicas.contains(&host))
+    }
+
     /// Returns the keyspaces of users.
-    pub fn of_users(&self) -> impl Iterator<Item = (&String, &Replication)> {
+    pub(crate) fn of_users(&self) -> impl Iterator<Item = (&String, &Replication)> {
         self.keyspaces.iter().filter(|(name, _)| !INTERNAL.contains(&name.as_str()))
     }
 
     /// Returns each way in which user data is spread. A ring is computed only when its turn comes.
-    pub fn spreads<'a>(
+    pub(crate) fn spreads<'a>(
         &'a self,
         members: &'a BTreeMap<Uuid, Location>,
     ) -> impl Iterator<Item = Spread<'a>> {

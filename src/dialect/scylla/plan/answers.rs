@@ -43,7 +43,7 @@ pub(super) fn nodes(input: &PlanInput<'_>) -> Vec<Node> {
         let answer = input.fresh(&view.node);
         node(
             name.name.clone(),
-            input.journal.node(name).host,
+            input.journal.node(name).host.or_else(|| cluster.hosting.homes.get(name)?.host),
             answer,
             cluster.refusing.contains(name),
         )

@@ -3,4 +3,5 @@
 pub(super) mod answers;
 pub(super) mod recovery;
 pub(super) mod stall;
+mod task;
 pub(super) mod topology;

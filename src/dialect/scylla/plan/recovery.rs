@@ -2,21 +2,18 @@
 //! [`crate::dialect::scylla::recovery`] makes the recovery plan from the answers of the survivors. This module
 //! decides whether the operator may carry the plan out, and chooses the next task.
 //!
-//! The operator automates only one of ScyllaDB's recovery procedures: the one that puts the nodes
-//! into the upgrade state `recovery`. The operator runs that procedure only if
-//! `spec.recovery.carryOut` is set and a person has approved the plan. Otherwise it shows the plan,
-//! and people carry it out by hand.
+//! The operator carries a plan out only if `spec.recovery.carryOut` is set and a person has approved
+//! it. Otherwise it shows the plan, and people carry it out by hand. [`task`] chooses each task.
 
-use super::answers;
+use super::{answers, task};
 use crate::{
     dialect::scylla::{
         node::PlanInput,
-        readiness::facts::Migration,
+        readiness::{facts::Migration, release::Behavior},
         recovery::{
-            self, Procedure, RecoveryInput,
-            next::next,
+            self, RecoveryInput, exposure,
             refusal::{self, Refusal, RestartedPod},
-            steps::{NodeRequest, Request, Step, StepKind},
+            steps::{Step, StepKind},
             text,
         },
     },
@@ -24,9 +21,9 @@ use crate::{
         blocker::{Approval, Blocker},
         crd::Phase,
         finding::RefusalCode,
-        journal::{Action, DatabaseRecovery, DatabaseTask, Journal, LastTask, approval_hash},
+        journal::{DatabaseRecovery, DatabaseTask, Journal, approval_hash},
         observe::{GroupId, HostId, Part, Pod, PodName, PodState},
-        plan::{DatabaseRecoveryReport, Plan, RECONCILE_EVERY},
+        plan::{DatabaseRecoveryReport, Plan},
         timing::fresh,
     },
 };
@@ -34,16 +31,13 @@ use k8s_openapi::jiff::SignedDuration;
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
-/// If a task shows no effect, it is repeated after this time. Each task may be carried out twice.
-const REPEAT_AFTER: SignedDuration = SignedDuration::from_secs(30);
-/// The time after which a request to remove a host is repeated while the node seems to work on it. A
-/// removal may take hours. Meanwhile, the node refuses each repeated request and logs it.
-const REPEAT_REMOVAL_AFTER: SignedDuration = SignedDuration::from_mins(5);
 /// A survivor that has not started after this time is reported like any other node that does not
 /// answer.
 const START_MAX: SignedDuration = SignedDuration::from_hours(1);
-const DIFFERENT_PROCEDURE: &str =
-    "the operator does not carry out the procedure with recovery_leader, which changes scylla.yaml";
+const UNTESTED_RELEASE: &str = "the operator carries out the procedure with recovery_leader only on \
+                                2026.1 and 2026.2, because it has run on no other release";
+const READING: &str = "read the places of the data, check the right to write, and wait until the logs \
+                       of the survivors are at rest";
 const REMOTE_SURVIVOR: &str =
     "the operator cannot carry out this plan, because a survivor runs in none of its pods";
 const BEGUN_BY_HAND: &str = "the operator cannot carry out this plan, because the survivors have \
@@ -74,9 +68,13 @@ pub(in crate::dialect::scylla) fn decide(input: &PlanInput<'_>) -> Outcome {
     if let Some(begun) = active.filter(|recovery| recovery.is_irreversible) {
         lost.extend(begun.lost.iter().map(|host| host.0));
     }
-    // If a person adds a host to `recovery.confirmDead` or removes one, the approved plan is void.
+    // If a person adds a host to `recovery.confirmDead` or removes one, the approved plan is void. A
+    // leader that may have forgotten its group 0 must stay the leader of the next plan.
     let is_void = |recovery: &DatabaseRecovery| {
-        !recovery.is_irreversible && !recovery.lost.iter().map(|host| &host.0).eq(&lost)
+        let approved: BTreeSet<_> = recovery.lost.iter().map(|host| host.0).collect();
+        let holds =
+            if recovery.led.is_some() { approved.is_subset(&lost) } else { approved == lost };
+        !recovery.is_irreversible && !holds
     };
     let mut journal = input.journal.clone();
     if active.is_some_and(is_void) {
@@ -87,24 +85,16 @@ pub(in crate::dialect::scylla) fn decide(input: &PlanInput<'_>) -> Outcome {
         return proceed_without(input, Vec::new(), None);
     }
     let situation = situation(input, lost);
-    if recovery::is_over(&situation) {
+    let is_led = journal.active_database_recovery().is_some_and(|it| it.led.is_some());
+    let has_leader =
+        situation.nodes.iter().flat_map(|it| &it.answer).any(|it| it.recovery_leader.is_some());
+    let is_unfinished = has_leader && journal.database_recovery.is_none();
+    if recovery::is_over(&situation) && !is_led && !is_unfinished {
         if journal.active_database_recovery().is_some() && !recovery::is_on_raft(&situation) {
             let waits = Blocker::RecoveryStepRunning { step: SCHEMA_RETURNS.into() };
             return Outcome::Recover(input.wait(Phase::Recovering, vec![waits]));
         }
-        let ended = |recovery: &DatabaseRecovery| DatabaseRecovery {
-            ended_at: recovery.ended_at.or(Some(input.now)),
-            ..recovery.clone()
-        };
-        let database_recovery = journal.database_recovery.as_ref().map(ended);
-        let report = database_recovery.as_ref().map(|recovery| DatabaseRecoveryReport {
-            step: StepKind::Done.name(),
-            lines: recovery::remaining_work(&situation, Some(&input.observed.object.namespace)),
-            hash: String::new(),
-            since: Some(recovery.began_at),
-        });
-        let journal = Journal { database_recovery, ..journal.clone() };
-        return proceed_without(&input.with(&journal), Vec::new(), report);
+        return end(input, &situation);
     }
     match recovery::plan(&situation) {
         Ok(plan) => follow(input, &situation, &plan),
@@ -112,15 +102,41 @@ pub(in crate::dialect::scylla) fn decide(input: &PlanInput<'_>) -> Outcome {
     }
 }
 
+/// Records the end of the recovery, and reports the work that is left for people.
+fn end(input: &PlanInput<'_>, situation: &RecoveryInput) -> Outcome {
+    let mut journal = input.journal.clone();
+    journal
+        .database_recovery
+        .iter_mut()
+        .for_each(|it| it.ended_at = it.ended_at.or(Some(input.now)));
+    let namespace = Some(&*input.observed.object.namespace).filter(|it| !it.is_empty());
+    let report = journal.database_recovery.as_ref().map(|recovery| {
+        let loss = recovery.loss.as_deref();
+        let lines = recovery.led.as_ref().map_or_else(
+            || {
+                [
+                    recovery::remaining_work(situation, namespace),
+                    exposure::to_restore(loss.unwrap_or_default()),
+                ]
+                .concat()
+            },
+            |led| recovery::leader::afterwards(loss, led),
+        );
+        DatabaseRecoveryReport {
+            step: StepKind::Done.name(),
+            lines,
+            hash: String::new(),
+            since: Some(recovery.began_at),
+        }
+    });
+    proceed_without(&input.with(&journal), Vec::new(), report)
+}
+
 /// Whether the last task of the recovery has failed and will be repeated.
 pub(in crate::dialect::scylla) fn will_repeat(journal: &Journal) -> bool {
     let last = journal.active_database_recovery().and_then(|recovery| recovery.last.as_ref());
-    let action = last.map(|last| action(&last.node, &last.task).request());
+    let action = last.map(|last| task::action(&last.node, &last.task).request());
     journal.failed_action.as_ref().is_some_and(|failed| Some(&failed.action) == action.as_ref())
-}
-
-fn action(node: &PodName, task: &DatabaseTask) -> Action {
-    Action::RecoverDatabase { node: node.clone(), task: task.clone() }
 }
 
 fn proceed_without(
@@ -138,7 +154,18 @@ fn situation(input: &PlanInput<'_>, lost: BTreeSet<Uuid>) -> RecoveryInput {
     let databases = of_pods.chain(remote.filter_map(|it| answers::remote_answer(it).ok()));
     // A node without details sees every member up, for example because it has recovered.
     let databases = databases.map(|it| (it.facts.host_id, it.details.clone().unwrap_or_default()));
+    let hosting = &input.observed.reach.hosting;
+    let of_lost = hosting.homes.iter().filter_map(|(name, home)| {
+        Some((
+            input.journal.node(name).host.or(home.host).filter(|host| lost.contains(&host.0))?.0,
+            home,
+        ))
+    });
     RecoveryInput {
+        begun: input.journal.active_database_recovery().cloned(),
+        is_in_pods: !hosting.is_on_machines,
+        claims: of_lost.map(|(host, home)| (host, home.claims.clone())).collect(),
+        has_impatient_probes: hosting.homes.values().any(|home| home.has_impatient_probe),
         nodes: answers::nodes(input),
         details: databases.collect(),
         obstacles: obstacles(input, &lost),
@@ -155,6 +182,14 @@ fn obstacles(input: &PlanInput<'_>, lost: &BTreeSet<Uuid>) -> Vec<Refusal> {
         let node = view.and_then(|view| fresh(input.spec, &view.node).ok());
         node.is_some_and(|node| !lost.contains(&node.facts.host_id))
     };
+    // With a leader, a person may restart the container in a pod of scylla-operator.
+    let is_led = input
+        .observed
+        .answers()
+        .all(|it| it.facts.has(Behavior::RecoveryLeader) && it.facts.topology == Migration::Raft);
+    let stays = |name| {
+        is_led && input.observed.reach.hosting.homes.get(name).is_some_and(|it| it.is_managed)
+    };
     let (mut unknown, mut pods) = (Vec::new(), Vec::new());
     for (name, view) in &input.observed.nodes {
         let known = input.set_of(name.rack).ok().zip(view.pod.known());
@@ -165,7 +200,7 @@ fn obstacles(input: &PlanInput<'_>, lost: &BTreeSet<Uuid>) -> Vec<Refusal> {
             answers: answers(name),
             is_outdated: known
                 .is_some_and(|(set, pod)| !set.settled || pod.template_hash != set.template_hash),
-            is_ordered: known.is_some_and(|(set, _)| !set.parallel),
+            is_ordered: known.is_some_and(|(set, _)| !set.parallel) && !stays(name),
         });
     }
     let mut found = refusal::against_restarts(&pods);
@@ -183,6 +218,14 @@ fn obstacles(input: &PlanInput<'_>, lost: &BTreeSet<Uuid>) -> Vec<Refusal> {
             .filter_map(Part::known)
             .filter_map(|set| Some(refusal::replaced(&set.name, set.replaces_nodes.as_ref()?))),
     );
+    let denied = input.observed.answers().find_map(|node| node.rehearsal.as_ref()?.denial());
+    found.extend(denied.map(|why| {
+        Refusal::new(
+            RefusalCode::MissingRights,
+            vec![],
+            format!("The plan could not be carried out: {why}."),
+        )
+    }));
     found
 }
 
@@ -203,7 +246,7 @@ fn refused(input: &PlanInput<'_>, refusals: Vec<Refusal>) -> Outcome {
             fresh(input.spec, &view.node).is_err() && !view.pod.known().is_some_and(cannot_run)
         });
     if let Some(last) = restarting {
-        let step = action(&last.node, &last.task).to_string();
+        let step = task::action(&last.node, &last.task).to_string();
         let waits = Blocker::RecoveryStepRunning { step };
         return Outcome::Recover(input.wait(Phase::Recovering, vec![waits]));
     }
@@ -226,30 +269,35 @@ fn refused(input: &PlanInput<'_>, refusals: Vec<Refusal>) -> Outcome {
 /// Follows the plan, as far as `spec` and the approval of a person permit.
 fn follow(input: &PlanInput<'_>, situation: &RecoveryInput, plan: &recovery::Plan) -> Outcome {
     let active = input.journal.active_database_recovery();
-    let group = active.map(|recovery| recovery.group).or(plan.group.map(GroupId));
+    let stored = active.filter(|_| plan.led.is_none()).map(|recovery| recovery.group);
+    let group = stored.or(plan.group.map(GroupId));
     let lost: BTreeSet<HostId> = situation.lost.iter().copied().map(HostId).collect();
-    let hash = group.map(|group| hash(group, &lost)).unwrap_or_default();
+    let is_same =
+        |it: &&DatabaseRecovery| it.led.is_some() && (&it.led, &it.lost) == (&plan.led, &lost);
+    let frozen = active.filter(is_same).filter(|_| recovery::has_begun(situation));
+    let hash = frozen.map(|it| it.plan_hash.clone()).or(group.map(|it| hash(it, &lost, plan)));
+    let hash = hash.unwrap_or_default();
+    if frozen.is_some() && plan.steps.iter().all(Step::is_done) {
+        return end(input, situation);
+    }
     // An approval confirms that the lost nodes are isolated.
     let is_open =
         |step: &&Step| !step.is_done() && (active.is_none() || step.kind != StepKind::Isolate);
     let step = plan.steps.iter().find(is_open);
+    let is_managed = input.observed.reach.hosting.homes.values().any(|home| home.is_managed);
     let report = DatabaseRecoveryReport {
         step: step.map_or(StepKind::AwaitSurvivors, |step| step.kind).name(),
-        lines: text::status_lines(plan, &input.observed.object.namespace),
+        lines: text::status_lines(plan, &input.observed.object.namespace, is_managed),
         hash: hash.clone(),
         since: active.map(|recovery| recovery.began_at),
     };
     let by_hand =
         |why| proceed_without(input, vec![Blocker::RecoveryByHand { why }], Some(report.clone()));
     let Some(group) = group else { return by_hand(BEGUN_BY_HAND) };
-    if plan.procedure != Procedure::RecoveryState {
+    if let Some(why) = only_by_hand(input, situation, plan) {
         // Nobody can approve this plan.
         let report = DatabaseRecoveryReport { hash: String::new(), ..report };
-        return proceed_without(
-            input,
-            vec![Blocker::RecoveryByHand { why: DIFFERENT_PROCEDURE }],
-            Some(report),
-        );
+        return proceed_without(input, vec![Blocker::RecoveryByHand { why }], Some(report));
     }
     // While the schema is moving to Raft, leave the recovery to a person, because the operator
     // could get stuck halfway. The recovery's first write overwrites the nodes' stored upgrade
@@ -270,19 +318,34 @@ fn follow(input: &PlanInput<'_>, situation: &RecoveryInput, plan: &recovery::Pla
     if !spec.carry_out && !must_finish {
         return by_hand(NOT_ORDERED);
     }
+    // The hash covers the loss, so nothing can be approved before that is known.
+    let is_rehearsed = input.observed.answers().all(|node| node.rehearsal.is_some());
+    let is_read = plan.data.is_some()
+        && is_rehearsed
+        && plan.steps.iter().all(|it| it.kind != StepKind::ConfirmLeader || it.is_done());
+    if plan.led.is_some() && !is_read && !recovery::has_begun(situation) {
+        let mut waits = input
+            .wait(Phase::Recovering, vec![Blocker::RecoveryStepRunning { step: READING.into() }]);
+        waits.report.database_recovery =
+            Some(DatabaseRecoveryReport { hash: String::new(), ..report });
+        return Outcome::Recover(waits);
+    }
     let mut planned = if spec.approved_plan_hash.as_ref() == Some(&hash) || must_finish {
         let begun = active.cloned().filter(|_| is_begun).unwrap_or_else(|| DatabaseRecovery {
             plan_hash: hash,
             group,
             lost,
             began_at: input.now,
-            is_irreversible: recovery::is_irreversible(situation)
+            is_irreversible: (plan.led.is_none() && recovery::is_irreversible(situation))
                 || active.is_some_and(|former| former.is_irreversible),
             restarted: active.map(|former| former.restarted.clone()).unwrap_or_default(),
             last: None,
             ended_at: None,
+            led: plan.led.clone(),
+            loss: plan.data.as_deref().map(exposure::bounded),
+            done: active.map(DatabaseRecovery::replacements).unwrap_or_default(),
         });
-        carry_out(input, plan, begun)
+        task::plan(input, plan, begun)
     } else {
         let approved = spec.approved_plan_hash.clone();
         let of = Approval::DatabaseRecovery { hash, approved };
@@ -292,71 +355,32 @@ fn follow(input: &PlanInput<'_>, situation: &RecoveryInput, plan: &recovery::Pla
     Outcome::Recover(planned)
 }
 
-/// Plans the next task, or waits until the effect of the last one can be seen.
-fn carry_out(input: &PlanInput<'_>, plan: &recovery::Plan, mut recovery: DatabaseRecovery) -> Plan {
-    let pod = |name: &PodName| input.observed.nodes.get(name).and_then(|view| view.pod.known());
-    let has_restarted = |node: &str| {
-        let restarted = recovery.restarted.iter().find(|(name, _)| name.name == node);
-        restarted.is_some_and(|(name, uid)| pod(name).is_some_and(|pod| pod.uid != *uid))
-    };
-    let wait = |recovery: &DatabaseRecovery, blocker| {
-        let mut plan = input.wait(Phase::Recovering, vec![blocker]);
-        plan.journal.database_recovery = Some(recovery.clone());
-        plan
-    };
-    let running = |step: &str| Blocker::RecoveryStepRunning { step: step.to_owned() };
-    let Some((step, order)) = next(plan, has_restarted) else {
-        return wait(&recovery, running("check that every survivor is in the new group 0"));
-    };
-    let pending = || wait(&recovery, running(&format!("{}. {}", step.title, step.note)));
-    let Some(NodeRequest { node, request, .. }) = order else { return pending() };
-    let name = input.observed.nodes.keys().find(|name| name.name == *node);
-    let Some((name, pod)) = name.and_then(|name| Some((name, pod(name)?))) else {
-        return wait(&recovery, running(&step.title));
-    };
-    let Some(task) = request.task(recovery.group, &pod.uid) else { return pending() };
-    let action = action(name, &task);
-    let last = recovery.last.as_ref().filter(|last| last.node == *name && last.task == task);
-    let is_removal = matches!(task, DatabaseTask::RemoveHost { .. });
-    let is_running = is_removal && !is_idle(input, name);
-    let pause = if is_running { REPEAT_REMOVAL_AFTER } else { REPEAT_AFTER };
-    if let Some(until) = last.map(|last| last.at + pause).filter(|until| *until > input.now) {
-        let failure = input.journal.failed_action.clone();
-        let failure = failure.filter(|failed| failed.action == action.request());
-        let blocker = failure.map_or_else(
-            || running(&action.to_string()),
-            |failed| Blocker::NotDone { action: action.clone(), why: failed.error },
-        );
-        return Plan {
-            reconcile_at: until.min(input.now + RECONCILE_EVERY),
-            ..wait(&recovery, blocker)
-        };
+/// Returns why no program carries this plan out, if none does.
+fn only_by_hand(
+    input: &PlanInput<'_>,
+    situation: &RecoveryInput,
+    plan: &recovery::Plan,
+) -> Option<&'static str> {
+    plan.led.as_ref()?;
+    let mut answers = situation.nodes.iter().flat_map(|node| &node.answer);
+    if answers.any(|facts| !facts.has(Behavior::ExcludeNode) || facts.has(Behavior::Untested)) {
+        return Some(UNTESTED_RELEASE);
     }
-    recovery.is_irreversible |= !step.reversible;
-    if *request == Request::Rejoin {
-        recovery.restarted.insert(name.clone(), pod.uid.clone());
-    } else {
-        recovery.restarted.remove(name);
-    }
-    recovery.last = Some(LastTask { node: name.clone(), task, at: input.now });
-    let mut planned = input.wait(Phase::Recovering, Vec::new());
-    planned.journal.database_recovery = Some(recovery);
-    planned.actions = vec![action];
-    planned
+    input.observed.reach.hosting.homes.values().find_map(|home| home.fixed_settings)
 }
 
-/// Whether the node reports that no host is leaving and no repair runs. A request to remove a host
-/// was then refused, or has never reached the node.
-fn is_idle(input: &PlanInput<'_>, name: &PodName) -> bool {
-    let node = input.observed.nodes.get(name).and_then(|view| fresh(input.spec, &view.node).ok());
-    node.is_some_and(|it| it.under_way.is_empty())
-}
-
-/// Returns the hash (SHA-256, in hexadecimal) by which a person approves a recovery plan. The hash
-/// covers only the id of the old group 0 and the ids of the lost hosts, so it stays the same while
-/// the plan is carried out.
-fn hash(group: GroupId, lost: &BTreeSet<HostId>) -> String {
+/// Returns the hash (SHA-256, in hexadecimal) by which a person approves a recovery plan. It covers
+/// the former group 0 and the lost hosts. With a leader it also covers that leader, the fate and the
+/// claims of each lost host, and the loss. It stays the same while the plan is carried out.
+fn hash(group: GroupId, lost: &BTreeSet<HostId>, plan: &recovery::Plan) -> String {
     let lost: Vec<_> = lost.iter().map(ToString::to_string).collect();
-    let text = format!("group {} without {}", group.0, lost.join(" "));
-    approval_hash(&text)
+    // Stored approvals of the procedure without a leader must stay valid.
+    let choices =
+        plan.led.as_ref().map(|led| format!(" led {}", serde_json::json!([led, plan.data])));
+    approval_hash(&format!(
+        "group {} without {}{}",
+        group.0,
+        lost.join(" "),
+        choices.unwrap_or_default()
+    ))
 }

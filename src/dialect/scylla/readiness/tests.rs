@@ -130,7 +130,7 @@ fn each_release_has_its_own_demands() {
     assert_eq!(codes(&on("2026.1.0", "e-done")), [Code::ViewsNotOnRaft, Code::NoSchemaVersion]);
     assert_eq!(codes(&on("2026.2.0", "e-done")), [Code::MarkerMissing, Code::NoSchemaVersion]);
     assert_eq!(codes(&on("5.2.0", "e-done")), [Code::UnknownRelease]);
-    assert_eq!(on("0.1.0", "e-done").outcome, Outcome::Unknown);
+    assert_eq!(on("0.1.0", "e-done").outcome, Outcome::Ready, "this is group0-node");
 }
 
 #[test]

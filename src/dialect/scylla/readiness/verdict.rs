@@ -12,6 +12,9 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 use uuid::Uuid;
 
+/// The words that mark a [`ReadFailure::NoWriteRights`] in a rehearsal, which keeps only its text.
+pub(crate) const MAY_NOT_WRITE: &str = "may not write to the keyspace system";
+
 /// A node of the cluster, and its answer.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Node {
@@ -85,7 +88,7 @@ impl fmt::Display for ReadFailure {
             ),
             Self::NoWriteRights { user, message } => write!(
                 f,
-                "the role {user} may not write to the keyspace system ({message}); a recovery \
+                "the role {user} {MAY_NOT_WRITE} ({message}); a recovery \
                  needs a superuser. Only before {} is MODIFY on that keyspace enough",
                 Behavior::SuperuserWrites.since()
             ),

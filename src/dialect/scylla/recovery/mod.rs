@@ -1,18 +1,18 @@
 //! Plans the manual recovery of group 0 in a ScyllaDB cluster that has permanently lost the
 //! majority of its voters. The plan is computed from the answers of the nodes and from the hosts
-//! that a person has declared lost. Making a plan changes nothing. If the procedure uses recovery
-//! mode, the plan can be recomputed at any point of the recovery. The recomputed plan marks the
+//! that a person has declared lost. Making a plan changes nothing. The plan can be recomputed at any point of the recovery. The recomputed plan marks the
 //! steps that are already done.
 //!
 //! The *former group 0* is the one that has lost its majority. A survivor *forgets* this group by
 //! deleting the group's id and data. Only then can the survivor join the new group 0.
 //!
 //! [`survivors`] reads the progress of each surviving node. [`refusal`] explains why no plan can be
-//! made. [`losses`] says which replicas are gone, and [`steps`] and [`leader`] list the commands.
+//! made. [`losses`] and [`exposure`] say which data is gone, and [`steps`] and [`leader`] list the commands.
 //! [`procedure`] chooses between these two, and [`text`] writes the plan for people. If the operator
 //! carries out the plan, [`mod@next`] chooses its next task.
 
-mod leader;
+pub(crate) mod exposure;
+pub(crate) mod leader;
 pub mod losses;
 pub(crate) mod next;
 pub mod pods;
@@ -31,7 +31,13 @@ use super::readiness::{
     facts::Migration,
     verdict::{Node, ReadFailure},
 };
-use crate::model::{finding::RefusalCode, text::shell_word};
+use crate::model::{
+    finding::RefusalCode,
+    journal::{DatabaseRecovery, LeaderPlan, TableLoss},
+    observe::Claim,
+    text::shell_word,
+};
+use leader::Course;
 use losses::ReplicaLoss;
 use refusal::Refusal;
 use serde::Serialize;
@@ -53,6 +59,14 @@ pub struct RecoveryInput {
     pub none_lost: bool,
     /// Reasons outside of the database that forbid a plan.
     pub obstacles: Vec<Refusal>,
+    /// The journal of the recovery that is under way, if a program carries one out.
+    pub begun: Option<DatabaseRecovery>,
+    /// Whether the nodes run in pods.
+    pub is_in_pods: bool,
+    /// The volume claims of each lost host whose pod is known.
+    pub claims: BTreeMap<Uuid, Vec<Claim>>,
+    /// Whether Kubernetes would restart a node that keeps its CQL port closed for long.
+    pub has_impatient_probes: bool,
 }
 
 /// The procedure that fits the cluster. It follows from where the topology is stored.
@@ -84,6 +98,12 @@ pub struct Plan {
     pub steps: Vec<Step>,
     /// The work that remains after the last step.
     pub afterwards: Vec<String>,
+    /// The leader, and the fate of each lost host. `None` in a procedure without a leader.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub led: Option<LeaderPlan>,
+    /// The exact loss of each table that is hit. `None` if the places of the data are not known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub data: Option<Vec<TableLoss>>,
 }
 
 /// Returns the plan, or all reasons why there is none.
@@ -97,8 +117,17 @@ pub fn plan(situation: &RecoveryInput) -> Result<Plan, Vec<Refusal>> {
         );
         return Err(vec![Refusal::new(RefusalCode::NoSurvivor, names, message)]);
     };
+    if let Some(course) = Course::begun(situation, &survivors) {
+        let refusals = course.refusals();
+        return if refusals.is_empty() { Ok(course.plan(true)) } else { Err(refusals) };
+    }
     let known = survivors::members(&survivors);
     let procedure = refusal::procedure(situation, &survivors, &known)?;
+    if let Some(course) =
+        Course::new(situation, &survivors).filter(|_| procedure == Procedure::RecoveryLeader)
+    {
+        return Ok(course.plan(false));
+    }
     let lost: BTreeMap<Uuid, String> = situation
         .lost
         .iter()
@@ -111,6 +140,12 @@ pub fn plan(situation: &RecoveryInput) -> Result<Plan, Vec<Refusal>> {
     let group = former.filter_map(|node| node.facts.group).min();
     // A survivor that lags may lack keyspaces.
     let newest = leader::choose(&survivors).unwrap_or(first);
+    // The first removal overwrites the evidence.
+    let is_intact = situation.lost.iter().all(|host| known.contains_key(host));
+    let placement =
+        survivors::placement(&survivors, newest).filter(|_| is_intact && !lost.is_empty());
+    let stored = situation.begun.as_ref().and_then(|begun| begun.loss.clone());
+    let data = stored.or_else(|| Some(exposure::of(placement?, &known, &situation.lost)));
     let mut members = known;
     members.retain(|host, _| !newest.details.without_tokens.contains(host));
     let mut keyspaces = newest.details.keyspaces.clone();
@@ -119,17 +154,11 @@ pub fn plan(situation: &RecoveryInput) -> Result<Plan, Vec<Refusal>> {
         keyspaces.remove("system_auth");
     }
     let mut afterwards = steps::afterwards(procedure, &survivors, lost.len());
-    let steps = match procedure {
-        Procedure::RecoveryState => steps::recovery_state(&survivors, &lost, &lost_names),
-        Procedure::RecoveryLeader => {
-            // The steps of this procedure include the new nodes and the repair.
-            afterwards.truncate(1);
-            afterwards.push("Restore from a backup the data whose replicas were all lost.".into());
-            let lost = lost.keys().copied().zip(lost_names).collect();
-            let hosts = leader::Hosts { survivors: &survivors, members: &members, lost };
-            group.map(|group| leader::steps(&hosts, group)).unwrap_or_default()
-        }
-        Procedure::LeaveRecovery => steps::leave_recovery(&survivors),
+    afterwards.extend(data.iter().flat_map(|data| exposure::to_restore(data)));
+    let steps = if procedure == Procedure::LeaveRecovery {
+        steps::leave_recovery(&survivors)
+    } else {
+        steps::recovery_state(&survivors, &lost, &lost_names, situation.is_in_pods)
     };
     Ok(Plan {
         procedure,
@@ -138,6 +167,8 @@ pub fn plan(situation: &RecoveryInput) -> Result<Plan, Vec<Refusal>> {
         afterwards,
         lost,
         steps,
+        led: None,
+        data,
     })
 }
 
@@ -211,6 +242,11 @@ pub(crate) fn remaining(
          host was removed, so a node that replaces it would not start."
     ));
     (lines, pods::replacement(&kubectl, &namespace, name))
+}
+
+/// Whether a recovery with a leader is past its first deletion.
+pub(crate) fn has_begun(situation: &RecoveryInput) -> bool {
+    Course::begun(situation, &survivors::of(situation)).is_some()
 }
 
 /// Whether any survivor has forgotten its former group 0. Then the recovery must be finished.

@@ -1,9 +1,12 @@
-//! The commands by which people isolate and replace the pod of a lost node. The operator never runs
-//! them.
+//! The commands by which people isolate, restart and replace pods in a recovery.
 
-use crate::model::text::shell_word;
+use super::writes::LEADER_KEY;
+use crate::{dialect::scylla::CONTAINER, model::text::shell_word};
 use std::net::{IpAddr, SocketAddr};
 use uuid::Uuid;
+
+/// Where a container of scylla-operator sees the user's part of `scylla.yaml`.
+pub(crate) const MANAGED_FILE: &str = "/mnt/scylla-config/scylla.yaml";
 
 /// Whether this node name is a pod name. If a node's pod is unknown, the node is named by its IP
 /// address or its host id instead.
@@ -35,8 +38,28 @@ pub(crate) fn isolation_by(kubectl: &str, namespace: &str, pod: &str) -> String 
 /// Returns the commands that start a new node in this pod. The NetworkPolicy that isolates the pod
 /// is deleted last, because the lost node can return as long as its volume claim exists.
 pub(super) fn replacement(kubectl: &str, namespace: &str, pod: &str) -> Vec<String> {
-    let delete = format!("{kubectl} delete -n {namespace} pvc/data-{pod} pod/{pod}");
+    emptying(kubectl, namespace, pod, [format!("data-{pod}").as_str()])
+}
+
+/// The same with the names of its claims.
+pub(crate) fn emptying<'a>(
+    kubectl: &str,
+    namespace: &str,
+    pod: &str,
+    claims: impl IntoIterator<Item = &'a str>,
+) -> Vec<String> {
+    let claims: Vec<_> = claims.into_iter().map(|claim| format!("pvc/{claim} ")).collect();
+    let delete = format!("{kubectl} delete -n {namespace} {}pod/{pod}", claims.concat());
     vec![delete, end_of_isolation(kubectl, namespace, pod)]
+}
+
+/// Returns the command that restarts the container in a pod of scylla-operator, once the name of the
+/// leader has reached it. A change of a ConfigMap takes a minute for that.
+pub(super) fn container_restart(namespace: &str, pod: &str) -> String {
+    let script = format!(
+        "until grep -qs {LEADER_KEY} {MANAGED_FILE}; do sleep 2; done; nodetool drain; kill 1"
+    );
+    format!("kubectl exec -n {namespace} {pod} -c {CONTAINER} -- bash -c '{script}'")
 }
 
 /// Returns the command that deletes the NetworkPolicy of [`isolation`].

@@ -92,20 +92,6 @@ impl SafetyChecks<'_> {
             .then(|| Refusal::new(RefusalCode::AlreadyBegun, stored, message))
     }
 
-    /// Refuses a new plan while a recovery with `recovery_leader` is unfinished. The state `recovery`
-    /// clears the topology on every survivor; that procedure does not.
-    pub(super) fn led_already(&self) -> Option<Refusal> {
-        let is_new = |node: &Survivor<'_>| {
-            node.reached == RecoveryStage::Joined
-                && !node.facts.in_topology.is_disjoint(&self.situation.lost)
-        };
-        let message = "The node is already in a new group 0, and lost hosts are still in its \
-                       topology. Continue with the recovery plan that was printed earlier. Keep \
-                       the lost nodes off, and do not stop a survivor that has not joined yet.";
-        let has_leader = |node: &Survivor<'_>| node.facts.has(Behavior::RecoveryLeader);
-        self.if_any(RefusalCode::AlreadyBegun, |node| has_leader(node) && is_new(node), message)
-    }
-
     /// Refuses to choose a recovery leader unless every survivor reports its commit index. A
     /// missing index may mean that a recovery is already under way and has deleted that survivor's
     /// group 0 data. The leader of that recovery must not change.
@@ -114,8 +100,8 @@ impl SafetyChecks<'_> {
             node.facts.group.is_none_or(|group| !node.details.committed.contains_key(&group))
         };
         let message = "The node does not report its group 0 commit index, so no recovery leader \
-                       can be chosen. If a recovery is under way, continue with the plan that was \
-                       printed earlier, because the recovery leader must not change.";
+                       can be chosen. If a recovery is under way, start its leader: that leader must not \
+                       change while other nodes wait for it.";
         let applying = "One survivor has the highest commit index, and another the newest history. \
                         A node is still applying its log. Try again in a minute. If nothing has \
                         changed by then, restart the survivors one after the other.";

@@ -113,9 +113,6 @@ pub(super) fn procedure(
 ) -> Result<Procedure, Vec<Refusal>> {
     let gossip = Gossip::of(survivors.iter().map(|node| node.facts));
     let judge = SafetyChecks { situation, survivors, members, gossip };
-    if let Some(begun) = judge.led_already() {
-        return Err(vec![begun]);
-    }
     let mut refusals = judge.silent();
     if let Some(needless) = judge.majority(refusals.is_empty()) {
         return Err(vec![needless]);

@@ -5,6 +5,7 @@ use super::survivors::tablets;
 use crate::dialect::scylla::readiness::{
     facts::{Answers, Facts, Migration, Query, Table, question},
     release::{Behavior, Release, Rule},
+    verdict::MAY_NOT_WRITE,
 };
 
 /// The role whose password ScyllaDB reads with consistency level QUORUM.
@@ -37,6 +38,11 @@ impl Rehearsal {
         let has_tablets = answers
             .map(|answers| answers.get(&Table::Tablets).is_some_and(|rows| !rows.is_empty()));
         Self { role, has_tablets }
+    }
+
+    /// Returns the server's refusal, if the role may not write to the keyspace `system`.
+    pub(crate) fn denial(&self) -> Option<&String> {
+        self.has_tablets.as_ref().err().filter(|why| why.contains(MAY_NOT_WRITE))
     }
 
     /// Returns what a recovery of this node would lack, as text for people.

@@ -11,12 +11,12 @@
 use super::{
     Procedure,
     survivors::{RecoveryStage, Survivor},
-    writes::removal_path,
+    writes::{exclusion_path, removal_path},
 };
 use crate::{
     dialect::scylla::readiness::{RESET_STATE, facts::Migration, release::Behavior},
     model::{
-        journal::{DatabaseTask, Write},
+        journal::{DatabaseTask, LeaderPlan, Write},
         observe::{GroupId, HostId},
     },
 };
@@ -48,6 +48,15 @@ pub enum Request {
         host: Uuid,
         /// The other lost hosts that are still members.
         ignore: Vec<Uuid>,
+    },
+    /// Marks these lost hosts as permanently down, by a request to this node.
+    #[serde(rename = "post", serialize_with = "as_exclusion")]
+    Exclude(Vec<Uuid>),
+    /// Repairs data.
+    #[serde(rename = "nodetool", serialize_with = "as_repair")]
+    Repair {
+        /// Whether all tables with tablets are meant. Otherwise the node's primary ranges are.
+        tablets: bool,
     },
     /// Restarts the node, which then joins the new group 0.
     #[serde(rename = "restart")]
@@ -84,24 +93,56 @@ fn as_path<S: Serializer>(host: &Uuid, ignore: &[Uuid], to: S) -> Result<S::Ok, 
     removal_path(host, ignore).serialize(to)
 }
 
+fn as_exclusion<S: Serializer>(hosts: &[Uuid], to: S) -> Result<S::Ok, S::Error> {
+    exclusion_path(hosts).serialize(to)
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes references")]
+fn as_repair<S: Serializer>(tablets: &bool, to: S) -> Result<S::Ok, S::Error> {
+    repair_arguments(*tablets).serialize(to)
+}
+
+/// Returns the arguments of `nodetool` for a repair. `repair` skips tablets without an error.
+pub(crate) const fn repair_arguments(tablets: bool) -> &'static str {
+    if tablets { "cluster repair" } else { "repair -pr" }
+}
+
 impl Request {
     /// Returns the request as the operator stores and performs it, or `None` if only people can.
-    /// `group` is the former group 0, and `pod_uid` the UID of the node's pod.
-    pub(crate) fn task(&self, group: GroupId, pod_uid: &str) -> Option<DatabaseTask> {
+    /// `group` is the former group 0, `pod_uid` the UID of the node's pod, and `led` the choices of
+    /// the procedure with `recovery_leader`.
+    pub(crate) fn task(
+        &self,
+        group: GroupId,
+        pod_uid: &str,
+        led: Option<&LeaderPlan>,
+    ) -> Option<DatabaseTask> {
         match self {
+            Self::Remove { host, .. } if led.is_some() => {
+                Some(DatabaseTask::RemoveExcluded { host: HostId(*host) })
+            }
             Self::Write { write, .. } => Some(DatabaseTask::Write { write: *write, group }),
             Self::Remove { host, ignore } => Some(DatabaseTask::RemoveHost {
                 host: HostId(*host),
                 ignore: ignore.iter().copied().map(HostId).collect(),
             }),
             Self::Restart | Self::Rejoin => Some(DatabaseTask::RestartPod { uid: pod_uid.into() }),
-            Self::Isolate
-            | Self::Cql(_)
-            | Self::Post(_)
-            | Self::AddSetting(_)
-            | Self::RemoveSetting(_)
-            | Self::Nodetool(_)
-            | Self::Replace { .. } => None,
+            Self::AddSetting(line) => {
+                let (key, value) = line.split_once(": ")?;
+                Some(DatabaseTask::Configure { key: key.into(), value: Some(value.into()) })
+            }
+            Self::RemoveSetting(key) => {
+                Some(DatabaseTask::Configure { key: key.clone(), value: None })
+            }
+            Self::Exclude(hosts) => {
+                Some(DatabaseTask::Exclude { hosts: hosts.iter().copied().map(HostId).collect() })
+            }
+            Self::Repair { tablets } => Some(DatabaseTask::Repair { tablets: *tablets }),
+            Self::Replace { host, .. } => {
+                let host = HostId(*host);
+                Some(DatabaseTask::Replace { host, claims: led?.fates.get(&host)?.claims.clone() })
+            }
+            Self::Isolate | Self::Cql(_) | Self::Post(_) | Self::Nodetool(_) => None,
         }
     }
 }
@@ -127,6 +168,7 @@ pub enum StepKind {
     ReplaceHosts,
     Repair,
     DeleteLog,
+    Verify,
     Refused,
     AwaitSurvivors,
     Done,
@@ -218,15 +260,23 @@ fn restart(
     each(survivors, after, |_| restart.clone())
 }
 
-pub(super) fn isolate(lost: &[String], has_begun: bool, survivors: &[Survivor<'_>]) -> Step {
+pub(super) fn isolate(
+    lost: &[String],
+    is_in_pods: bool,
+    has_begun: bool,
+    survivors: &[Survivor<'_>],
+) -> Step {
     let order =
         |name: &String| NodeRequest { done: has_begun, ..NodeRequest::new(name, Request::Isolate) };
-    let mut note = "If a lost node came back, clients could read and write its old data, so isolate \
-                    each lost node. Leave its disk or PersistentVolumeClaim as it is, so that no new \
-                    node starts in its place yet. If you isolate a pod with a NetworkPolicy, check \
-                    that no other policy allows traffic to or from that pod. A NetworkPolicy cannot \
-                    block traffic that another policy allows."
-        .to_owned();
+    let mut note =
+        "If a lost node came back, clients could read and write its old data, so isolate \
+                    each lost node. Leave its disk as it is, so that no new \
+                    node starts in its place yet."
+            .to_owned();
+    if is_in_pods {
+        note += " If you isolate a pod with a NetworkPolicy, check that no other policy allows traffic \
+                 to or from that pod. A NetworkPolicy cannot block traffic that another policy allows.";
+    }
     let joiners = survivors.iter().flat_map(|node| &node.facts.joiners).filter(|it| it.up);
     let joiners: BTreeSet<_> = joiners.map(|joiner| joiner.peer.to_string()).collect();
     if !joiners.is_empty() {
@@ -272,6 +322,7 @@ pub(super) fn recovery_state(
     survivors: &[Survivor<'_>],
     lost: &BTreeMap<Uuid, String>,
     names: &[String],
+    is_in_pods: bool,
 ) -> Vec<Step> {
     let versions: BTreeSet<_> =
         survivors.iter().filter_map(|node| node.facts.schema_version).collect();
@@ -286,6 +337,7 @@ pub(super) fn recovery_state(
     vec![
         isolate(
             names,
+            is_in_pods,
             survivors.iter().any(|node| node.reached != RecoveryStage::Nothing),
             survivors,
         ),

@@ -4,13 +4,17 @@ use super::{
     RecoveryInput,
     losses::{Location, Replication},
 };
+use crate::dialect::scylla::placement::Placement;
 use crate::dialect::scylla::readiness::{
     facts::{Answers, Facts, Migration, Query, Table, all, question},
     questions::RAFT_LOG,
     rows::{HOSTS_MAX, Log, at_most, kept},
 };
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 use uuid::Uuid;
 
 /// The statements whose answers only a recovery needs.
@@ -64,6 +68,12 @@ pub struct Details {
     pub history: Option<Uuid>,
     /// The members of the topology on Raft that store no data, such as arbiters.
     pub without_tokens: BTreeSet<Uuid>,
+    /// Whether its commit index and its history were the same some seconds ago. `None` if they were
+    /// read only once.
+    pub is_at_rest: Option<bool>,
+    /// The places of the data. Only one node is asked for them.
+    #[serde(skip)]
+    pub placement: Option<Arc<Placement>>,
 }
 
 #[derive(Deserialize)]
@@ -111,6 +121,8 @@ impl Details {
             without_tokens: tokens
                 .filter_map(|it| it.host_id.filter(|_| it.num_tokens == Some(0)))
                 .collect(),
+            is_at_rest: None,
+            placement: None,
         })
     }
 }
@@ -221,4 +233,17 @@ pub fn members(survivors: &[Survivor<'_>]) -> BTreeMap<Uuid, Location> {
         }
     }
     known
+}
+
+/// Returns the places of the data as this survivor knows them, or a survivor that is as far.
+pub(super) fn placement<'a>(
+    survivors: &[Survivor<'a>],
+    of: &Survivor<'a>,
+) -> Option<&'a Placement> {
+    let mut all = survivors.iter().filter_map(|node| node.details.placement.as_deref());
+    of.details
+        .placement
+        .as_deref()
+        .filter(|it| it.history == of.details.history)
+        .or_else(|| all.find(|it| it.history == of.details.history))
 }

@@ -219,11 +219,13 @@ fn a_survivor_in_the_new_group_is_left_alone() {
 }
 
 #[test]
-fn the_leader_of_a_recovery_is_chosen_once() {
+fn a_leader_that_has_forgotten_its_group_stays_the_leader() {
     let on_raft =
         || with(situation("s0-raft-majority-lost"), |facts| facts.version = "2025.2.0".into());
-    assert!(plan(&on_raft()).is_ok());
-    assert_eq!(codes(&with(on_raft(), |facts| facts.group = None)), [RefusalCode::AlreadyBegun]);
+    let (before, after) = (plan(&on_raft()), plan(&with(on_raft(), |facts| facts.group = None)));
+    let (before, after) = (before.unwrap(), after.unwrap());
+    assert_eq!((&after.led, after.group), (&before.led, before.group));
+    assert!(after.steps.iter().any(|it| it.kind == steps::StepKind::ForgetGroup && it.is_done()));
 }
 
 #[test]
@@ -236,7 +238,7 @@ fn the_approver_sees_every_keyspace_and_the_isolation_of_every_pod() {
         let replication = details.keyspaces["app"].clone();
         details.keyspaces.extend((10..30).map(|n| (format!("app{n}"), replication.clone())));
     }
-    let text = text::status_lines(&plan(&lost).unwrap(), "prod").join("\n");
+    let text = text::status_lines(&plan(&lost).unwrap(), "prod", false).join("\n");
     assert!((10..30).all(|n| text.contains(&format!("app{n}"))), "{text}");
     assert_eq!(text.matches("kubectl apply -n prod").count(), 2, "{text}");
     assert!(!text.contains("kubectl delete") && !text.contains("TRUNCATE"), "{text}");

@@ -2,12 +2,14 @@
 //! with its own commands and its own layout.
 
 use super::{
-    Plan, Procedure,
+    Plan, Procedure, exposure,
     losses::{Level, ReplicaLoss},
     pods,
-    steps::{NodeRequest, Request},
-    writes::removal_path,
+    steps::{NodeRequest, Request, StepKind, repair_arguments},
+    writes::{exclusion_path, removal_path},
 };
+use crate::model::observe::HostId;
+use uuid::Uuid;
 
 /// The number of keyspaces in one line. A line of the status has room for so many names of the
 /// maximum length.
@@ -45,8 +47,25 @@ pub(crate) fn lines(plan: &Plan) -> Vec<Line<'_>> {
     })];
     if !plan.lost.is_empty() {
         lines.push(heading("These hosts are declared lost, and must never return:"));
-        lines.extend(plan.lost.iter().map(|(host, at)| Line::Item(format!("{host}  {at}"))));
-        if !plan.losses.is_empty() {
+        let fate =
+            |host: &Uuid| match plan.led.as_ref().and_then(|led| led.fates.get(&HostId(*host))) {
+                Some(fate) if fate.is_replaced => {
+                    let claims = fate
+                        .claims
+                        .iter()
+                        .map(|claim| format!(", and loses the claim {}", claim.name));
+                    format!("  is replaced{}", claims.collect::<String>())
+                }
+                Some(_) => "  is removed".into(),
+                None => String::new(),
+            };
+        lines.extend(
+            plan.lost.iter().map(|(host, at)| Line::Item(format!("{host}  {at}{}", fate(host)))),
+        );
+        if let Some(data) = &plan.data {
+            lines.push(heading("The data that lay on them:"));
+            lines.extend(exposure::lines(data).into_iter().map(Line::Item));
+        } else if !plan.losses.is_empty() {
             lines.push(heading(
                 "The replicas that are lost at worst, and the strongest consistency level that \
                  works for all data:",
@@ -54,14 +73,20 @@ pub(crate) fn lines(plan: &Plan) -> Vec<Line<'_>> {
             lines.push(Line::Losses(&plan.losses));
         }
     }
-    let valid = |group| format!("This plan is valid only while raft_group0_id is {group}.");
-    lines.extend(plan.group.map(valid).map(Line::Heading));
-    lines.push(heading(if plan.procedure == Procedure::RecoveryLeader {
-        "Save this plan: from step 4 on, it cannot be printed again."
-    } else {
-        "Read the plan anew after each step. It marks the completed steps, and detects changes in \
-         the cluster."
+    let former = plan.group.filter(|group| !group.is_nil());
+    lines.extend(former.map(|group| {
+        Line::Heading(format!("This plan is valid only for the former group 0 {group}."))
     }));
+    lines.extend(
+        plan.led.as_ref().map(|led| Line::Heading(format!("The leader is host {}.", led.leader))),
+    );
+    if plan.led.is_some() && plan.steps.iter().all(|step| step.kind != StepKind::ExcludeHosts) {
+        lines.push(heading("This plan is advice: it has never run on a release before 2026.1."));
+    }
+    lines.push(heading(
+        "Save this plan, because the first replacement or removal erases the evidence of the loss. Read \
+         it anew after each step: it marks the completed steps, and detects changes in the cluster.",
+    ));
     let no_return = plan.steps.iter().position(|step| !step.reversible);
     for (index, step) in plan.steps.iter().enumerate() {
         if Some(index) == no_return {
@@ -81,8 +106,9 @@ pub(crate) fn lines(plan: &Plan) -> Vec<Line<'_>> {
     lines
 }
 
-/// Returns the plan for `status.recovery.plan`. `namespace` is the namespace of the pods.
-pub(crate) fn status_lines(plan: &Plan, namespace: &str) -> Vec<String> {
+/// Returns the plan for `status.recovery.plan`. `namespace` is that of the pods, and empty on machines.
+/// `is_managed` says that they are scylla-operator's.
+pub(crate) fn status_lines(plan: &Plan, namespace: &str, is_managed: bool) -> Vec<String> {
     let mut shown = Vec::new();
     for line in lines(plan) {
         match line {
@@ -95,9 +121,21 @@ pub(crate) fn status_lines(plan: &Plan, namespace: &str) -> Vec<String> {
             Line::Order(order) if order.done => {}
             Line::Order(NodeRequest { node, request, .. }) => {
                 shown.push(format!("  {node}: {}", in_words(request)));
-                if *request == Request::Isolate && pods::is_pod(node) {
-                    shown.push(format!("    {}", pods::isolation(namespace, node)));
-                }
+                let commands = match request {
+                    _ if namespace.is_empty() || !pods::is_pod(node) => Vec::new(),
+                    Request::Isolate => vec![pods::isolation(namespace, node)],
+                    Request::Restart if is_managed => {
+                        vec![pods::container_restart(namespace, node)]
+                    }
+                    Request::Replace { host, .. } => {
+                        let fate = plan.led.as_ref().and_then(|led| led.fates.get(&HostId(*host)));
+                        let claims =
+                            fate.iter().flat_map(|it| &it.claims).map(|it| it.name.as_str());
+                        pods::emptying("kubectl", namespace, node, claims)
+                    }
+                    _ => Vec::new(),
+                };
+                shown.extend(commands.iter().map(|command| format!("    {command}")));
             }
         }
     }
@@ -131,6 +169,8 @@ fn in_words(request: &Request) -> String {
         Request::Cql(statements) | Request::Write { statements, .. } => statements.join("; "),
         Request::Post(path) => format!("POST {path}"),
         Request::Remove { host, ignore } => format!("POST {}", removal_path(host, ignore)),
+        Request::Exclude(hosts) => format!("POST {}", exclusion_path(hosts)),
+        Request::Repair { tablets } => format!("nodetool {}", repair_arguments(*tablets)),
         Request::Restart | Request::Rejoin => "restart".into(),
         Request::AddSetting(line) => format!("add to scylla.yaml: {line}"),
         Request::RemoveSetting(key) => format!("remove from scylla.yaml: {key}"),

@@ -1,4 +1,4 @@
-//! The CQL writes that take a survivor into recovery mode and out of it. People run them from a
+//! The CQL writes of both recovery procedures. People run them from a
 //! printed plan, and the operator can run them too.
 
 use crate::{
@@ -16,11 +16,26 @@ use uuid::Uuid;
 const PARTITIONS: [(&str, &str); 3] =
     [("topology", "topology"), ("discovery", "peers"), ("group0_history", "history")];
 
+/// The setting that names the survivor which founds the new group 0.
+pub(crate) const LEADER_KEY: &str = "recovery_leader";
+
+/// The setting that makes an empty node take the place of a host.
+pub(crate) const REPLACE_KEY: &str = "replace_node_first_boot";
+
+/// The tables with the snapshots and the log of each Raft group. The log is last, because its absence
+/// shows that the others are done.
+const LOG_TABLES: [&str; 3] = ["raft_snapshots", "raft_snapshot_config", "raft"];
+
 impl Write {
     /// Returns the CQL statements for a node with these facts, in the order in which they must run.
     /// The id of the group is deleted last, because its absence shows that the other deletions are
     /// done.
     pub fn statements(self, facts: &Facts) -> Vec<String> {
+        self.statements_for(facts, facts.group.unwrap_or_default())
+    }
+
+    /// The same for a node that may have left the former group 0 `group`.
+    pub fn statements_for(self, facts: &Facts, group: Uuid) -> Vec<String> {
         const STATE: &str = "WHERE key = 'group0_upgrade_state'";
         match self {
             Self::OrderRecovery => {
@@ -39,12 +54,28 @@ impl Write {
             Self::LeaveRecovery => {
                 vec![format!("DELETE value FROM system.scylla_local {STATE} IF value = 'recovery'")]
             }
+            Self::ForgetMembership => vec!["TRUNCATE system.discovery".into(), forget_id(group)],
+            Self::ClearLeader => {
+                let nil =
+                    facts.has(Behavior::RecoveryLeaderIsUuid).then(|| Uuid::nil().to_string());
+                let nil = nil.unwrap_or_default();
+                vec![format!(
+                    "UPDATE system.config SET value = '{nil}' WHERE name = '{LEADER_KEY}'"
+                )]
+            }
+            Self::DeleteLog => LOG_TABLES
+                .map(|table| format!("DELETE FROM system.{table} WHERE group_id = {group}"))
+                .into(),
         }
     }
 
     /// Returns why these writes would do harm on a node with these facts, or `None` if they would
     /// not. `group` is the former group 0, which the recovery replaces.
     pub fn objection(self, facts: &Facts, group: Uuid) -> Option<String> {
+        if matches!(self, Self::ClearLeader | Self::DeleteLog) {
+            let has_joined = facts.group.is_some_and(|own| own != group);
+            return (!has_joined).then(|| "the node is not in the new group 0".into());
+        }
         if let Some(other) = facts.group.filter(|other| *other != group) {
             return Some(format!("the node's group 0 is {other}, but the plan is for {group}"));
         }
@@ -56,6 +87,9 @@ impl Write {
             }
             Self::ForgetGroup | Self::LeaveRecovery if !is_in_recovery_mode => {
                 "the node does not run in recovery mode"
+            }
+            Self::ForgetMembership if facts.group.is_none() => {
+                "the node has forgotten its group 0 already"
             }
             Self::LeaveRecovery if facts.group.is_some() => {
                 "the node has not yet deleted its former group 0"
@@ -79,14 +113,14 @@ pub fn removal_path(host: &Uuid, ignore: &[Uuid]) -> String {
     format!("/storage_service/remove_node?host_id={host}&ignore_nodes={}", others.join(","))
 }
 
-/// Returns the statements that delete the membership in this group 0, for the procedure with
-/// `recovery_leader`.
-pub(super) fn forget_membership(group: Uuid) -> Vec<String> {
-    vec!["TRUNCATE system.discovery".to_owned(), forget_id(group)]
-}
-
 fn forget_id(group: Uuid) -> String {
     format!(
         "DELETE value FROM system.scylla_local WHERE key = 'raft_group0_id' IF value = '{group}'"
     )
+}
+
+/// Returns the path of the REST request that marks these hosts as permanently down.
+pub(crate) fn exclusion_path(hosts: &[Uuid]) -> String {
+    let ids: Vec<_> = hosts.iter().map(Uuid::to_string).collect();
+    format!("/storage_service/exclude_node?hosts={}", ids.join(","))
 }

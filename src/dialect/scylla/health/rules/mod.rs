@@ -54,7 +54,9 @@ pub(super) fn apply(survey: &Survey, readiness: Verdict, stuck_after: SignedDura
     findings.extend(cluster.of_operations(&operations));
     if reference.is_group0_node() {
         // The commands are those of ScyllaDB's packages.
-        findings.iter_mut().for_each(|finding| finding.operations.clear());
+        for finding in &mut findings {
+            finding.operations.clear();
+        }
     }
     Health { members, voters, operations, findings: by_cause(findings), readiness }
 }

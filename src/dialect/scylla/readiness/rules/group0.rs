@@ -69,8 +69,8 @@ impl Cluster<'_> {
         );
         let led = "recovery_leader is set, so a recovery of group 0 is under way or was not \
                    cleaned up. Do not stop a survivor because it is still in the former group. \
-                   Continue with the plan that `group0-operator recovery-plan` has printed, which \
-                   also clears the setting.";
+                   `group0-operator recovery-plan` shows the steps that are left, and `recover` \
+                   carries them out.";
         let is_stored = |node: &Facts, is_fatal| {
             node.schema == Migration::Recovery && node.has(Behavior::StartConditions) == is_fatal
         };

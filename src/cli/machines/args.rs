@@ -1,0 +1,46 @@
+//! The arguments of `recover` and `move-topology`.
+
+use crate::{
+    cli::check::args::{CheckArguments, Lost},
+    platform::machines::hooks::Hooks,
+};
+use clap::Args;
+use std::path::PathBuf;
+
+/// Arguments of `recover`.
+#[derive(Args, Debug)]
+#[command(about = None, long_about = None, after_help = "After a kill, run the same command again.\n\n\
+    Exit code: 0 if the cluster is recovered, 1 if no recovery is needed, 2 if a safety check refuses \
+    it, 3 if the plan was not confirmed.")]
+pub struct RecoverArguments {
+    /// The host ids of the permanently lost nodes, separated by commas. Without this option, the
+    /// command lists the members that do not answer.
+    #[arg(long, value_name = "HOST_ID")]
+    pub(super) lost: Vec<Lost>,
+    /// The file that keeps the approved plan, the loss and the progress.
+    #[arg(long, value_name = "FILE", default_value = "group0-recovery.json")]
+    pub(super) journal: PathBuf,
+    /// Do not ask. With this you confirm that every lost node is off, and stays off.
+    #[arg(short, long)]
+    pub(super) yes: bool,
+    #[command(flatten)]
+    pub(super) cluster: CheckArguments,
+    #[command(flatten)]
+    pub(super) hooks: Hooks,
+}
+
+/// Arguments of `move-topology`.
+#[derive(Args, Debug)]
+#[command(about = None, long_about = None, after_help = "After a kill, run the same command again.\n\n\
+    Exit code: 0 if the topology is on Raft, 1 if something must be done first, 2 if the command has \
+    failed, 3 if the move was not confirmed.")]
+pub struct MoveArguments {
+    /// The file that keeps the progress.
+    #[arg(long, value_name = "FILE", default_value = "group0-move.json")]
+    pub(super) journal: PathBuf,
+    /// Do not ask. With this you confirm that nobody changes the schema, repairs, or adds nodes.
+    #[arg(short, long)]
+    pub(super) yes: bool,
+    #[command(flatten)]
+    pub(super) cluster: CheckArguments,
+}

@@ -1,0 +1,309 @@
+//! `recover` and `move-topology`: the operator's engine on a ScyllaDB cluster on machines, with a
+//! person at the terminal in place of the `Group0Upgrade`.
+
+pub mod args;
+
+use super::{
+    check::{
+        args::{CheckArguments, Lost},
+        recovery::{refused, situation},
+        source::{Cluster, Purpose, Source},
+    },
+    terminal::{self, text_width, wrapped},
+};
+use crate::{
+    dialect::{profile, scylla::recovery},
+    engine::reconcile::{Operator, Reconciled},
+    model::{
+        blocker::{Approval, Blocker},
+        crd::{ConfirmedDead, Dialect, Group0Upgrade, Phase},
+        error::Error,
+        plan::Plan,
+        text::printable,
+        unique,
+    },
+    platform::machines::{
+        self, Machines,
+        file::{JournalFile, beside},
+        hooks::{Hooks, read_line},
+    },
+};
+use args::{MoveArguments, RecoverArguments};
+use k8s_openapi::jiff::Timestamp;
+use std::{
+    collections::BTreeSet,
+    path::Path,
+    time::{Duration, Instant},
+};
+
+/// Exit code: the person has not confirmed.
+const NOT_CONFIRMED: u8 = 3;
+
+/// A reason to wait is shown once it has lasted this long. Most pass within a moment.
+const SHOW_AFTER: Duration = Duration::from_secs(3);
+
+/// Before the approval, a command ends if one reason holds it up for this time.
+const GIVE_UP_AFTER: Duration = Duration::from_secs(30);
+
+/// Recovers a cluster. Returns the exit code.
+pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
+    let (file, stored) = JournalFile::open(&arguments.journal)?;
+    let journal = stored.as_ref().and_then(|it| it.status.as_ref()?.journal.as_deref());
+    let begun = journal.and_then(|journal| journal.active_database_recovery());
+    // Only the facts from before the first write show what was lost.
+    let facts = begun
+        .is_none()
+        .then(|| beside(&arguments.journal, &format!("facts-{}", Timestamp::now().as_second())));
+    let (source, cluster) = read(&arguments.cluster, stored.as_ref(), facts.as_deref()).await?;
+    let mut lost: BTreeSet<_> =
+        arguments.lost.iter().flat_map(|Lost(hosts)| hosts).copied().collect();
+    lost.extend(
+        begun
+            .iter()
+            .filter(|it| it.is_irreversible || arguments.lost.is_empty())
+            .flat_map(|it| &it.lost)
+            .map(|it| it.0),
+    );
+    if begun.is_none() {
+        let situation = situation(&cluster, Some(&Lost(lost)).filter(|it| !it.0.is_empty()));
+        if let Err(refusals) = recovery::plan(&situation) {
+            drop(facts.map(std::fs::remove_file));
+            let (code, text) = refused(&refusals);
+            terminal::write(&text);
+            return Ok(code);
+        }
+        lost = situation.lost;
+    }
+    if lost.is_empty() {
+        return Err(Error::mistake(
+            "no host is lost; `group0-operator recovery-plan --lost none` says what to do",
+        ));
+    }
+    let mut object =
+        stored.clone().filter(|_| begun.is_some()).unwrap_or_else(machines::new_object);
+    let declared =
+        |host: &uuid::Uuid| ConfirmedDead { host_id: host.to_string(), reason: "--lost".into() };
+    (object.spec.recovery.confirm_dead, object.spec.recovery.carry_out) =
+        (lost.iter().map(declared).collect(), true);
+    let mut run = Run::new((file, object), source, cluster, arguments.hooks.clone(), arguments.yes);
+    loop {
+        let plan = run.reconcile().await?;
+        let shown = plan.report.database_recovery.as_ref();
+        let lines = shown.map_or(&[][..], |shown| &shown.lines);
+        if plan.journal.database_recovery.as_ref().is_some_and(|it| it.ended_at.is_some()) {
+            say(
+                "The recovery is complete. `group0-operator health` shows the cluster. Left to do:",
+            );
+            show(&lines.iter().map(|line| format!("- {line}")).collect::<Vec<_>>());
+            return Ok(0);
+        }
+        let has_begun = plan.journal.active_database_recovery().is_some();
+        match plan.report.blockers.first() {
+            Some(Blocker::AwaitingApproval { of: Approval::DatabaseRecovery { hash, .. } }) => {
+                show(lines);
+                if let Some(path) = &facts {
+                    println!("\nAll facts are saved in {}.", path.display());
+                }
+                if !run.confirms("Is every lost node off, so that it can never start again?").await
+                {
+                    return Ok(NOT_CONFIRMED);
+                }
+                run.platform.object.spec.recovery.approved_plan_hash = Some(hash.clone());
+            }
+            Some(Blocker::RecoveryByHand { why }) if !has_begun => {
+                show(lines);
+                return Err(Error::mistake(format!("{why}; follow this plan by hand")));
+            }
+            _ if run.wait(&plan).await >= GIVE_UP_AFTER && !has_begun && shown.is_none() => {
+                return Ok(2);
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Moves the topology of a cluster to Raft. Returns the exit code.
+pub async fn move_topology(arguments: &MoveArguments) -> Result<u8, Error> {
+    let (file, stored) = JournalFile::open(&arguments.journal)?;
+    let (source, cluster) = read(&arguments.cluster, stored.as_ref(), None).await?;
+    let is_open = |it: &Group0Upgrade| {
+        it.status
+            .as_ref()
+            .is_some_and(|it| it.point_of_no_return_at.is_some() && it.completed_at.is_none())
+    };
+    let object = stored.filter(is_open).unwrap_or_else(machines::new_object);
+    let mut run = Run::new((file, object), source, cluster, Hooks::default(), arguments.yes);
+    loop {
+        let plan = run.reconcile().await?;
+        match plan.report.blockers.first() {
+            _ if plan.report.phase == Phase::Complete => {
+                say(
+                    "The topology is on Raft. `group0-operator check` says what the next release needs.",
+                );
+                return Ok(0);
+            }
+            Some(Blocker::AwaitingApproval { of: Approval::Topology { run_id } }) => {
+                show(&[profile(Dialect::ScyllaDb).after_approval.to_owned()]);
+                if !run.confirms("Move the topology now?").await {
+                    return Ok(NOT_CONFIRMED);
+                }
+                run.platform.object.spec.approved_run_id = Some(run_id.clone());
+            }
+            _ if run.wait(&plan).await >= GIVE_UP_AFTER
+                && plan.journal.point_of_no_return_at.is_none() =>
+            {
+                say(
+                    "Nothing was changed. The move needs every node up, and their REST APIs within reach.",
+                );
+                return Ok(1);
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Finds the cluster, and makes sure that a stored journal is its own.
+async fn read(
+    arguments: &CheckArguments,
+    stored: Option<&Group0Upgrade>,
+    save: Option<&Path>,
+) -> Result<(Source, Cluster), Error> {
+    if arguments.hosts.is_empty() {
+        return Err(Error::mistake(
+            "give the address of a node with --hosts; in Kubernetes, a Group0Upgrade does this",
+        ));
+    }
+    let mut source = Source::of(arguments).await?.saving(arguments.save.as_deref().or(save))?;
+    let cluster = source.read(Purpose::Recovery).await?.swap_remove(0);
+    let nodes = &cluster.survey.nodes;
+    if let Some(Err(why)) = nodes.first().map(|it| &it.answer).filter(|_| cluster.name().is_none())
+    {
+        return Err(Error::mistake(printable(&format!(
+            "no node can be read: {why}. If it is starting, try again"
+        ))));
+    }
+    let journal = stored.and_then(|it| it.status.as_ref()?.journal.as_deref());
+    let known: BTreeSet<_> =
+        journal.iter().flat_map(|it| it.nodes.values()).filter_map(|it| it.host).collect();
+    if !known.is_empty()
+        && !nodes.iter().any(|node| known.iter().any(|host| node.host_id == Some(host.0)))
+    {
+        return Err(Error::mistake(
+            "the journal belongs to another cluster; give another file with --journal",
+        ));
+    }
+    Ok((source, cluster))
+}
+
+/// Prints one line of progress.
+fn say(text: &str) {
+    terminal::write(&wrapped(
+        text,
+        &format!("{}  ", Timestamp::now().strftime("%T")),
+        "          ",
+        text_width(),
+    ));
+}
+
+/// Prints the lines of a plan. Its commands are indented, and are not wrapped.
+fn show(lines: &[String]) {
+    for line in lines {
+        let (text, indent) =
+            (line.trim_start(), if line.starts_with([' ', '-']) { "  " } else { "" });
+        let first = if line.starts_with(' ') {
+            "  "
+        } else if line.starts_with('-') {
+            ""
+        } else {
+            "\n"
+        };
+        terminal::write(&format!(
+            "{}{}",
+            first.trim_matches(' '),
+            wrapped(text, first.trim_matches('\n'), indent, text_width())
+        ));
+    }
+}
+
+struct Run {
+    operator: Operator,
+    platform: Machines,
+    is_confirmed: bool,
+    /// The present reason to wait, and since when it holds.
+    waiting: Option<(String, Instant)>,
+    /// The reasons that were shown since the last task that has succeeded.
+    shown: BTreeSet<String>,
+}
+
+impl Run {
+    fn new(
+        mut journal: (JournalFile, Group0Upgrade),
+        source: Source,
+        cluster: Cluster,
+        hooks: Hooks,
+        is_confirmed: bool,
+    ) -> Self {
+        let (access, routes) = (source.settings.access, cluster.found.routes);
+        journal.1.spec.deadlines.rpc = access.limit.into();
+        let members = cluster.survey.nodes.into_iter().filter(|node| node.host_id.is_some());
+        let nodes = members
+            .filter_map(|it| Some((it.name.clone(), routes.get(&it.name)?.clone(), it.host_id)));
+        let mut platform = Machines::new(journal, access, nodes.collect(), hooks);
+        platform.announce = say;
+        Self {
+            operator: Operator::default(),
+            platform,
+            is_confirmed,
+            waiting: None,
+            shown: BTreeSet::new(),
+        }
+    }
+
+    async fn reconcile(&mut self) -> Result<Box<Plan>, Error> {
+        match Box::pin(self.operator.reconcile(&mut self.platform, &unique::id().to_string())).await
+        {
+            Ok(Reconciled::Planned(plan, _)) => Ok(plan),
+            Ok(_) => Err(Error::failure("the journal has changed; run the command again")),
+            Err(why) => Err(Error::failure(format!("{why}; fix that, and run the command again"))),
+        }
+    }
+
+    /// Asks the person. `--yes` answers only the first question, because a second one is about a plan
+    /// that has changed.
+    async fn confirms(&mut self, question: &str) -> bool {
+        if std::mem::take(&mut self.is_confirmed) {
+            return true;
+        }
+        terminal::write(&format!("\n{question} Type yes to go on: "));
+        let is_yes = read_line().await.is_some_and(|line| line.trim() == "yes");
+        if !is_yes {
+            println!("\nNot confirmed, so this plan was not begun.");
+        }
+        is_yes
+    }
+
+    /// Shows why the plan waits, and waits. Returns for how long that reason has held.
+    async fn wait(&mut self, plan: &Plan) -> Duration {
+        let text = plan.report.blockers.first().map(|blocker| match blocker {
+            Blocker::RecoveryStepRunning { step } => step.clone(),
+            other => other.to_string(),
+        });
+        let same =
+            self.waiting.take().filter(|(known, ..)| text.as_ref().is_none_or(|it| it == known));
+        self.waiting = same.or(text.map(|text| (text, Instant::now())));
+        if !plan.actions.is_empty() && plan.journal.failed_action.is_none() {
+            self.shown.clear();
+        }
+        let mut lasted = Duration::ZERO;
+        if let Some((text, since)) = &self.waiting {
+            lasted = since.elapsed();
+            if lasted >= SHOW_AFTER && plan.actions.is_empty() && self.shown.insert(text.clone()) {
+                say(&format!("waiting: {text}"));
+            }
+        }
+        let left = Duration::try_from(plan.reconcile_at.duration_since(Timestamp::now()))
+            .unwrap_or_default();
+        self.platform.changed(left.min(Duration::from_secs(1))).await;
+        lasted
+    }
+}

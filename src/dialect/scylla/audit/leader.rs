@@ -1,0 +1,81 @@
+//! Checks the tasks of a recovery with `recovery_leader` against the state of the survivors.
+
+use crate::{
+    dialect::scylla::{
+        node::{Observation, ScyllaNode},
+        recovery::writes::{LEADER_KEY, REPLACE_KEY},
+    },
+    model::{
+        crd::Group0UpgradeSpec,
+        journal::{DatabaseRecovery, DatabaseTask, LeaderPlan, Write},
+        observe::{NodeFacts as _, PodName},
+    },
+};
+
+/// Whether this task on this node can do no harm now.
+pub(super) fn is_harmless(
+    spec: &Group0UpgradeSpec,
+    observed: &Observation,
+    (recovery, led): (&DatabaseRecovery, &LeaderPlan),
+    node: &PodName,
+    task: &DatabaseTask,
+) -> bool {
+    let former = recovery.group.0;
+    let Some(leader) = observed.answers().find(|it| it.host() == led.leader) else { return false };
+    let is_new = |it: &ScyllaNode| {
+        it.facts.group.is_some_and(|group| group != former) && it.facts.group == leader.facts.group
+    };
+    let have_joined = observed.answers().all(is_new);
+    let are_clear = have_joined && observed.answers().all(|it| it.facts.recovery_leader.is_none());
+    let own = observed.nodes.get(node).and_then(|view| view.node.known());
+    let leads = own.is_some_and(|own| own.host() == led.leader);
+    let is_doomed = |host, is_replaced| {
+        let fate = led.fates.get(host).filter(|fate| fate.is_replaced == is_replaced);
+        fate.filter(|_| are_clear && leader.facts.excluded.contains(&host.0))
+    };
+    match (task, own) {
+        (DatabaseTask::Configure { key, value: Some(value) }, None) if key == REPLACE_KEY => led
+            .fates
+            .keys()
+            .any(|host| host.to_string() == *value && is_doomed(host, true).is_some()),
+        (DatabaseTask::Configure { key, value: Some(value) }, _) => {
+            key == LEADER_KEY && *value == led.leader.to_string() && !have_joined
+        }
+        (DatabaseTask::Configure { key, value: None }, _) => {
+            have_joined && (key == LEADER_KEY || key == REPLACE_KEY)
+        }
+        (DatabaseTask::Replace { host, claims }, None) => {
+            is_doomed(host, true).is_some_and(|fate| {
+                let may_delete = claims.is_empty() || spec.recovery.delete_lost_claims;
+                fate.node == node.name && fate.claims == *claims && may_delete
+            })
+        }
+        (_, None) | (DatabaseTask::Replace { .. } | DatabaseTask::RemoveHost { .. }, _) => false,
+        (DatabaseTask::Write { write, group }, Some(own)) => {
+            let position = |it: &ScyllaNode| it.facts.commit_index;
+            let is_furthest = observed.answers().all(|it| position(it) <= position(leader));
+            let agree = || {
+                observed
+                    .answers()
+                    .filter(|it| is_new(it))
+                    .all(|it| it.facts.schema_version == leader.facts.schema_version)
+            };
+            group.0 == former
+                && match write {
+                    Write::ForgetMembership if own.facts.group != Some(former) => false,
+                    Write::ForgetMembership if leads => is_furthest && recovery.loss.is_some(),
+                    Write::ForgetMembership => is_new(leader) && agree(),
+                    Write::ClearLeader | Write::DeleteLog => have_joined,
+                    Write::OrderRecovery | Write::ForgetGroup | Write::LeaveRecovery => false,
+                }
+        }
+        (DatabaseTask::RestartPod { .. }, Some(own)) => {
+            own.facts.group.is_none() && (leads || is_new(leader))
+        }
+        (DatabaseTask::Exclude { hosts }, Some(own)) => {
+            is_new(own) && hosts.iter().all(|it| recovery.lost.contains(it))
+        }
+        (DatabaseTask::RemoveExcluded { host }, _) => is_doomed(host, false).is_some(),
+        (DatabaseTask::Repair { .. }, _) => are_clear,
+    }
+}

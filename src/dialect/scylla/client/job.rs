@@ -1,0 +1,53 @@
+//! Sends the requests of the planner to nodes. A request may take hours, but a reconcile must not.
+
+use super::{ask::Access, route::Route};
+use crate::model::{
+    act::Failure,
+    journal::{Action, DatabaseTask},
+};
+use std::{sync::Arc, time::Duration};
+use tokio::{task::JoinHandle, time::timeout};
+
+/// How long one action waits for a long request.
+const WAIT_MAX: Duration = Duration::from_secs(20);
+
+/// The long request that runs. The same action waits for it again, and another one abandons it.
+#[derive(Default)]
+pub(crate) struct Job(Option<(Action, JoinHandle<Result<(), Failure>>)>);
+
+impl Drop for Job {
+    fn drop(&mut self) {
+        self.0.iter().for_each(|(_, request)| request.abort());
+    }
+}
+
+impl Job {
+    /// Carries out an action that is a request to the node on this route.
+    pub async fn perform(
+        &mut self,
+        access: &Arc<Access>,
+        route: &Route,
+        action: &Action,
+    ) -> Result<(), Failure> {
+        let task = match action {
+            Action::UpgradeTopology { .. } => return access.upgrade_topology(route).await,
+            Action::RecoverDatabase { task, .. } => task,
+            other => return Err(Failure::Refused(format!("ScyllaDB has no request to {other}"))),
+        };
+        if matches!(task, DatabaseTask::Write { .. } | DatabaseTask::RemoveHost { .. }) {
+            return access.recover(route, task).await;
+        }
+        if self.0.as_ref().is_some_and(|(running, _)| running != action) {
+            *self = Self::default();
+        }
+        let (_, request) = self.0.get_or_insert_with(|| {
+            let (access, route, task) = (access.clone(), route.clone(), task.clone());
+            (action.clone(), tokio::spawn(async move { access.recover(&route, &task).await }))
+        });
+        let ended = timeout(WAIT_MAX, request)
+            .await
+            .map_err(|_| Failure::Unknown(Failure::RUNNING.into()))?;
+        self.0 = None;
+        ended.unwrap_or_else(|error| Err(Failure::Unknown(error.to_string())))
+    }
+}

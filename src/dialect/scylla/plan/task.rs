@@ -1,0 +1,180 @@
+//! Chooses the next task of an approved recovery, or waits until the effect of the last one shows.
+
+use crate::{
+    dialect::scylla::{
+        node::PlanInput,
+        recovery::{
+            self,
+            next::next,
+            steps::{NodeRequest, Request, Step, StepKind},
+        },
+    },
+    model::{
+        act::Failure,
+        blocker::Blocker,
+        crd::Phase,
+        journal::{Action, DatabaseRecovery, DatabaseTask, LastTask},
+        observe::PodName,
+        plan::{Plan, RECONCILE_EVERY},
+        timing::fresh,
+    },
+};
+use k8s_openapi::jiff::SignedDuration;
+
+/// If a task shows no effect, it is repeated after this time. Each task may be carried out twice.
+const REPEAT_AFTER: SignedDuration = SignedDuration::from_secs(30);
+
+/// The time after which a request to remove a host is repeated while the node seems to work on it. A
+/// removal may take hours. Meanwhile, the node refuses each repeated request and logs it.
+const REPEAT_REMOVAL_AFTER: SignedDuration = SignedDuration::from_mins(5);
+
+/// The same for a task that has failed, or that asks how far a long one is.
+const ASK_AGAIN_AFTER: SignedDuration = SignedDuration::from_secs(3);
+
+const IN_ITS_POD: &str = "it restarts a container, because scylla-operator would not recreate the pod \
+                          while one with a lower ordinal is lost";
+const BY_A_PERSON: &str = "it gives a lost pod an empty disk. The operator deletes only the claims that \
+                           the approved plan names, and only with spec.recovery.deleteLostClaims";
+
+/// Why nothing is done now, and for how long at most.
+type Wait = (Box<Blocker>, SignedDuration);
+
+/// Returns the action for a task.
+pub(super) fn action(node: &PodName, task: &DatabaseTask) -> Action {
+    Action::RecoverDatabase { node: node.clone(), task: task.clone() }
+}
+
+pub(super) fn plan(
+    input: &PlanInput<'_>,
+    plan: &recovery::Plan,
+    mut recovery: DatabaseRecovery,
+) -> Plan {
+    // A crash of the leader passes the point of no return, too.
+    let is_past = |step: &Step| step.kind == StepKind::RestartLeader && step.is_done();
+    recovery.is_irreversible |= plan.steps.iter().any(is_past);
+    let (blockers, actions, until) = match choose(input, plan, &mut recovery) {
+        Ok(action) => (Vec::new(), vec![action], RECONCILE_EVERY),
+        Err((blocker, pause)) => (vec![*blocker], Vec::new(), pause.min(RECONCILE_EVERY)),
+    };
+    let mut planned = Plan {
+        actions,
+        reconcile_at: input.now + until,
+        ..input.wait(Phase::Recovering, blockers)
+    };
+    planned.journal.database_recovery = Some(recovery);
+    planned
+}
+
+/// Returns the next action, and records it. Otherwise returns why and for how long to wait.
+fn choose(
+    input: &PlanInput<'_>,
+    plan: &recovery::Plan,
+    recovery: &mut DatabaseRecovery,
+) -> Result<Action, Wait> {
+    let has_restarted = |node: &str| {
+        let restarted = recovery.restarted.iter().find(|(name, _)| name.name == node);
+        restarted.is_some_and(|(name, uid)| input.pod(name).is_some_and(|pod| pod.uid != *uid))
+    };
+    let running = |step: &str| {
+        (Box::new(Blocker::RecoveryStepRunning { step: step.to_owned() }), RECONCILE_EVERY)
+    };
+    let (step, order) = next(plan, has_restarted)
+        .ok_or_else(|| running("check that every survivor is in the new group 0"))?;
+    let pending = || running(&format!("{}. {}", step.title, step.note));
+    let NodeRequest { node, request, .. } = order.ok_or_else(pending)?;
+    let name = input.observed.nodes.keys().find(|name| name.name == *node).ok_or_else(pending)?;
+    // The pod of a lost node may be missing.
+    let uid = input.pod(name).map(|pod| pod.uid.clone());
+    let uid = uid
+        .or((step.kind == StepKind::ReplaceHosts).then(String::new))
+        .ok_or_else(|| running(&step.title))?;
+    let task = request.task(recovery.group, &uid, recovery.led.as_ref()).ok_or_else(pending)?;
+    if recovery.led.is_some() && !is_whole(input, recovery) {
+        return Err(pending());
+    }
+    if let DatabaseTask::Replace { claims, .. } = &task {
+        let is_allowed = input.spec.recovery.delete_lost_claims && !claims.is_empty();
+        if !is_allowed && !input.observed.reach.hosting.is_on_machines {
+            return Err((
+                Box::new(Blocker::RecoveryNeedsCommand { why: BY_A_PERSON }),
+                RECONCILE_EVERY,
+            ));
+        }
+    }
+    // Until the leader restarts, its group id can be written back.
+    let can_be_undone = recovery.led.is_some() && step.kind == StepKind::ForgetGroup;
+    if matches!(task, DatabaseTask::RestartPod { .. }) && would_stay_away(input, name) {
+        // The status then explains the silence of the node. The same task is recorded only once.
+        let last = recovery.last.take().filter(|last| last.task == task);
+        recovery.last = last.or(Some(LastTask { node: name.clone(), task, at: input.now }));
+        return Err((Box::new(Blocker::RecoveryNeedsCommand { why: IN_ITS_POD }), RECONCILE_EVERY));
+    }
+    let action = action(name, &task);
+    if let Some(last) =
+        recovery.last.as_ref().filter(|last| last.node == *name && last.task == task)
+    {
+        await_effect(input, last, &action)?;
+    }
+    recovery.is_irreversible |= !step.reversible && !can_be_undone;
+    if *request == Request::Rejoin {
+        recovery.restarted.insert(name.clone(), uid);
+    } else {
+        recovery.restarted.remove(name);
+    }
+    recovery.last = Some(LastTask { node: name.clone(), task, at: input.now });
+    Ok(action)
+}
+
+/// Whether scylla-operator's StatefulSet would not recreate this pod. The operator has no right to run
+/// a command in a pod, so a person restarts its container.
+fn would_stay_away(input: &PlanInput<'_>, pod: &PodName) -> bool {
+    let is_managed =
+        input.observed.reach.hosting.homes.get(pod).is_some_and(|home| home.is_managed);
+    let mut before = input
+        .observed
+        .nodes
+        .iter()
+        .filter(|(it, _)| it.rack == pod.rack && it.ordinal < pod.ordinal);
+    is_managed && before.any(|(_, view)| fresh(input.spec, &view.node).is_err())
+}
+
+/// Whether every member that is not lost answers. One that does not may be a replacement that
+/// rebuilds its data.
+fn is_whole(input: &PlanInput<'_>, recovery: &DatabaseRecovery) -> bool {
+    let answers =
+        || input.observed.nodes.values().filter_map(|view| fresh(input.spec, &view.node).ok());
+    let mut members = answers().flat_map(|node| node.facts.member_ids());
+    members.all(|host| {
+        recovery.lost.iter().any(|lost| lost.0 == host)
+            || answers().any(|it| it.facts.host_id == host)
+    })
+}
+
+/// Fails while the same task, which was begun before, may still show its effect.
+fn await_effect(input: &PlanInput<'_>, last: &LastTask, action: &Action) -> Result<(), Wait> {
+    let failure =
+        input.journal.failed_action.as_ref().filter(|failed| failed.action == action.request());
+    let is_running = failure.is_some_and(|failed| failed.error.ends_with(Failure::RUNNING));
+    let pause = match last.task {
+        DatabaseTask::RemoveHost { .. } if !is_idle(input, &last.node) => REPEAT_REMOVAL_AFTER,
+        DatabaseTask::Exclude { .. } if failure.is_some() => ASK_AGAIN_AFTER,
+        _ if is_running => ASK_AGAIN_AFTER,
+        _ => REPEAT_AFTER,
+    };
+    let left = (last.at + pause).duration_since(input.now);
+    if !left.is_positive() {
+        return Ok(());
+    }
+    let blocker = failure.filter(|_| !is_running).map_or_else(
+        || Blocker::RecoveryStepRunning { step: action.to_string() },
+        |failed| Blocker::NotDone { action: action.clone(), why: failed.error.clone() },
+    );
+    Err((Box::new(blocker), left))
+}
+
+/// Whether the node reports that no host is leaving and no repair runs. A request to remove a host
+/// was then refused, or has never reached the node.
+fn is_idle(input: &PlanInput<'_>, name: &PodName) -> bool {
+    let node = input.observed.nodes.get(name).and_then(|view| fresh(input.spec, &view.node).ok());
+    node.is_some_and(|it| it.under_way.is_empty())
+}

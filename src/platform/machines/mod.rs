@@ -1,0 +1,268 @@
+//! The platform of ScyllaDB clusters on machines. Each machine stands in for a pod, and all of them
+//! for one StatefulSet. The object lives in a [`mod@file`], and [`hooks`] reach the machines.
+
+pub(crate) mod file;
+pub(crate) mod hooks;
+
+use crate::{
+    dialect::{
+        Observed,
+        follow::Follow,
+        scylla::{
+            NodeView, Observation, ScyllaNode,
+            client::{
+                ask::Access,
+                job::Job,
+                poll::{self, Focus, Refuses, Shared},
+                route::Route,
+            },
+            readiness::addresses::addresses,
+        },
+    },
+    engine::act::Platform,
+    model::{
+        act::{Event, Failure, Order, Stored},
+        crd::{ClusterRef, Dialect, Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
+        journal::{Action, DatabaseTask},
+        observe::{
+            Home, HostId, Hosting, KubernetesNode, Object, Owner, Part, Pod, PodName, PodState,
+            Reach, Set,
+        },
+    },
+};
+use file::JournalFile;
+use futures::future::join_all;
+use hooks::Hooks;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Duration,
+};
+use tokio::time::timeout;
+use uuid::Uuid;
+
+/// The name and the UID of the object, and the name of its StatefulSet.
+const NAME: &str = "machines";
+
+/// The pause between two polls of a node, for every eight nodes. It delays each step of a recovery.
+const POLL_EVERY: Duration = Duration::from_millis(200);
+
+/// Returns the object for a new run.
+pub(crate) fn new_object() -> Group0Upgrade {
+    let cluster = ClusterRef { dialect: Dialect::ScyllaDb, ..ClusterRef::new(vec![NAME.into()]) };
+    Group0Upgrade::new(NAME, Group0UpgradeSpec::new_for(cluster))
+}
+
+struct Machine {
+    route: Route,
+    /// The member that was known to have its address.
+    host: Option<Uuid>,
+    refuses: Refuses,
+    follow: Follow<ScyllaNode>,
+}
+
+/// A cluster on machines.
+pub(crate) struct Machines {
+    pub object: Group0Upgrade,
+    file: JournalFile,
+    hooks: Hooks,
+    shared: Shared,
+    every: Duration,
+    all: BTreeMap<PodName, Machine>,
+    job: Job,
+    /// The last task of which the user was told.
+    told: Option<Action>,
+    /// Each action that was begun, for people.
+    pub announce: fn(&str),
+}
+
+impl Machines {
+    /// Begins to poll these nodes, each with its name, its route and its host.
+    pub fn new(
+        (file, object): (JournalFile, Group0Upgrade),
+        access: Access,
+        nodes: Vec<(String, Route, Option<Uuid>)>,
+        hooks: Hooks,
+    ) -> Self {
+        let shared =
+            Shared { access: Arc::new(access), focus: Focus::default(), changed: Arc::default() };
+        shared.focus.update(&object, std::iter::empty());
+        let every = POLL_EVERY * u32::try_from(nodes.len().div_ceil(8)).unwrap_or(1).clamp(1, 10);
+        let (all, job) = (BTreeMap::new(), Job::default());
+        let mut platform =
+            Self { object, file, hooks, shared, every, all, job, told: None, announce: |_| () };
+        for (name, route, host) in nodes {
+            platform.follow(&name, route, host);
+        }
+        platform
+    }
+
+    fn follow(&mut self, name: &str, route: Route, host: Option<Uuid>) {
+        let (refuses, follow) = poll::machine(&self.shared, route.clone(), self.every);
+        self.all.insert(PodName::of_machine(name), Machine { route, host, refuses, follow });
+    }
+
+    /// Waits until a node has changed, or for at most this time.
+    pub async fn changed(&self, limit: Duration) {
+        drop(timeout(limit, self.shared.changed.notified()).await);
+    }
+
+    /// Follows the members that have joined, and forgets the silent ones that have left.
+    fn update(&mut self) {
+        let answers: Vec<_> = self.all.values().map(|it| it.follow.last()).collect();
+        for (machine, answer) in self.all.values_mut().zip(&answers) {
+            machine.host = answer.known().map(|node| node.facts.host_id).or(machine.host);
+        }
+        let listed = answers.iter().filter_map(Part::known).flat_map(|node| addresses(&node.facts));
+        let listed: BTreeMap<_, _> = listed.collect();
+        self.all.retain(|_, it| {
+            listed.is_empty()
+                || it.host.is_none_or(|host| listed.contains_key(&host))
+                || it.follow.last().known().is_some()
+        });
+        let known: BTreeSet<_> = self.all.values().filter_map(|it| it.host).collect();
+        for (host, at) in listed.into_iter().filter(|(host, _)| !known.contains(host)) {
+            let name = at.first().map(ToString::to_string);
+            if let Some(name) = name.filter(|it| !self.all.contains_key(&PodName::of_machine(it))) {
+                self.follow(&name, Route::Direct(name.clone()), Some(host));
+            }
+        }
+    }
+
+    fn save(&self) -> Result<(), Failure> {
+        self.file.write(&self.object).map_err(Failure::Refused)
+    }
+
+    /// Records that a replacement was begun, or that it has failed. A command that runs twice could
+    /// wipe the new node, so the record comes first.
+    fn mark(&mut self, mark: String, is_begun: bool) -> Result<(), Failure> {
+        let journal = self.object.status.as_mut().and_then(|status| status.journal.as_mut());
+        if let Some(recovery) = journal.and_then(|journal| journal.database_recovery.as_mut()) {
+            if is_begun {
+                recovery.done.insert(mark)
+            } else {
+                recovery.done.remove(&mark)
+            };
+        }
+        self.save()
+    }
+}
+
+const fn known<T>(value: T) -> Part<T> {
+    Part::Known { value, age: SignedDuration::ZERO }
+}
+
+/// Returns the pod that a machine stands in for. A new process has a new UID.
+fn pod(node: &Part<ScyllaNode>) -> Pod {
+    let started = node.known().and_then(|node| node.samples.vitals.as_ref()?.started);
+    Pod {
+        uid: started.map(|at| at.as_second().to_string()).unwrap_or_default(),
+        version: 0,
+        state: PodState::Running,
+        since: Timestamp::UNIX_EPOCH,
+        flag: false,
+        hold: false,
+        template_hash: String::new(),
+        kubernetes_node: KubernetesNode::Exists,
+        volume_gone: false,
+    }
+}
+
+impl Platform for Machines {
+    fn now(&self) -> Timestamp {
+        Timestamp::now()
+    }
+
+    /// The lock keeps other writers out, so there is only one version.
+    async fn read(&mut self) -> Result<Option<Stored>, Failure> {
+        Ok(Some(Stored { object: self.object.clone(), version: String::new() }))
+    }
+
+    async fn write(&mut self, _: &str, status: &Group0UpgradeStatus) -> Result<String, Failure> {
+        let before = self.object.status.replace(status.clone());
+        self.save().map(|()| String::new()).inspect_err(|_| self.object.status = before)
+    }
+
+    async fn observe(&mut self) -> Observed {
+        self.update();
+        let first = join_all(self.all.values().map(|it| it.follow.first_answer()));
+        drop(timeout(self.shared.access.limit, first).await);
+        let view = |(name, machine): (&PodName, &Machine)| {
+            let node = machine.follow.last();
+            (name.clone(), NodeView { pod: known(pod(&node)), node })
+        };
+        let nodes: BTreeMap<_, _> = self.all.iter().map(view).collect();
+        self.shared.focus.update(&self.object, nodes.values().filter_map(|view| view.node.known()));
+        let set = Set {
+            name: NAME.into(),
+            version: 0,
+            replicas: nodes.len().try_into().unwrap_or(u32::MAX),
+            flag: false,
+            hold: false,
+            kept: false,
+            template_hash: String::new(),
+            replaces_nodes: None,
+            on_delete: true,
+            parallel: true,
+            settled: true,
+            owner: Some(Owner { uid: NAME.into(), exists: true }),
+        };
+        let home = |(name, it): (&PodName, &Machine)| {
+            (name.clone(), Home { host: it.host.map(HostId), ..Home::default() })
+        };
+        let refusing =
+            self.all.iter().filter(|(_, it)| it.refuses.get()).map(|(name, _)| name.clone());
+        let hosting = Hosting { is_on_machines: true, homes: self.all.iter().map(home).collect() };
+        Observed::Scylla(Observation {
+            object: Object { uid: NAME.into(), generation: 1, ..Object::default() },
+            sets: vec![known(set)],
+            budgets: known(Vec::new()),
+            nodes,
+            reach: Reach { refusing: refusing.collect(), remote: BTreeMap::new(), hosting },
+        })
+    }
+
+    async fn act(&mut self, action: &Action, _: &Order) -> Result<(), Failure> {
+        // Only one process uses the journal, so no StatefulSet has to be claimed.
+        let Some(node) = action.pod() else { return Ok(()) };
+        let machine =
+            self.all.get(node).ok_or_else(|| Failure::Refused(format!("{node} is no member")))?;
+        let (route, answer) = (machine.route.clone(), machine.follow.last());
+        let is_told = self.told.replace(action.request()) == Some(action.request());
+        if !is_told {
+            (self.announce)(&action.to_string());
+        }
+        let has_rest = answer.known().is_some_and(|node| node.api.mode.is_some());
+        let address = route.to_string();
+        match action {
+            Action::RecoverDatabase { task: task @ DatabaseTask::Replace { .. }, .. }
+                if self.hooks.has(task) =>
+            {
+                let mark = task.mark(&node.name).unwrap_or_default();
+                self.mark(mark.clone(), true)?;
+                let outcome = self.hooks.run(&address, task, is_told).await;
+                self.mark(mark, outcome.is_ok()).and(outcome)
+            }
+            Action::RecoverDatabase { task, .. } if needs_machine(task, has_rest) => {
+                self.hooks.run(&address, task, is_told).await
+            }
+            _ => self.job.perform(&self.shared.access, &route, action).await,
+        }
+    }
+
+    async fn event(&mut self, _: &Event) {}
+}
+
+const fn needs_machine(task: &DatabaseTask, has_rest: bool) -> bool {
+    match task {
+        DatabaseTask::Write { .. } => false,
+        DatabaseTask::RestartPod { .. }
+        | DatabaseTask::Configure { .. }
+        | DatabaseTask::Replace { .. } => true,
+        DatabaseTask::RemoveHost { .. }
+        | DatabaseTask::Exclude { .. }
+        | DatabaseTask::RemoveExcluded { .. }
+        | DatabaseTask::Repair { .. } => !has_rest,
+    }
+}
