@@ -59,7 +59,7 @@ class Node:
     def spawn(self, program: str) -> None:
         addresses = {f"{name}_address": self.address for name in ("listen", "rpc", "api", "prometheus")}
         seeds = {"class_name": "org.apache.cassandra.locator.SimpleSeedProvider",
-                 "parameters": [{"seeds": self.cluster.nodes[0].address}]}
+                 "parameters": [{"seeds": next((it for it in self.cluster.nodes if it.runs()), self).address}]}
         settings = addresses | {
             "cluster_name": "real", "workdir": str(self.folder / "data"), "seed_provider": [seeds],
             "endpoint_snitch": "GossipingPropertyFileSnitch", "client_encryption_options": self.tls,

@@ -141,6 +141,16 @@ def troubles(user: User, program: str) -> None:
     move_tablet()
     follow(user, until("the remedy", lambda: (it := named(user, "OperationBlocked", hosts[third]))["commands"] and it), program)
     named(user, "Excluded", hosts[third])
+
+    def has_moved() -> bool:
+        """On 2026.2, writes to the dead node can hold the barrier up for ever."""
+        report = health(user)
+        for finding in (it for it in report["findings"] if it["code"] == "BarrierStuck" and it["commands"]):
+            user.say(f"BarrierStuck: {finding['evidence']}")
+            follow(user, finding, program)
+        return not report["clusters"][0]["operations"]
+
+    until("the tablet to move", has_moved)
     answer = user.run("ok-to-remove", hosts[third], "--wait", "2m")
     assert answer.returncode == 0, answer.stdout
     user.shell(f"nodetool -h {first.address} removenode {hosts[third]}", program)

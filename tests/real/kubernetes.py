@@ -42,28 +42,32 @@ class Kubernetes:
     def get(self, namespace: str, *what: str) -> Any:
         return json.loads(self.kubectl(namespace, "get", *what, "--ignore-not-found", "-o", "json") or "null")
 
-    def report_running(self, namespace: str, pod: str, address: str) -> None:
+    def report_running(self, namespace: str, pod: str, address: str, is_ready: bool = True) -> None:
         """Does the part of a kubelet."""
         spec = until(f"the pod {pod}", lambda: self.get(namespace, "pod", pod))["spec"]
         now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
         state = {"running": {"startedAt": now}}
-        containers = [{"name": it["name"], "image": it["image"], "imageID": "", "ready": True, "restartCount": 0,
+        containers = [{"name": it["name"], "image": it["image"], "imageID": "", "ready": is_ready, "restartCount": 0,
                        "state": state} for it in spec["containers"]]
         status = {"phase": "Running", "podIP": address, "podIPs": [{"ip": address}], "containerStatuses": containers,
-                  "conditions": [{"type": kind, "status": "True", "lastTransitionTime": now} for kind in ("Ready", "ContainersReady")]}
+                  "conditions": [{"type": kind, "status": str(is_ready), "lastTransitionTime": now} for kind in ("Ready", "ContainersReady")]}
         self.kubectl(namespace, "patch", "pod", pod, "--subresource=status", "-p", json.dumps({"status": status}))
 
-    def mirror(self, namespace: str, cluster: Cluster, pods: int) -> None:
-        """Creates the StatefulSet `db` for the first `pods` nodes, and the Secrets `login` and `authority`."""
-        labels = {"app": "db"}
-        template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "scylla", "image": "scylla"}]}}
+    def prepare(self, namespace: str, cluster: Cluster) -> None:
+        """Creates the namespace, with the Secrets `login` and `authority`."""
         self.kubectl(namespace, "create", "namespace", namespace)
-        self.kubectl(namespace, "apply", "-f", "-", given={
-            "apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db"},
-            "spec": {"replicas": pods, "serviceName": "db", "selector": {"matchLabels": labels}, "template": template}})
         self.kubectl(namespace, "create", "secret", "generic", "login", f"--from-literal=username={SUPERUSER[0]}",
                      f"--from-file=password={cluster.folder / 'password'}")
         self.kubectl(namespace, "create", "secret", "generic", "authority", f"--from-file={cluster.folder / 'ca.crt'}")
+
+    def mirror(self, namespace: str, cluster: Cluster, pods: int) -> None:
+        """Creates the StatefulSet `db` for the first `pods` nodes."""
+        self.prepare(namespace, cluster)
+        labels = {"app": "db"}
+        template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "scylla", "image": "scylla"}]}}
+        self.kubectl(namespace, "apply", "-f", "-", given={
+            "apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db"},
+            "spec": {"replicas": pods, "serviceName": "db", "selector": {"matchLabels": labels}, "template": template}})
         for ordinal, node in enumerate(cluster.nodes[:pods]):
             self.report_running(namespace, f"db-{ordinal}", node.address)
 

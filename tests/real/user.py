@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from cluster import SUPERUSER, Cluster, until
+from cluster import SUPERUSER, Cluster, Node, until
 
 
 @dataclass(frozen=True)
@@ -27,11 +27,13 @@ class User:
     def say(self, text: str) -> None:
         print(f"{self.name} {time.monotonic() - self.began:4.0f} s  {text}", flush=True)
 
-    def run(self, command: str, *arguments: str) -> subprocess.CompletedProcess[str]:
-        host = ",".join(node.address for node in self.cluster.nodes if node.runs() and node.has_served)
-        line = [str(self.programs.binaries / "group0-operator"), command, "--hosts", host, *self.cluster.access,
-                "--skip-name-check", "--timeout", self.timeout, *arguments]
-        return subprocess.run(line, capture_output=True, text=True)
+    def command(self, name: str, *arguments: str, hosts: list[Node] | None = None) -> list[str]:
+        nodes = hosts or [node for node in self.cluster.nodes if node.runs() and node.has_served]
+        return [str(self.programs.binaries / "group0-operator"), name, "--hosts", ",".join(it.address for it in nodes),
+                *self.cluster.access, "--skip-name-check", "--timeout", self.timeout, *arguments]
+
+    def run(self, name: str, *arguments: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run(self.command(name, *arguments), capture_output=True, text=True, stdin=subprocess.DEVNULL)
 
     def check(self) -> dict[str, Any]:
         """Returns the report, with the exit code under `exit` and the findings by their code under `codes`."""

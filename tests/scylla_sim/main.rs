@@ -1,5 +1,5 @@
 //! Simulates ScyllaDB clusters, on which the real code of the operator works: one [`server`] and one
-//! [`kubernetes`], in the stories [`topology`] and [`recovery`].
+//! [`kubernetes`], in the stories [`topology`], [`recovery`] and [`leader`].
 //!
 //! Each random seed produces one cluster. `GROUP0_SCYLLA_SEEDS` sets the number of seeds. To show
 //! that the operator's safety checks are really exercised, each run counts the traps: moments at
@@ -8,6 +8,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod kubernetes;
+mod leader;
 mod recovery;
 mod server;
 mod topology;

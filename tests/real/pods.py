@@ -1,0 +1,177 @@
+"""Stories in which the operator recovers a real cluster, whose nodes stand in the pods of a real API server."""
+import json
+import re
+import shutil
+import subprocess
+import threading
+import time
+from pathlib import Path
+from typing import Any
+
+from cluster import Node, until
+from kubernetes import TOOLS, Kubernetes
+from loss import Loss, verify
+from user import User
+
+MAP = "scylla-config"
+HOST_ID = "internal.scylla-operator.scylladb.com/host-id"
+
+
+class Kubelet:
+    """Runs a node for each pod of a StatefulSet: the former one for a known claim, an empty one for a new claim."""
+
+    def __init__(self, user: User, api: Kubernetes, loss: Loss, name: str) -> None:
+        self.user, self.api, self.loss, self.is_running = user, api, loss, True
+        self.nodes = {f"{name}-{ordinal}": node for ordinal, node in enumerate(user.cluster.nodes)}
+        self.pods: dict[str, str] = {}
+        self.claims: dict[str, str] = {}
+        self.starts: list[str] = []
+
+    def uid(self, kind: str, name: str) -> str | None:
+        found = self.api.get(self.user.name, kind, name)
+        return found and "deletionTimestamp" not in found["metadata"] and found["metadata"]["uid"]
+
+    def adopt(self, pod: str, node: Node) -> None:
+        self.api.report_running(self.user.name, pod, node.address)
+        self.pods[pod] = until("the pod", lambda: self.uid("pod", pod))
+        self.claims[pod] = until("the claim", lambda: self.uid("pvc", f"data-{pod}"))
+
+    def start(self, pod: str) -> None:
+        """Starts the container, with the settings that the ConfigMap has now."""
+        node, namespace = self.nodes[pod], self.user.name
+        self.starts.append(pod)
+        self.api.report_running(namespace, pod, node.address, is_ready=False)
+        node.stop()
+        text = (self.api.get(namespace, "configmap", MAP) or {}).get("data", {}).get("scylla.yaml", "")
+        node.settings = dict(re.findall(r"^(\w+): (.*)$", text, re.MULTILINE))
+        node.start(self.loss.program)
+        self.api.report_running(namespace, pod, node.address)
+
+    def run(self) -> None:
+        while self.is_running:
+            time.sleep(1)
+            for it in self.api.get(self.user.name, "pods")["items"]:
+                pod, uid = it["metadata"]["name"], it["metadata"]["uid"]
+                if pod not in self.pods or self.pods[pod] == uid or not (claim := self.uid("pvc", f"data-{pod}")):
+                    continue
+                self.pods[pod] = uid
+                if claim != self.claims[pod]:
+                    successor = self.user.cluster.add()
+                    shutil.copy(self.nodes[pod].folder / "cassandra-rackdc.properties", successor.folder)
+                    self.nodes[pod], self.claims[pod] = successor, claim
+                if self.nodes[pod] not in self.loss.lost.values():
+                    self.start(pod)
+
+
+def plain(user: User, api: Kubernetes) -> str:
+    labels = {"app": "db"}
+    mounts = [{"name": "settings", "mountPath": "/etc/scylla"}, {"name": "data", "mountPath": "/var/lib/scylla"}]
+    pod = {"containers": [{"name": "scylla", "image": "scylla", "volumeMounts": mounts}],
+           "volumes": [{"name": "settings", "configMap": {"name": MAP}}]}
+    claim = {"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}
+    api.kubectl(user.name, "create", "configmap", MAP, "--from-literal=scylla.yaml=# ours\ncluster_name: real\n")
+    api.kubectl(user.name, "apply", "-f", "-", given={
+        "apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db"},
+        "spec": {"replicas": len(user.cluster.nodes), "serviceName": "db", "podManagementPolicy": "Parallel",
+                 "selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod},
+                 "volumeClaimTemplates": [claim]}})
+    return "db"
+
+
+def managed(user: User, api: Kubernetes, source: Path) -> str:
+    """Lets the controller of scylla-operator create the StatefulSet. `source` is its checkout, with bin/scylla-operator."""
+    for path in sorted(source.glob("deploy/operator/00_*.yaml")):
+        api.kubectl("scylla-operator", "apply", "--server-side", "-f", str(path))
+    api.kubectl("default", "wait", "--for=condition=Established", "crd", "--all")
+    options = "--namespace scylla-operator --image scylla-operator:1 --crypto-key-size=2048 --crypto-key-buffer-size-min=2 --crypto-key-buffer-size-max=4"
+    with open(user.cluster.folder / "scylla-operator.log", "ab") as log:
+        command = [source / "bin/scylla-operator", "operator", "--kubeconfig", api.environment["KUBECONFIG"], *options.split()]
+        api.operators.append(subprocess.Popen(command, stderr=log))
+    rack = {"name": "a", "members": len(user.cluster.nodes), "storage": {"capacity": "1Gi"}, "resources": {"limits": {"cpu": 1, "memory": "1Gi"}}}
+    api.kubectl(user.name, "apply", "-f", "-", given={
+        "apiVersion": "scylla.scylladb.com/v1", "kind": "ScyllaCluster", "metadata": {"name": "db"},
+        "spec": {"version": "2026.1.11", "agentVersion": "3.9.0", "developerMode": True, "automaticOrphanedNodeCleanup": False,
+                 "datacenter": {"name": "dc", "racks": [rack]}}})
+    return "db-dc-a"
+
+
+class Story:
+    def __init__(self, user: User, api: Kubernetes, source: Path | None) -> None:
+        self.user, self.api, self.source, self.shown = user, api, source, ""
+
+    def status(self) -> dict[str, Any]:
+        status = self.api.get(self.user.name, "g0u", "db").get("status", {})
+        now = f"{status.get('recovery', {}).get('step')} {status.get('blockedBy', '')} {status.get('message', '')[:170]}"
+        if now != self.shown:
+            self.user.say(f"operator: {now}")
+        self.shown = now
+        return status
+
+    def edit(self, **recovery: object) -> None:
+        self.api.kubectl(self.user.name, "patch", "g0u", "db", "--type=merge", "-p", json.dumps({"spec": {"recovery": recovery}}))
+
+    def start_operator(self) -> None:
+        self.operator = self.api.run_operator(self.user.programs.binaries / "group0-operator", self.user.name, self.user.cluster)
+
+    def watch(self) -> None:
+        """Puts the healthy cluster into pods, and lets the operator rehearse."""
+        user, api = self.user, self.api
+        api.prepare(user.name, user.cluster)
+        name = managed(user, api, self.source) if self.source else plain(user, api)
+        self.kubelet = Kubelet(user, api, Loss("", [], {}, {}), name)
+        for pod, node in self.kubelet.nodes.items():
+            self.kubelet.adopt(pod, node)
+            if self.source:
+                api.kubectl(user.name, "annotate", "service", pod, f"{HOST_ID}={node.host_id()}")
+        self.start_operator()
+        reference = {"dialect": "ScyllaDB", "statefulSets": [name], "container": "scylla", "tlsSecretRef": "authority",
+                     "scylla": {"credentialsSecretRef": "login", "skipNameCheck": True}}
+        api.kubectl(user.name, "apply", "-f", "-", given={
+            "apiVersion": "group0.dev/v1alpha1", "kind": "Group0Upgrade", "metadata": {"name": "db"}, "spec": {"clusterRef": reference}})
+        until("the rehearsal", lambda: any((it["type"], it["status"]) == ("RecoveryPossible", "True") for it in self.status().get("conditions", [])))
+
+    def recover(self, loss: Loss) -> None:
+        """With a plain StatefulSet, the operator is killed at each kind of task, and a person deletes the first claim."""
+        user, kubelet = self.user, self.kubelet
+        kubelet.loss, claims = loss, dict(kubelet.claims)
+        lost = [pod for pod, node in kubelet.nodes.items() if node in loss.lost.values()]
+        for pod in lost:
+            self.api.report_running(user.name, pod, kubelet.nodes[pod].address, is_ready=False)
+        threading.Thread(target=kubelet.run, daemon=True).start()
+        self.edit(carryOut=True, deleteLostClaims=bool(self.source),
+                  confirmDead=[{"hostID": host, "reason": "killed"} for host in loss.lost])
+        until("the plan", lambda: self.status().get("blockedBy") == "AwaitingApproval")
+        shown = self.status()["recovery"]
+        (user.cluster.folder / "plan.txt").write_text("\n".join(shown["plan"]))
+        assert all(f"loses the claim data-{pod}" in "\n".join(shown["plan"]) for pod in lost) and not kubelet.starts
+        self.edit(approvedPlanHash=shown["planHash"])
+        seen: set[str] = set()
+
+        def is_done() -> dict[str, Any] | None:
+            status = self.status()
+            journal = status["journal"].get("databaseRecovery", {})
+            kind = re.sub(r"[0-9a-f-]{36}", "", json.dumps(journal.get("last", {}).get("task")))
+            if not self.source and kind not in seen:
+                seen.add(kind)
+                self.operator.kill()
+                self.operator.wait()
+                self.start_operator()
+            if status.get("blockedBy") == "RecoveryNeedsCommand":
+                command = next(it.strip() for it in status["recovery"]["plan"] if re.match(r" +kubectl (exec|delete)", it))
+                user.say(f"person: {command}")
+                if " exec " in command:
+                    kubelet.start(command.split()[4])
+                else:
+                    assert kubelet.claims == claims, "the operator deletes no claim unasked"
+                    subprocess.run([TOOLS / "kubectl", *command.split()[1:]], env=self.api.environment, check=True)
+                until("the operator to continue", lambda: self.status().get("blockedBy") != "RecoveryNeedsCommand")
+                self.edit(deleteLostClaims=True)
+            return journal if status["recovery"]["step"] == "Done" else None
+
+        journal = until("the recovery", is_done, 1800)
+        kubelet.is_running = False
+        assert sorted(kubelet.starts) == sorted(kubelet.nodes), f"each pod starts once: {kubelet.starts}"
+        assert [pod for pod in claims if claims[pod] != kubelet.claims[pod]] == lost
+        assert self.api.get(user.name, "configmap", MAP)["data"]["scylla.yaml"] == ("" if self.source else "# ours\ncluster_name: real\n")
+        verify(user, loss, journal["loss"])
+        self.operator.terminate()
