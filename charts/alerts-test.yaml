@@ -21,7 +21,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, namespace: shop, name: db, value: NodeLost}
             exp_annotations:
-              runbook_url: https://docs.example.org/troubleshooting/README.html
+              runbook_url: https://docs.example.org/operator/troubleshooting.html
               summary: "The upgrade shop/db of a database cluster has stalled: NodeLost"
               description: "It does not continue until a person acts. See why: kubectl -n shop get g0u db -o yaml"
       - {alertname: Group0UpgradeStalled, eval_time: 7m, exp_alerts: []}
@@ -42,7 +42,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, namespace: shop, name: db, value: NodeDown}
             exp_annotations:
-              runbook_url: https://docs.example.org/troubleshooting/scylladb-findings.html
+              runbook_url: https://docs.example.org/scylladb/findings.html
               summary: "Group 0 of the ScyllaDB cluster shop/db has a problem: NodeDown"
               description: "See the nodes at fault and the remedy: kubectl group0 health -n shop db"
       - {alertname: Group0ClusterUnhealthy, eval_time: 6m, exp_alerts: []}
@@ -52,7 +52,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, namespace: blog, name: db, value: VotersInOneRack}
             exp_annotations:
-              runbook_url: https://docs.example.org/troubleshooting/scylladb-findings.html
+              runbook_url: https://docs.example.org/scylladb/findings.html
               summary: "Group 0 of the ScyllaDB cluster blog/db is at risk: VotersInOneRack"
               description: "One failure could end its majority, or a node cannot be read. See: kubectl group0 health -n blog db"
 
@@ -72,7 +72,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, namespace: east, job: east/group0}
             exp_annotations: &leaderless
-              runbook_url: https://docs.example.org/troubleshooting/operator-without-leader.html
+              runbook_url: https://docs.example.org/operator/leaderless.html
               summary: No group0-operator is active in the namespace east
               description: "Upgrades and recoveries of database clusters do not continue. See the operator's pods and their logs."
       - {alertname: Group0OperatorLeaderless, eval_time: 5m, exp_alerts: []}
@@ -103,7 +103,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations:
-              runbook_url: https://docs.example.org/troubleshooting/operator-without-leader.html
+              runbook_url: https://docs.example.org/operator/leaderless.html
               summary: No group0-operator is active
               description: "Upgrades and recoveries of database clusters do not continue. See the operator's pods and their logs."
 
@@ -123,7 +123,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, namespace: shop, pod: db-0}
             exp_annotations:
-              runbook_url: https://docs.example.org/troubleshooting/schema-changes-refused.html
+              runbook_url: https://docs.example.org/node/schema-changes-refused.html
               summary: The database node shop/db-0 has refused every schema change for a minute
               description: "Normally this takes milliseconds. A node is down, or the schemas of the nodes do not become equal. The log of the pod names what it waits for."
 
@@ -149,7 +149,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, namespace: shop, pod: db-0}
             exp_annotations:
-              runbook_url: https://docs.example.org/troubleshooting/no-leader.html
+              runbook_url: https://docs.example.org/node/stalls.html#noleader
               summary: "Schema changes through the database node shop/db-0 fail: it knows no leader of the Raft group"
               description: "Reads work. A majority of the voters is down, or the node cannot reach them."
 
@@ -175,6 +175,6 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, namespace: shop, pod: db-0}
             exp_annotations:
-              runbook_url: https://docs.example.org/troubleshooting/slow-disk.html
+              runbook_url: https://docs.example.org/node/slow-disk.html
               summary: "The disk of the database node shop/db-0 is slow: one in a hundred transactions takes over 250 ms"
               description: "Schema changes may soon fail for moments: the nodes elect another leader if they receive nothing from it for half a second."

@@ -1,11 +1,11 @@
-# docs/reference/metrics.md explains each alert. `runbook_url` names a page of the manual; the value
+# docs/operator/metrics.md explains each alert. `runbook_url` names a page of the manual; the value
 # docsUrl of the chart turns it into a URL.
 - alert: Group0UpgradeStalled
   expr: max by (namespace, name, value) (group0_operator_upgrade_stalled) == 1
   for: 1m
   labels: {severity: critical}
   annotations:
-    runbook_url: troubleshooting/README
+    runbook_url: operator/troubleshooting
     summary: "The upgrade {{ $labels.namespace }}/{{ $labels.name }} of a database cluster has stalled: {{ $labels.value }}"
     description: "It does not continue until a person acts. See why: kubectl -n {{ $labels.namespace }} get g0u {{ $labels.name }} -o yaml"
 - alert: Group0ClusterUnhealthy
@@ -13,7 +13,7 @@
   for: 2m
   labels: {severity: critical}
   annotations:
-    runbook_url: troubleshooting/scylladb-findings
+    runbook_url: scylladb/findings
     summary: "Group 0 of the ScyllaDB cluster {{ $labels.namespace }}/{{ $labels.name }} has a problem: {{ $labels.value }}"
     description: "See the nodes at fault and the remedy: kubectl group0 health -n {{ $labels.namespace }} {{ $labels.name }}"
 - alert: Group0ClusterAtRisk
@@ -21,7 +21,7 @@
   for: 30m
   labels: {severity: warning}
   annotations:
-    runbook_url: troubleshooting/scylladb-findings
+    runbook_url: scylladb/findings
     summary: "Group 0 of the ScyllaDB cluster {{ $labels.namespace }}/{{ $labels.name }} is at risk: {{ $labels.value }}"
     description: "One failure could end its majority, or a node cannot be read. See: kubectl group0 health -n {{ $labels.namespace }} {{ $labels.name }}"
 - alert: Group0OperatorLeaderless
@@ -29,7 +29,7 @@
   for: 1m
   labels: {severity: warning}
   annotations:
-    runbook_url: troubleshooting/operator-without-leader
+    runbook_url: operator/leaderless
     summary: "No group0-operator is active{{ with $labels.namespace }} in the namespace {{ . }}{{ end }}"
     description: "Upgrades and recoveries of database clusters do not continue. See the operator's pods and their logs."
 - alert: Group0SchemaChangesRefused
@@ -37,7 +37,7 @@
   for: 1m
   labels: {severity: critical}
   annotations:
-    runbook_url: troubleshooting/schema-changes-refused
+    runbook_url: node/schema-changes-refused
     summary: "The database node {{ $labels.namespace }}/{{ $labels.pod }} has refused every schema change for a minute"
     description: "Normally this takes milliseconds. A node is down, or the schemas of the nodes do not become equal. The log of the pod names what it waits for."
 - alert: Group0WithoutLeader
@@ -45,7 +45,7 @@
   for: 1m
   labels: {severity: critical}
   annotations:
-    runbook_url: troubleshooting/no-leader
+    runbook_url: node/stalls#noleader
     summary: "Schema changes through the database node {{ $labels.namespace }}/{{ $labels.pod }} fail: it knows no leader of the Raft group"
     description: "Reads work. A majority of the voters is down, or the node cannot reach them."
 - alert: Group0DiskSlow
@@ -53,6 +53,6 @@
   for: 10m
   labels: {severity: warning}
   annotations:
-    runbook_url: troubleshooting/slow-disk
+    runbook_url: node/slow-disk
     summary: "The disk of the database node {{ $labels.namespace }}/{{ $labels.pod }} is slow: one in a hundred transactions takes over 250 ms"
     description: "Schema changes may soon fail for moments: the nodes elect another leader if they receive nothing from it for half a second."

@@ -18,7 +18,7 @@ imagePullSecrets: []
 watchNamespaces: []
 
 # Whether the API server demands that the author of a Group0Upgrade has the rights that it uses
-# (docs/install.md, "Who may upgrade"). Needs Kubernetes 1.30. Without it, every author of a
+# (docs/operator/install.md, "Who may upgrade"). Needs Kubernetes 1.30. Without it, every author of a
 # Group0Upgrade acts with the operator's rights in that namespace.
 admissionPolicy:
   enabled: true
@@ -64,7 +64,7 @@ podLabels: {}
 podMonitor:
   enabled: false
   labels: {}
-# The alerts that docs/reference/metrics.md explains. Alerts on nodes also need podMonitor.enabled of
+# The alerts that docs/operator/metrics.md explains. Alerts on nodes also need podMonitor.enabled of
 # the chart group0-cluster.
 alerts:
   enabled: false

@@ -2,7 +2,7 @@
 //! status, conditions, events, metrics and the manual are all derived from that table.
 //!
 //! To add a reason, add its row below and run `UPDATE=1 cargo test --workspace --test plan`. That
-//! command writes the reason into `docs/reference/reasons.md`.
+//! command writes the reason into `docs/operator/reasons.md`.
 
 use super::{
     crd::{FLAG, HOLD},
@@ -138,7 +138,7 @@ blockers! {
         Approval::Run { .. } | Approval::Topology { .. } => row(of.to_string()),
         Approval::Plan { .. } => row(of.to_string()).page("Approve"),
         Approval::DatabaseRecovery { .. } => {
-            row(of.to_string()).how_to("troubleshooting/scylladb-quorum-lost")
+            row(of.to_string()).how_to("scylladb/recover")
         }
     },
     /// `spec.cancel` was set after the point of no return, and the upgrade continues. Ends when
@@ -156,22 +156,22 @@ blockers! {
         finding.message.clone()
     } else {
         format!("{}: {}", finding.nodes.join(", "), finding.message)
-    }).how_to("troubleshooting/scylladb-findings"),
+    }).how_to("scylladb/findings"),
     /// Some pods of a StatefulSet do not have its present pod template yet. Ends when the rolling
     /// restart that replaces them is finished.
     RollUnderWay { set: String }: ByItself => row(format!(
         "some pods of the StatefulSet {set} do not have its present pod template yet: wait until a \
          rolling restart has recreated them, or recreate them yourself"
-    )).how_to("scylladb"),
+    )).how_to("scylladb/upgrade"),
     /// scylla-operator may replace a node by itself. If it did so during the upgrade, both the
     /// replacement and the upgrade would hang. Ends when automatic replacement is turned off.
     NodesReplaced { set: String, remedy: String }: ByRepair => row(format!(
         "scylla-operator may replace nodes of the StatefulSet {set} by itself: {remedy}"
-    )).how_to("scylladb"),
+    )).how_to("scylladb/upgrade"),
     /// A repair or a topology change is under way on a node. Ends when it is finished.
     WorkUnderWay { node: PodName, what: String }: ByItself => row(format!(
         "{node} reports that {what}: wait until this is finished"
-    )).of(node).how_to("scylladb"),
+    )).of(node).how_to("scylladb/upgrade"),
     /// Too few nodes have received recent heartbeats from the members listed in the message. Before
     /// the topology moves to Raft, heartbeats must prove that every member is alive. Ends by itself
     /// if the listed members are alive.
@@ -179,7 +179,7 @@ blockers! {
         "waiting for heartbeats to prove that these hosts are alive: {}. If one of them is down, \
          start it",
         hosts.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
-    )).how_to("scylladb"),
+    )).how_to("scylladb/upgrade"),
     /// The operator has asked a node to move the topology to Raft, but no node reports the move
     /// yet. Ends by itself, when a node reports the move. If no node does so by the time in the
     /// message, the operator repeats the request.
@@ -206,24 +206,24 @@ blockers! {
         why.clone()
     } else {
         format!("{}: {why}", nodes.join(", "))
-    }).how_to("troubleshooting/scylladb-quorum-lost"),
+    }).how_to("scylladb/recover"),
     /// A ScyllaDB cluster has permanently lost the majority of its voters, and people must carry
     /// out the recovery plan. Ends when they have done so. Also ends when `recovery.carryOut` is
     /// set, provided that the operator is able to carry out the plan itself.
     RecoveryByHand { why: &'static str }: ByRepair => row(format!(
         "group 0 has lost its majority and needs a recovery: run group0-operator recovery-plan and \
          follow the steps that it prints; {why}"
-    )).how_to("troubleshooting/scylladb-quorum-lost"),
+    )).how_to("scylladb/recover"),
     /// The operator carries out the recovery of a ScyllaDB cluster, but leaves the next command of the
     /// plan to a person. Ends when the nodes show its effect.
     RecoveryNeedsCommand { why: &'static str }: ByRepair => row(format!(
         "run the next kubectl command of status.recovery.plan, and the operator continues: {why}"
-    )).how_to("troubleshooting/scylladb-quorum-lost"),
+    )).how_to("scylladb/recover"),
     /// The operator waits for the effect of a step in the recovery of a ScyllaDB cluster. Removing
     /// a node or starting a node may take hours. Ends when the nodes show the effect.
     RecoveryStepRunning { step: String }: AsSpecified => row(format!(
         "the recovery of group 0 waits for the end of this step, which may take hours: {step}"
-    )).how_to("troubleshooting/scylladb-quorum-lost"),
+    )).how_to("scylladb/recover"),
 
     /// A node reports that another operator process with a newer epoch has taken over, so this
     /// process has stopped acting. Ends by itself, when an operator process takes over again with
@@ -336,7 +336,7 @@ blockers! {
          recreates the pod"
     )).of(node),
     /// A pod does not run. Ends when it runs again, or when its node is found to be [permanently
-    /// lost](../troubleshooting/node-down-restartable.md).
+    /// lost](../node/stalls.md#nodedownrestartable).
     PodDown { node: PodName, why: String }: ByItself => row(format!(
         "{node} does not run: {why}"
     )).of(node),
@@ -365,7 +365,7 @@ blockers! {
     )).of(node),
     /// A node runs without `consistent_cluster_management`, although its pod has this setting. Ends
     /// when the node has restarted with the setting. See [what to
-    /// check](../troubleshooting/wrong-config.md).
+    /// check](../node/stalls.md#wrongconfig).
     FlagNotTaken { node: PodName }: ByItself => row(format!(
         "{node} runs without consistent_cluster_management, although its pod has this setting: \
          check that the container passes its environment to the node's process, then restart the \
@@ -411,24 +411,24 @@ blockers! {
             releases[0], releases[1]
         )).of(node),
     /// The nodes report a host that does not run in any pod of the StatefulSets. Ends when the host
-    /// is [removed](../how-to/remove-a-node.md), or when this `Group0Upgrade` is replaced by one
+    /// is [removed](../node/remove-a-node.md), or when this `Group0Upgrade` is replaced by one
     /// that also names the host's StatefulSet.
     ForeignMembers { by: PodName, host: HostId }: ByRepair => row(format!(
         "{by} knows host {host}, which does not run in any pod of the listed StatefulSets. If the \
          host runs elsewhere, delete this Group0Upgrade and create one that names all \
          StatefulSets. If the host is permanently lost, remove it from the cluster"
-    )).of(by).how_to("how-to/remove-a-node"),
+    )).of(by).how_to("node/remove-a-node"),
     /// A node is in recovery mode. Ends when [its recovery is
-    /// finished](../how-to/recover-one-node.md).
+    /// finished](../node/recover-by-hand.md#put-one-node-into-recovery-and-take-it-out).
     InRecovery { node: PodName }: ByRepair => row(format!(
         "{node} is in recovery mode: finish its recovery first"
-    )).of(node).how_to("how-to/recover-one-node"),
+    )).of(node).how_to("node/recover-by-hand#put-one-node-into-recovery-and-take-it-out"),
     /// A node is in an upgrade state that is not expected now. Ends when the node has completed the
-    /// upgrade, or when a person has [changed its state by hand](../how-to/recover-one-node.md).
+    /// upgrade, or when a person has [changed its state by hand](../node/recover-by-hand.md#put-one-node-into-recovery-and-take-it-out).
     UnexpectedState { node: PodName, state: UpgradeState }: ByRepair => row(format!(
         "{node} is in upgrade state {state}, which is not expected now: wait until it has \
          completed the upgrade, or change the state by hand"
-    )).of(node).how_to("how-to/recover-one-node"),
+    )).of(node).how_to("node/recover-by-hand#put-one-node-into-recovery-and-take-it-out"),
     /// A node has not enabled the cluster feature `SUPPORTS_RAFT_CLUSTER_MANAGEMENT` yet, and the
     /// upgrade cannot begin without it. Ends by itself, once every node advertises the feature.
     FeatureNotEnabled { node: PodName }: ByItself => row(format!(
@@ -446,7 +446,7 @@ blockers! {
     ).of(node),
     /// The upgrade procedure of a node has failed. Ends by itself, when a retry by the operator
     /// succeeds. If all retries fail, a person must [repair the
-    /// node](../troubleshooting/upgrade-fiber-failed.md).
+    /// node](../node/stalls.md#upgradefiberfailed).
     UpgradeFiberFailed { node: PodName, cause: String }: ByItself => row(format!(
         "the upgrade of {node} has failed: {cause}. The operator retries it. If it keeps failing, \
          fix the cause and restart the node"
@@ -457,11 +457,11 @@ blockers! {
         "according to {of}, {node} is not a voter of group 0 yet"
     )).of(node),
     /// Two nodes are in different Raft groups, because one of them was recovered by hand without
-    /// the other. Ends when [all nodes are recovered](../troubleshooting/freeze.md).
+    /// the other. Ends when [all nodes are recovered](../node/recovery-steps.md#freeze).
     GroupsDiffer { node: PodName, other: PodName }: ByRepair => row(format!(
         "{node} and {other} are in different Raft groups, because one of them was recovered by \
          hand without the other: recover all nodes"
-    )).of(node).how_to("how-to/recover-by-hand"),
+    )).of(node).how_to("node/recover-by-hand"),
     /// A member of the cluster answers in no pod. Ends when the member answers, or when it is
     /// removed.
     HostMissing { host: HostId }: ByItself => row(format!(
@@ -470,14 +470,14 @@ blockers! {
     )),
 
     /// Nodes are permanently lost, and no node is a member of group 0 yet. Ends when the lost nodes
-    /// are [removed from the ring](../troubleshooting/node-lost.md).
+    /// are [removed from the ring](../node/stalls.md#nodelost).
     RemoveLost { lost: Vec<String>, by: Remover }: ByRepair => row(format!(
         "{} permanently lost, and group 0 does not exist yet: {by}. New nodes can join once all \
          remaining nodes have completed the upgrade",
         are(lost)
     )),
     /// Nodes are permanently lost, and group 0 works without them. Ends when the lost nodes are
-    /// [removed from the ring](../troubleshooting/minority-lost.md).
+    /// [removed from the ring](../node/stalls.md#minoritylost).
     ReplaceLost { lost: Vec<String>, by: Remover }: ByRepair => row(format!(
         "{} permanently lost, but group 0 still has a majority and needs no recovery: {by}. A new \
          node can then join",
@@ -504,7 +504,7 @@ blockers! {
          it to recreate the schema by hand"
     ).refuses_recovery("Freeze"),
     /// A host does not answer, and does not count as permanently lost. Ends when the host is back,
-    /// or when its loss is [proven or declared](../how-to/declare-a-loss.md).
+    /// or when its loss is [proven or declared](../node/recover.md#declare-a-host-or-a-machine-lost).
     NotProvenDead { host: HostId, name: String, why: String }: ByRepair => row(format!(
         "{name} (host {host}) does not answer, but does not count as permanently lost: {why}"
     )).refuses_recovery("Freeze"),
@@ -515,7 +515,7 @@ blockers! {
          every live node: restore the connection between the operator and this node"
     )).refuses_recovery("Freeze"),
     /// Two survivors belong to different Raft groups, because one of them was recovered by hand.
-    /// Ends when [all nodes are recovered](../troubleshooting/freeze.md).
+    /// Ends when [all nodes are recovered](../node/recovery-steps.md#freeze).
     ForeignGroup { node: PodName, other: PodName }: ByRepair => row(format!(
         "{node} and {other} belong to different Raft groups, and the operator cannot choose \
          between them: finish the recovery that was begun by hand"
@@ -525,13 +525,13 @@ blockers! {
         "{node} has not finished joining the cluster: wait until it has, or remove it"
     )).of(node).refuses_recovery("Freeze"),
     /// The recovery plan is larger than nodes can store. Ends with a recovery [by
-    /// hand](../how-to/recover-by-hand.md).
+    /// hand](../node/recover-by-hand.md).
     PlanTooLarge { bytes: usize }: ByRepair => row(format!(
         "the recovery plan has {bytes} bytes, which is more than nodes can store: recover the \
          cluster by hand"
     )).refuses_recovery("Freeze"),
     /// A node has stored a recovery plan that is not in the status of this `Group0Upgrade`. Ends
-    /// when this `Group0Upgrade` [withdraws](../troubleshooting/fence.md) its own recovery plan and
+    /// when this `Group0Upgrade` [withdraws](../node/recovery-steps.md#fence) its own recovery plan and
     /// makes a new one. A withdrawal is possible only before the plan's point of no return.
     OtherPlan { node: PodName, number: u64, may_be_withdrawn: bool }: ByRepair => row(format!(
         "{node} has stored recovery plan {number}, which is not the one in the status of this \
@@ -575,7 +575,7 @@ blockers! {
     )).page("Withdraw"),
     /// A node is in recovery mode without a recovery plan, while the other nodes work. Ends when
     /// the person who is recovering the node has finished, or when [the stored `recovery` state is
-    /// deleted](../troubleshooting/stray-recovery.md). With mode `Automatic` the operator deletes
+    /// deleted](../node/stalls.md#strayrecovery). With mode `Automatic` the operator deletes
     /// this state after `recovery.deadAfter`.
     StrayMarker { node: PodName, is_stored: bool }: ByRepair => row(if *is_stored {
         format!(

@@ -3,9 +3,9 @@
 use std::sync::OnceLock;
 
 /// The page with the findings of `check`.
-pub(crate) const SCYLLA_FINDINGS: &str = "troubleshooting/scylladb-findings";
+pub(crate) const SCYLLA_FINDINGS: &str = "scylladb/findings";
 /// The page on a ScyllaDB cluster that has lost its majority.
-pub(crate) const SCYLLA_RECOVERY: &str = "troubleshooting/scylladb-quorum-lost";
+pub(crate) const SCYLLA_RECOVERY: &str = "scylladb/recover";
 
 /// Stands for the path of a page in the URL.
 const PAGE: &str = "{page}";
@@ -22,13 +22,19 @@ pub fn publish_at(url: String) {
 }
 
 /// The URL of a page, or its name if the manual is not published. `page` is its path under `docs`
-/// without `.md`.
+/// without `.md`, and may end with `#` and a section.
 pub fn link(page: &str) -> String {
     link_at(URL.get(), page)
 }
 
 fn link_at(url: Option<&String>, page: &str) -> String {
-    url.map_or_else(|| format!("{page} in the manual"), |url| url.replace(PAGE, page))
+    url.map_or_else(
+        || format!("{page} in the manual"),
+        |url| {
+            let (path, section) = page.split_at(page.find('#').unwrap_or(page.len()));
+            url.replace(PAGE, path) + section
+        },
+    )
 }
 
 /// Whether this page is about ScyllaDB clusters.
@@ -60,8 +66,8 @@ mod tests {
     fn a_link_contains_the_path_of_the_page() {
         let url = parse_url("https://docs.example.org/{page}.html").unwrap();
         assert_eq!(
-            link_at(Some(&url), "troubleshooting/quorum-lost"),
-            "https://docs.example.org/troubleshooting/quorum-lost.html"
+            link_at(Some(&url), "node/stalls#quorumlost"),
+            "https://docs.example.org/node/stalls.html#quorumlost"
         );
         assert_eq!(link_at(None, "a/b"), "a/b in the manual");
     }

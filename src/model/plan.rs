@@ -93,17 +93,11 @@ impl Report {
     }
 }
 
-/// Returns the path of the manual's page about a recovery step or a stall class, for
-/// [`manual::link`](crate::model::manual::link). For `NodeLost` this is `troubleshooting/node-lost`.
+/// Returns the section of the manual about a recovery step or a stall class, for
+/// [`manual::link`](crate::model::manual::link). For `NodeLost` this is `node/stalls#nodelost`.
 pub fn runbook(name: &str) -> String {
-    let mut text = String::new();
-    for c in name.chars() {
-        if c.is_ascii_uppercase() && !text.is_empty() {
-            text.push('-');
-        }
-        text.push(c.to_ascii_lowercase());
-    }
-    format!("troubleshooting/{text}")
+    let page = if StallClass::named(name).is_some() { "stalls" } else { "recovery-steps" };
+    format!("node/{page}#{}", name.to_ascii_lowercase())
 }
 
 impl Plan {

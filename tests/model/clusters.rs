@@ -1,6 +1,6 @@
 //! Explores small clusters, each with different faults and different actions of clients and people.
 //! In every state the invariants must hold, and the upgrade must still be able to complete.
-//! Scenario numbers refer to `docs/contributing/scenarios.md`.
+//! Scenario numbers refer to `tests/scenarios.md`.
 
 use crate::{
     search::Search,
@@ -107,7 +107,7 @@ fn an_unlisted_node_joins_during_schema_changes() {
 
 /// Three nodes that know each other form group 0. The founding node crashes up to twice, at any
 /// moment. Exactly one group must form. Covers scenarios 12, 59 and 60 of
-/// `docs/contributing/scenarios.md`.
+/// `tests/scenarios.md`.
 #[test]
 fn three_nodes_join_group_0() {
     let unbreakable = 0b110;
@@ -126,7 +126,7 @@ fn three_nodes_join_group_0() {
 
 /// The node with the smallest host id normally founds group 0. Here no other node knows that this
 /// node exists. Only one group may form, in whatever order the nodes learn of each other. Covers
-/// scenario 61 of `docs/contributing/scenarios.md`.
+/// scenario 61 of `tests/scenarios.md`.
 #[test]
 fn three_nodes_discover_each_other() {
     let peers = vec![BTreeSet::from([1]), BTreeSet::from([2]), BTreeSet::from([1])];
@@ -145,7 +145,7 @@ fn three_nodes_discover_each_other() {
 
 /// Three nodes are members of group 0, but the first node learns of the third node's membership
 /// only after a delay. The first node must not complete the upgrade before the third one has
-/// reached `synchronize`. Covers scenario 56 of `docs/contributing/scenarios.md`.
+/// reached `synchronize`. Covers scenario 56 of `tests/scenarios.md`.
 #[test]
 fn a_late_configuration() {
     let peers = vec![BTreeSet::from([1]), BTreeSet::from([0, 2]), BTreeSet::from([0, 1])];
@@ -190,7 +190,7 @@ fn three_nodes_synchronize_during_schema_changes() {
 
 /// Two nodes upgrade. A person puts one of them into recovery mode at any moment and takes it out
 /// again later. Both nodes must then still complete the upgrade. Covers scenarios 57, 65 and 74 of
-/// `docs/contributing/scenarios.md`.
+/// `tests/scenarios.md`.
 #[test]
 fn two_nodes_with_a_recovery() {
     let reaches = vec!["all are final", "recovery beside a final node"];
@@ -229,7 +229,7 @@ fn a_recovery_after_the_upgrade() {
 /// Three nodes have completed the upgrade. One of them enters and leaves recovery mode, and a
 /// second one may be permanently lost. The recovered node must be able to complete the upgrade
 /// again, even if only the third node answers. Covers scenario 58 of
-/// `docs/contributing/scenarios.md`.
+/// `tests/scenarios.md`.
 #[test]
 fn a_node_leaves_recovery_beside_a_dead_member() {
     holds(
@@ -246,7 +246,7 @@ fn two_of_three_nodes_recover() {
 }
 
 /// A new node joins while two others upgrade, and a node crashes. All three nodes must complete the
-/// upgrade. Covers scenarios 54 and 76 of `docs/contributing/scenarios.md`.
+/// upgrade. Covers scenarios 54 and 76 of `tests/scenarios.md`.
 #[test]
 fn a_node_joins_while_two_upgrade() {
     let setup = Setup {
@@ -337,7 +337,7 @@ fn a_joining_node_is_lost() {
 
 /// A new node joins a group with two members. Only one of the two members has completed the
 /// upgrade. The new node must get the complete schema. Covers scenario 76 of
-/// `docs/contributing/scenarios.md`.
+/// `tests/scenarios.md`.
 #[test]
 fn a_node_joins_beside_an_unlisted_one() {
     holds("a node joins beside an unlisted one", joining_node_beside_an_unlisted_one());
@@ -345,7 +345,7 @@ fn a_node_joins_beside_an_unlisted_one() {
 
 /// A new node joins through gossip while the only existing node enables the Raft feature. A node
 /// crashes, and a client changes the schema. Both nodes must complete the upgrade. Covers scenarios
-/// 71 and 72 of `docs/contributing/scenarios.md`.
+/// 71 and 72 of `tests/scenarios.md`.
 #[test]
 fn a_node_joins_one_by_gossip() {
     let reaches = vec!["all are final", "recorded when the feature is enabled"];
@@ -374,7 +374,7 @@ fn a_node_joins_two_by_gossip() {
 
 /// A new node is permanently lost while it joins through gossip. A person removes the lost node,
 /// and the others must then complete the upgrade. Covers scenario 72 of
-/// `docs/contributing/scenarios.md`.
+/// `tests/scenarios.md`.
 #[test]
 fn a_node_is_lost_while_it_joins_by_gossip() {
     holds(
@@ -387,7 +387,7 @@ fn a_node_is_lost_while_it_joins_by_gossip() {
 
 /// A new node is configured with the hold, the setting that keeps a node from starting the upgrade.
 /// The new node must join nevertheless, whether the cluster has completed its upgrade or not.
-/// Covers scenario 73 of `docs/contributing/scenarios.md`.
+/// Covers scenario 73 of `tests/scenarios.md`.
 #[test]
 fn a_node_with_the_hold_joins() {
     holds("a node with the hold joins", joining_node_with_hold());

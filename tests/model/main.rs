@@ -11,7 +11,7 @@
 //! * `disabled_rules`: switches rules off, to prove that the checker notices
 //! * `traces`: switches further rules off, to show which known failures they prevent
 //!
-//! `docs/contributing/model.md` lists the number of states of each search, and what the model
+//! `tests/model/README.md` lists the number of states of each search, and what the model
 //! leaves out.
 
 #![allow(clippy::unwrap_used)]

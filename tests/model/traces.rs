@@ -1,6 +1,6 @@
 //! Tests that certain rules of the upgrade are necessary. Each test deliberately switches one rule
 //! off, and the model checker must find the known failure that the rule prevents. The number in a
-//! test's name is that of the scenario in `docs/contributing/scenarios.md`.
+//! test's name is that of the scenario in `tests/scenarios.md`.
 
 use crate::{
     disabled_rules::{finds_violation, gets_stuck},

@@ -71,13 +71,13 @@ fn each_stall_and_each_step_has_its_page() {
         );
     }
     for name in classes.chain(Step::ALL.iter().copied().chain([Step::Withdraw]).map(Step::name)) {
-        let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs").join(runbook(&name) + ".md");
+        let page = runbook(&name).replace(&format!("#{}", name.to_lowercase()), ".md");
         let text =
-            fs::read_to_string(&page).unwrap_or_else(|error| panic!("{}: {error}", page.display()));
-        for part in
-            ["# ", "\n## Cause\n", "\n## What the operator does\n", "\n## Fix\n", "\n## Risk\n"]
-        {
-            assert!(text.contains(part), "{}: {part} is missing", page.display());
+            fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs").join(&page))
+                .unwrap();
+        let section = text.split("\n## ").find(|it| it.starts_with(&format!("{name}\n")));
+        for part in ["**Cause:**", "**Operator:**", "**Fix:**", "**Risk:**"] {
+            assert!(section.is_some_and(|it| it.contains(part)), "{page}: {name} lacks {part}");
         }
     }
 }

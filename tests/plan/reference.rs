@@ -8,7 +8,7 @@ use group0_operator::{
 };
 use std::{env, fmt::Write as _, fs, path::Path};
 
-/// The sections of `docs/reference/reasons.md`, each with who ends the wait.
+/// The sections of `docs/operator/reasons.md`, each with who ends the wait.
 const SECTIONS: [(Ends, &str); 4] = [
     (Ends::ByDecision, "A person decides"),
     (Ends::ByRepair, "A person has to repair something"),
@@ -81,17 +81,17 @@ fn check(page: &str, name: &str, expected: &str) {
 
 #[test]
 fn the_manual_has_every_reason() {
-    check("reference/reasons.md", "reasons", &reasons());
+    check("operator/reasons.md", "reasons", &reasons());
 }
 
 #[test]
 fn the_manual_has_every_guard() {
-    check("reference/guards.md", "guards", &guards());
+    check("operator/guards.md", "guards", &guards());
 }
 
 #[test]
 fn the_manual_has_every_field() {
     for part in ["spec", "status"] {
-        check("reference/group0upgrade.md", part, &fields::table(part));
+        check("operator/group0upgrade.md", part, &fields::table(part));
     }
 }

@@ -66,7 +66,7 @@ fn the_log_must_be_applied_to_its_end() {
 /// A recovery must take the schema from the survivor with the newest log entry. This test breaks
 /// the rule and chooses the survivor by commit index. The model checker must find a run that loses
 /// an acknowledged change, because only the survivor that was not chosen had stored it. See
-/// scenario 62 in `docs/contributing/scenarios.md`.
+/// scenario 62 in `tests/scenarios.md`.
 #[test]
 fn the_schema_source_must_have_the_newest_log_entry() {
     finds_violation(
@@ -129,7 +129,7 @@ fn only_its_own_hash_may_approve_a_plan() {
 
 /// A removed host comes back and tells the survivors about the former group, which they have
 /// deleted. This test lets the survivors accept messages from removed hosts. The model checker must
-/// find that they join the former group again. See scenario 64 in `docs/contributing/scenarios.md`.
+/// find that they join the former group again. See scenario 64 in `tests/scenarios.md`.
 #[test]
 fn messages_of_removed_hosts_must_be_ignored() {
     finds_violation(

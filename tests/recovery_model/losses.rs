@@ -1,6 +1,6 @@
 //! Explores how three nodes recover after one or two of them are lost. Each search combines the
 //! loss with a different set of faults. In every state the invariants must hold, and the cluster
-//! must still be able to recover. Scenario numbers refer to `docs/contributing/scenarios.md`.
+//! must still be able to recover. Scenario numbers refer to `tests/scenarios.md`.
 
 use crate::{
     search::Search,
@@ -55,7 +55,7 @@ pub fn the_upgraded_node() -> Setup {
 
 /// One of three nodes is lost. A schema change that it acknowledged must survive the recovery, even
 /// if the only other copy is an unapplied entry in a survivor's log. Scenario 62 of
-/// `docs/contributing/scenarios.md` is the same case with five nodes, three of which are lost.
+/// `tests/scenarios.md` is the same case with five nodes, three of which are lost.
 #[test]
 fn one_node_is_lost() {
     let reaches = vec![
@@ -68,7 +68,7 @@ fn one_node_is_lost() {
 
 /// A lost node comes back at any moment of the recovery, and may be lost again. Either the operator
 /// withdraws the recovery plan, or the node stays removed from the cluster. Covers scenarios 63,
-/// 64, 77 and 78 of `docs/contributing/scenarios.md`.
+/// 64, 77 and 78 of `tests/scenarios.md`.
 #[test]
 fn a_lost_node_returns() {
     let reaches = vec![
@@ -159,7 +159,7 @@ fn a_lost_node_returns_and_another_operator_takes_over() {
 
 /// All three nodes are in `synchronize`, just before the end of the upgrade, when one of them is
 /// lost. It may come back, and a node may complete the upgrade at the same moment. All remaining
-/// nodes must end in one working group. Covers scenario 46 of `docs/contributing/scenarios.md`.
+/// nodes must end in one working group. Covers scenario 46 of `tests/scenarios.md`.
 #[test]
 fn one_node_is_lost_in_synchronize() {
     let setup = the_upgraded_node();

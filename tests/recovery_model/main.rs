@@ -14,7 +14,7 @@
 //! * `losses`: the explored losses and faults
 //! * `disabled_rules`: switches rules off, to prove that the checker notices
 //!
-//! `docs/contributing/model.md` lists the number of states of each search, and what the model
+//! `tests/model/README.md` lists the number of states of each search, and what the model
 //! leaves out.
 
 #![allow(clippy::unwrap_used, clippy::panic)]

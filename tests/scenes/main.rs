@@ -5,6 +5,7 @@
 
 mod gate;
 mod health;
+mod manual;
 mod saved;
 mod scene;
 mod screens;
@@ -131,7 +132,7 @@ fn steps(release: &str) -> Vec<String> {
 
 #[test]
 fn the_leader_restarts_before_other_survivors_forget_their_group() {
-    let expected = expect_test::expect![[r#"
+    let expected = expect_test::expect![[r"
         Keep the lost nodes out
         Confirm the leader
         Name the leader in scylla.yaml on every survivor
@@ -143,7 +144,7 @@ fn the_leader_restarts_before_other_survivors_forget_their_group() {
         Remove the lost nodes that the cluster can do without
         Repair the data
         Delete the log of the former group 0 on every survivor
-        Verify the cluster"#]];
+        Verify the cluster"]];
     expected.assert_eq(&steps("2026.2.5").join("\n"));
     assert!(!steps("2025.2.0").iter().any(|title| title.starts_with("Exclude")));
 }

@@ -61,7 +61,7 @@ fn leads_to(route: &str, path: &str) -> bool {
 }
 
 /// The page with the table of the configuration keys.
-pub const KEYS: &str = "docs/reference/node-configuration.md";
+pub const KEYS: &str = "docs/node/configuration.md";
 
 /// Returns complaints about configuration keys that exist only in the source or only in the table.
 pub fn differing_keys(source: &str, page: &str) -> Vec<String> {

@@ -194,8 +194,11 @@ fn the_manual_is_one_book() {
         .flat_map(|(path, label)| book::missing(path, sources.text(path), label, &paths));
     let unlisted = book::unlisted(sources.text(book::SUMMARY), &paths);
     let unlinked = prose::targets(sources.text(DASHBOARD))
-        .filter(|(_, page)| !paths.contains(&format!("docs/{page}.md")))
+        .filter(|(_, page)| {
+            !paths.contains(&format!("docs/{}.md", page.split('#').next().unwrap_or(page)))
+        })
         .map(|(line, page)| format!("{DASHBOARD}:{line}: the manual has no page {page}"));
+    tidy(&book::unredirected(sources.text("docs/moved.md"), include_str!("../../book.toml")));
     tidy(&unlisted.into_iter().chain(leaving).chain(missing).chain(unlinked).collect::<Vec<_>>());
 }
 
@@ -220,7 +223,7 @@ fn each_key_of_the_configuration_is_in_the_table() {
 
 #[test]
 fn each_metric_and_alert_is_in_the_document() {
-    const DOCUMENT: &str = "docs/reference/metrics.md";
+    const DOCUMENT: &str = "docs/operator/metrics.md";
     let sources = Sources::read();
     let (text, chart) =
         (sources.text(DOCUMENT), sources.text("charts/group0-operator/alerts.yaml"));
@@ -237,5 +240,9 @@ fn one_release_has_one_version() {
     let complain = |(path, label): (&str, &str)| {
         versions::differing(sources.text("Cargo.toml"), path, sources.text(path), label)
     };
+    let in_manual = |file: &source::Source| {
+        versions::in_names(sources.text("Cargo.toml"), &file.path, &file.text)
+    };
+    tidy(&sources.documents().flat_map(in_manual).collect::<Vec<_>>());
     tidy(&versions::NAMED.into_iter().filter_map(complain).collect::<Vec<_>>());
 }

@@ -1,4 +1,4 @@
-//! Checks `docs/contributing/scars.md`, the table of failures that other Kubernetes operators have
+//! Checks `tests/scars.md`, the table of failures that other Kubernetes operators have
 //! had.
 //!
 //! * No row is missing, and the numbers of the rows have no gap.
@@ -10,7 +10,7 @@
 use std::collections::BTreeSet;
 
 /// The path of the table.
-pub const TABLE: &str = "docs/contributing/scars.md";
+pub const TABLE: &str = "tests/scars.md";
 
 const TRANSCRIPTS: &str = "tests/plan/testdata/";
 /// The folder of the transcripts that were written for this table.

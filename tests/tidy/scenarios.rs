@@ -1,10 +1,10 @@
-//! Checks `docs/contributing/scenarios.md`, the table of scenarios. Each scenario must have a row,
+//! Checks `tests/scenarios.md`, the table of scenarios. Each scenario must have a row,
 //! and each row must name existing tests.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The path of the table.
-pub const TABLE: &str = "docs/contributing/scenarios.md";
+pub const TABLE: &str = "tests/scenarios.md";
 
 const SCENARIOS: u32 = 80;
 

@@ -1,4 +1,4 @@
-//! Checks that the version in `Cargo.toml` also appears in the Helm charts and in the client of the
+//! Checks that the version in `Cargo.toml` also appears in the manual, the Helm charts and the client of the
 //! end-to-end tests. The charts use the version in their image names.
 
 /// The files that contain the version, each with the text before the version.
@@ -21,6 +21,15 @@ pub fn differing(manifest: &str, path: &str, text: &str, label: &str) -> Option<
     })
 }
 
+/// Returns complaints about names of packages and images in a document that have another version.
+pub fn in_names(manifest: &str, path: &str, text: &str) -> Vec<String> {
+    let wanted = value(manifest, "version = ").unwrap_or_default();
+    let names =
+        regex::Regex::new(r"(?:group0[a-z-]*|\$image)[-:](\d+\.\d+\.\d+)").expect("it is valid");
+    let others = names.captures_iter(text).filter(|name| &name[1] != wanted);
+    others.map(|name| format!("{path}: {} is not of version {wanted}", &name[0])).collect()
+}
+
 /// Returns the rest of the first line that begins with the label.
 fn value<'a>(text: &'a str, label: &str) -> Option<&'a str> {
     text.lines()
@@ -35,4 +44,5 @@ fn another_version_is_found() {
     assert!(!found("apiVersion: v2\nversion: 0.2.0\nappVersion: 0.1.0\n"));
     assert!(found("apiVersion: v2\nversion: 0.1.0\n"));
     assert!(found("apiVersion: v2\n"));
+    assert_eq!(in_names(manifest, "a.md", "group0-node:0.2.0 group0-operator:0.1.0").len(), 1);
 }

@@ -79,7 +79,7 @@ spec:
 {{- $node = $nodeHas.data }}
 {{- $operator = $operatorHas.data }}
 {{- else if or $nodeHas $operatorHas }}
-{{- fail (printf "one of the Secrets %s-tls and %s-operator-tls in namespace %s is missing, and the chart has no authority to issue it again: restore it, or delete both to get new ones (how-to/certificates in the manual)" $name $name .Release.Namespace) }}
+{{- fail (printf "one of the Secrets %s-tls and %s-operator-tls in namespace %s is missing, and the chart has no authority to issue it again: restore it, or delete both to get new ones (node/certificates in the manual)" $name $name .Release.Namespace) }}
 {{- else }}
 {{- $days := 3650 }}
 {{- /* The authority's key is not stored, so nobody can steal it or issue another certificate. */}}

@@ -36,7 +36,9 @@ spec:
       rules:
         {{- $url := .Values.docsUrl | default "{page}" }}
         {{- range $alert := .Files.Get "alerts.yaml" | fromYamlArray }}
-        {{- $_ := set $alert.annotations "runbook_url" (replace "{page}" $alert.annotations.runbook_url $url) }}
+        {{- $page := $alert.annotations.runbook_url }}
+        {{- $section := regexFind "#.*" $page }}
+        {{- $_ := set $alert.annotations "runbook_url" (print (replace "{page}" (trimSuffix $section $page) $url) $section) }}
         {{- list $alert | toYaml | nindent 8 }}
         {{- end }}
 {{- end }}

@@ -34,10 +34,10 @@ pub fn groups() -> Vec<(&'static str, Items)> {
                 .flat_map(|file| proto(&text(&format!("node/api/proto/group0/v1/{file}.proto"))))
                 .collect(),
         ),
-        ("codes: reasons", cells(&text("docs/reference/reasons.md"), "reason")),
-        ("codes: guards", cells(&text("docs/reference/guards.md"), "guard")),
+        ("codes: reasons", cells(&text("docs/operator/reasons.md"), "reason")),
+        ("codes: guards", cells(&text("docs/operator/guards.md"), "guard")),
         ("codes: stalls and steps of a recovery", stalls_and_steps()),
-        ("metrics: labels and their values", labels(&text("docs/reference/metrics.md"))),
+        ("metrics: labels and their values", labels(&text("docs/operator/metrics.md"))),
         ("REST of the operator", operator_paths()),
         ("alerts", alerts(&text("charts/group0-operator/alerts.yaml"))),
     ]

@@ -80,7 +80,10 @@ pub(super) fn explain_for(
     dialect: Option<Dialect>,
     look: Layout,
 ) -> Result<String, String> {
-    let Some(name) = topics().into_iter().find(|name| name.eq_ignore_ascii_case(topic)) else {
+    let named = topics().into_iter().find(|name| name.eq_ignore_ascii_case(topic));
+    let section =
+        || Some(pages::moved(topic).unwrap_or(topic).to_owned()).filter(|it| page(it).is_some());
+    let Some(name) = named.or_else(section) else {
         return Err(format!(
             "the manual has no topic {topic}.{} To list all topics, run: {NAME} explain",
             change::meant(topic, topics())
@@ -109,7 +112,7 @@ pub(super) fn explain_for(
             let meaning = scylla::meaning(&name);
             text += &if meaning.is_empty() { reason(&name).unwrap_or_default() } else { meaning };
             let path = scylla::page_about(&name);
-            page(path).map(|page| (path, page))
+            Some(path.to_owned())
         }
         _ => {
             text += &reason(&name).unwrap_or_default();
@@ -117,20 +120,19 @@ pub(super) fn explain_for(
             page_about(&name)
         }
     };
-    let about = about.map(|(path, page)| "\n".to_owned() + &shown(path, page, look));
+    let about = about.and_then(|path| Some("\n".to_owned() + &shown(&path, page(&path)?, look)));
     Ok(markdown::rendered(&text, look) + &about.unwrap_or_default())
 }
 
 /// Whether a page has steps that only `group0-node` takes.
 fn is_node_runbook(path: &str) -> bool {
-    let folders = ["troubleshooting/", "how-to/re", "how-to/declare", "how-to/use-schema"];
-    folders.iter().any(|start| path.starts_with(start)) && !is_for_scylla(path)
+    path.starts_with("node/")
 }
 
 /// Returns a page, with the product of a runbook before it and further pages after it.
 fn shown(path: &str, text: &str, look: Layout) -> String {
     let product = if is_node_runbook(path) {
-        format!("This page is for group0-node. For ScyllaDB: {NAME} explain scylladb\n\n")
+        format!("This page is for group0-node. For ScyllaDB: {NAME} explain {SCYLLA_FINDINGS}\n\n")
     } else {
         String::new()
     };
@@ -163,31 +165,36 @@ fn guard(name: &str) -> Option<String> {
 
 /// Returns the page of the manual about a topic. Tries these pages in order:
 ///
-/// 1. The topic's own page.
+/// 1. The topic's own section.
 /// 2. The first page that the topic's description links to.
 /// 3. The page on overrides, if the topic is a guard that can be overridden.
-/// 4. The first page that mentions the topic.
-fn page_about(name: &str) -> Option<(&'static str, &'static str)> {
-    let is_own = |path: &&(&str, &str)| path.0 == runbook(name);
-    let linked = Blocker::REFERENCE.iter().find(|(code, ..)| *code == name);
-    let linked = linked.and_then(|(.., meaning)| pages::links("reference/reasons", meaning).next());
-    let code = format!("`{name}`");
-    let mentions = |(path, text): &&(&str, &str)| {
-        !path.starts_with("reference/") && !is_for_scylla(path) && text.contains(code.as_str())
+/// 4. The first section that mentions the topic.
+fn page_about(name: &str) -> Option<String> {
+    let is_own = StallClass::named(name).is_some()
+        || Step::ALL.iter().chain([&Step::Withdraw]).any(|it| it.name() == name);
+    let linked = || {
+        let (.., meaning) = Blocker::REFERENCE.iter().find(|(code, ..)| *code == name)?;
+        pages::links("operator/reasons", meaning).into_iter().next()
     };
-    let by_link = || PAGES.iter().find(|(path, _)| Some(*path) == linked);
     let overrides = || {
-        let is_guard = overridable().iter().any(|guard| guard == name);
-        PAGES.iter().find(|(path, _)| is_guard && *path == "how-to/override-a-guard")
+        overridable().iter().any(|it| it == name).then(|| "operator/steer#override-a-guard".into())
     };
-    let by_mention = || PAGES.iter().find(mentions);
-    PAGES.iter().find(is_own).or_else(by_link).or_else(overrides).or_else(by_mention).copied()
+    let code = format!("`{name}`");
+    let mentioned = || {
+        let mut runbooks =
+            PAGES.iter().filter(|(path, _)| is_node_runbook(path) || *path == "operator/steer");
+        runbooks.find_map(|(path, text)| {
+            let (anchor, _) = pages::sections(text).find(|(_, part)| part.contains(&code))?;
+            Some(format!("{path}#{anchor}"))
+        })
+    };
+    is_own.then(|| runbook(name)).or_else(linked).or_else(overrides).or_else(mentioned)
 }
 
 /// Lists the pages to which this page leads.
 fn more(path: &str, text: &str) -> String {
-    let fits = |other: &&str| *other != path && !(is_for_scylla(path) && is_node_runbook(other));
-    let linked: BTreeSet<_> = pages::links(path, text).filter(fits).collect();
+    let fits = |other: &String| other != path && !(is_for_scylla(path) && is_node_runbook(other));
+    let linked: BTreeSet<_> = pages::links(path, text).into_iter().filter(fits).collect();
     let linked: Vec<_> = linked.into_iter().collect();
     if linked.is_empty() {
         return String::new();
@@ -218,7 +225,7 @@ mod tests {
         let text = explain("ClockOff", LOOK).unwrap();
         assert!(text.contains("kubectl group0 override ClockOff"), "{text}");
         let text = explain("FlagNotTaken", LOOK).unwrap();
-        assert!(text.contains("A node runs without its flag (WrongConfig)"), "{text}");
+        assert!(text.contains("A node runs without its flag"), "{text}");
     }
 
     #[test]

@@ -11,79 +11,75 @@ macro_rules! pages {
 }
 
 pages! {
-    "concepts",
-    "recover-scylladb-by-hand",
-    "scylladb",
-    "scylladb-connect",
-    "scylladb-health",
-    "how-to/approve",
-    "how-to/cancel",
-    "how-to/certificates",
-    "how-to/declare-a-loss",
-    "how-to/inspect",
-    "how-to/override-a-guard",
-    "how-to/pause",
-    "how-to/reach-a-node",
-    "how-to/recover",
-    "how-to/recover-by-hand",
-    "how-to/recover-one-node",
-    "how-to/remove-a-node",
-    "how-to/replace-a-node",
-    "how-to/run-locally",
-    "how-to/use-schema-copies",
-    "how-to/use-the-plugin",
-    "reference/guards",
-    "reference/operator",
-    "reference/reasons",
-    "reference/scylladb-releases",
-    "troubleshooting/README",
-    "troubleshooting/agree-schema",
-    "troubleshooting/approve",
-    "troubleshooting/enter-recovery",
-    "troubleshooting/fence",
-    "troubleshooting/freeze",
-    "troubleshooting/leave-recovery",
-    "troubleshooting/minority-lost",
-    "troubleshooting/no-leader",
-    "troubleshooting/node-down-restartable",
-    "troubleshooting/node-lost",
-    "troubleshooting/operator-without-leader",
-    "troubleshooting/partitioned",
-    "troubleshooting/quorum-lost",
-    "troubleshooting/remove-lost",
-    "troubleshooting/replace",
-    "troubleshooting/reset-group0",
-    "troubleshooting/roll-forward",
-    "troubleshooting/schema-changes-refused",
-    "troubleshooting/schema-disagreement",
-    "troubleshooting/scylladb-findings",
-    "troubleshooting/scylladb-quorum-lost",
-    "troubleshooting/slow-disk",
-    "troubleshooting/step-refused",
-    "troubleshooting/stray-recovery",
-    "troubleshooting/unclassified",
-    "troubleshooting/unknown-node-state",
-    "troubleshooting/upgrade-fiber-failed",
-    "troubleshooting/verify",
-    "troubleshooting/withdraw",
-    "troubleshooting/wrong-config",
+    "node/certificates",
+    "node/concepts",
+    "node/reach-a-node",
+    "node/recover",
+    "node/recover-by-hand",
+    "node/recovery-steps",
+    "node/remove-a-node",
+    "node/replace-a-node",
+    "node/run-locally",
+    "node/schema-changes-refused",
+    "node/slow-disk",
+    "node/stalls",
+    "node/use-schema-copies",
+    "operator/guards",
+    "operator/leaderless",
+    "operator/plugin",
+    "operator/reasons",
+    "operator/reference",
+    "operator/steer",
+    "operator/troubleshooting",
+    "scylladb/connect",
+    "scylladb/findings",
+    "scylladb/health",
+    "scylladb/recover",
+    "scylladb/recover-by-hand",
+    "scylladb/releases",
+    "scylladb/upgrade",
 }
 
-/// Returns the text of a page.
+/// The table of the former names of pages.
+const MOVED: &str = include_str!("../../../../docs/moved.md");
+
+/// Returns the present name of a page that a release has named otherwise.
+pub fn moved(former: &str) -> Option<&'static str> {
+    let row = MOVED.split_once(&format!("| `{former}` | ["))?.1;
+    Some(row.split_once(']')?.0)
+}
+
+/// Returns the text of a page, or of its section if the name ends with `#` and that section.
 pub fn page(name: &str) -> Option<&'static str> {
-    PAGES.iter().find(|(path, _)| *path == name).map(|(_, text)| *text)
+    let (path, section) = name.split_once('#').unwrap_or((name, ""));
+    let text = PAGES.iter().find(|(known, _)| *known == path)?.1;
+    if section.is_empty() {
+        return Some(text);
+    }
+    let mut sections = sections(text);
+    Some(sections.find(|(anchor, _)| anchor == section).map_or(text, |(_, part)| part))
 }
 
-/// Returns the pages to which the links in `text` lead. `from` is the page that contains the text.
-pub fn links(from: &str, text: &str) -> impl Iterator<Item = &'static str> {
-    let folder = Path::new(from).parent().unwrap_or(Path::new("")).to_owned();
+/// Returns the parts of a page under its headings of the second level, each with its anchor.
+pub fn sections(text: &str) -> impl Iterator<Item = (String, &str)> {
+    text.match_indices("\n## ").map(|(at, _)| {
+        let part = &text[at + 1..];
+        let title = part.lines().next().unwrap_or_default().trim_start_matches(['#', ' ']);
+        let anchor = title.to_lowercase().replace(' ', "-").replace([',', ':', '?', '`'], "");
+        (anchor, &part[..part.find("\n## ").unwrap_or(part.len())])
+    })
+}
+
+/// Returns the pages and sections to which the links in `text` lead. `from` is the page that
+/// contains the text.
+pub fn links(from: &str, text: &str) -> Vec<String> {
+    let folder = Path::new(from).parent().unwrap_or(Path::new(""));
     let targets = text.split("](").skip(1).filter_map(|rest| rest.split(')').next());
-    let paths: Vec<_> = targets
-        .filter_map(|target| target.split('#').next()?.strip_suffix(".md"))
-        .map(|target| joined(&folder, target))
-        .collect();
-    let known = |path: String| PAGES.iter().map(|(name, _)| *name).find(|name| *name == path);
-    paths.into_iter().filter_map(known)
+    let names = targets.filter_map(|target| {
+        let (path, section) = target.split_once(".md")?;
+        Some(joined(folder, path) + section)
+    });
+    names.filter(|name| page(name).is_some()).collect()
 }
 
 /// Returns the path of a link from a page in this folder.
@@ -103,24 +99,22 @@ fn joined(folder: &Path, target: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::fs;
 
     #[test]
-    fn every_page_that_helps_people_is_there() {
-        for folder in ["how-to", "troubleshooting"] {
-            let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs");
-            for file in fs::read_dir(docs.join(folder)).unwrap() {
-                let name = file.unwrap().file_name().into_string().unwrap();
-                let name = format!("{folder}/{}", name.trim_end_matches(".md"));
-                assert!(page(&name).is_some(), "add {name}");
-            }
+    fn each_former_name_of_a_runbook_leads_to_its_text() {
+        let names = MOVED
+            .split('`')
+            .filter(|it| it.starts_with("how-to/") || it.starts_with("troubleshooting/"));
+        for name in names {
+            assert!(moved(name).and_then(page).is_some(), "{name}");
         }
+        let fence = moved("troubleshooting/fence").and_then(page).unwrap();
+        assert!(fence.starts_with("## Fence\n") && !fence.contains("## EnterRecovery"), "{fence}");
     }
 
     #[test]
     fn a_link_leads_to_a_page() {
-        let text = "[a](../how-to/pause.md#x), [b](inspect.md), [c](https://example.org/x.md)";
-        let found: Vec<_> = links("how-to/approve", text).collect();
-        assert_eq!(found, ["how-to/pause", "how-to/inspect"]);
+        let text = "[a](../node/stalls.md#x), [b](steer.md), [c](https://example.org/x.md)";
+        assert_eq!(links("operator/plugin", text), ["node/stalls#x", "operator/steer"]);
     }
 }

@@ -23,7 +23,7 @@ const REASONS: [(&str, &str); 12] = [
     ("WorkUnderWay", OVERVIEW),
 ];
 /// The page for every other topic.
-const OVERVIEW: &str = "scylladb";
+const OVERVIEW: &str = "scylladb/upgrade";
 
 /// Returns the codes of `check` and `recovery-plan`, each with its meaning and its page. They are
 /// the first cells of the tables whose first heading is `code`.
