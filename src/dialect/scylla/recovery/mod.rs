@@ -117,6 +117,7 @@ pub fn plan(situation: &RecoveryInput) -> Result<Plan, Vec<Refusal>> {
         );
         return Err(vec![Refusal::new(RefusalCode::NoSurvivor, names, message)]);
     };
+    leader::is_present(situation, &survivors)?;
     if let Some(course) = Course::begun(situation, &survivors) {
         let refusals = course.refusals();
         return if refusals.is_empty() { Ok(course.plan(true)) } else { Err(refusals) };

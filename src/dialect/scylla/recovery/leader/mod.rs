@@ -37,6 +37,24 @@ pub(super) fn choose<'a>(survivors: &'a [Survivor<'a>]) -> Option<&'a Survivor<'
     survivors.iter().all(|other| history(other) <= history(best)).then_some(best)
 }
 
+/// Fails while the leader of the recovery that is under way does not answer. The other nodes would
+/// give a wrong picture of the recovery.
+pub(super) fn is_present(
+    input: &RecoveryInput,
+    survivors: &[Survivor<'_>],
+) -> Result<(), Vec<Refusal>> {
+    let leader = input.begun.as_ref().and_then(|begun| Some(begun.led.as_ref()?.leader.0));
+    let is_away = |host: &Uuid| {
+        !input.lost.contains(host) && survivors.iter().all(|it| it.facts.host_id != *host)
+    };
+    let Some(leader) = leader.filter(is_away) else { return Ok(()) };
+    let name = input.nodes.iter().find(|node| node.host_id == Some(leader));
+    let name = name.map_or_else(|| leader.to_string(), |node| node.name.clone());
+    let message = "The leader of the recovery does not answer. Start it, or wait until it has started. \
+                   If it is lost, too, declare that.";
+    Err(vec![Refusal::new(RefusalCode::SurvivorStarting, vec![name], message)])
+}
+
 /// A recovery, before its first write or after it.
 pub(super) struct Course<'a> {
     input: &'a RecoveryInput,
