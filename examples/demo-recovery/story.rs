@@ -5,6 +5,7 @@ use crate::{
     cluster::{Cluster, program},
     loss::{self, Lost},
 };
+use group0_examples::screen;
 use group0_operator::model::crd::{Group0UpgradeStatus, Phase};
 use std::time::Duration;
 use tokio::{process::Command, time::sleep};
@@ -53,7 +54,7 @@ async fn recover(cluster: &mut Cluster, number: usize) -> Result<(), Why> {
     }
     let plan = of_plan(&status).ok_or("the recovery plan has disappeared from the status")?;
     say(&format!("the operator's recovery plan has the hash {}:", plan.plan_hash));
-    plan.plan.iter().for_each(|line| println!("    {line}"));
+    plan.plan.iter().for_each(|line| screen::print(&format!("    {line}")));
     say("the demo approves the plan");
     set(cluster, "recovery.approvedPlanHash", &plan.plan_hash).await?;
     let mut step = String::new();
@@ -113,5 +114,5 @@ async fn set(cluster: &Cluster, field: &str, value: &str) -> Result<(), Why> {
 }
 
 fn say(what: &str) {
-    println!("==> {what}");
+    screen::print(&format!("==> {what}"));
 }

@@ -2,7 +2,7 @@
 
 #![allow(dead_code, reason = "each demo takes the part that it needs")]
 
-use crate::Why;
+use crate::{Why, screen};
 use group0_operator::{
     dialect::group0::client::admin::Admin,
     model::crd::{Group0Upgrade, Group0UpgradeStatus, Phase},
@@ -23,6 +23,7 @@ use tokio::{
 const CALL: Duration = Duration::from_secs(5);
 /// How often the files of the operator are checked.
 const LOOK_EVERY: Duration = Duration::from_millis(10);
+const DRAW_EVERY: Duration = Duration::from_millis(50);
 /// The time limit for the operator to stop its nodes and exit.
 const END: Duration = Duration::from_secs(20);
 
@@ -60,6 +61,11 @@ impl Cluster {
             .args(["--nodes", &nodes.to_string(), "--stay", "--node-binary"])
             .arg(program("group0-node")?);
         command.args(settings.iter().flat_map(|setting| ["--node-setting", setting]));
+        command.args(screen::is_verbose().then_some("--verbose"));
+        if screen::is_drawn() {
+            command.stdout(Stdio::null());
+            tokio::spawn(draw(folder.clone()));
+        }
         let operator = command
             .stdin(Stdio::null())
             .spawn()
@@ -126,9 +132,7 @@ impl Cluster {
 
     /// The status that the operator wrote last; `None` before the first time.
     pub fn status(&self) -> Option<Group0UpgradeStatus> {
-        let text = fs::read_to_string(self.folder.join("status.yaml")).ok()?;
-        let object: Group0Upgrade = serde_saphyr::from_str(&text).ok()?;
-        object.status
+        status_in(&self.folder)
     }
 
     /// The operator's own copy of the example.
@@ -171,5 +175,18 @@ impl Cluster {
         // Ignore errors: git ignores `demo/`, so leftovers do no harm.
         let _ = fs::remove_dir_all(&self.folder);
         let _ = self.folder.parent().map(fs::remove_dir);
+    }
+}
+
+fn status_in(folder: &Path) -> Option<Group0UpgradeStatus> {
+    let text = fs::read_to_string(folder.join("status.yaml")).ok()?;
+    serde_saphyr::from_str::<Group0Upgrade>(&text).ok()?.status
+}
+
+/// Keeps the screen up to date. It changes no more once the operator has ended.
+async fn draw(folder: PathBuf) {
+    loop {
+        status_in(&folder).iter().for_each(screen::draw);
+        sleep(DRAW_EVERY).await;
     }
 }

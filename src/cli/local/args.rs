@@ -67,6 +67,9 @@ pub struct LocalArguments {
     /// The format in which progress is shown.
     #[arg(long, value_enum, default_value_t = Output::Text)]
     pub output: Output,
+    /// Print every change of the status, with the reason of each wait.
+    #[arg(short, long)]
+    pub verbose: bool,
     /// Keep watching after the upgrade is complete, until SIGINT or SIGTERM.
     #[arg(long)]
     pub stay: bool,

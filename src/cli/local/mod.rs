@@ -13,7 +13,8 @@
 
 pub mod args;
 mod edit;
-mod progress;
+#[doc(hidden)]
+pub mod progress;
 
 pub use edit::set;
 
@@ -107,7 +108,7 @@ async fn reconcile_until_over(
     changed: &Notify,
     arguments: &LocalArguments,
 ) -> Result<(), Error> {
-    let mut progress = Progress::new(arguments.output);
+    let mut progress = Progress::new(arguments.output, arguments.verbose);
     let mut operator = Operator::default();
     let run_id = || unique::id().to_string();
     let mut is_summary_printed = false;
@@ -129,7 +130,7 @@ async fn reconcile_until_over(
         let has_ended = has_ended(&plan, platform.object.last().spec.dry_run);
         if has_ended && !is_summary_printed && arguments.output == Output::Text {
             is_summary_printed = true;
-            summary(platform, &plan);
+            summary(platform, &plan, arguments.keep_running);
         }
         if has_ended && !arguments.stay {
             return Ok(());
@@ -185,9 +186,9 @@ fn watch_file(file: PathBuf, changed: Arc<Notify>) -> tokio::task::JoinHandle<()
     })
 }
 
-fn summary(platform: &LocalPlatform, plan: &Plan) {
+fn summary(platform: &LocalPlatform, plan: &Plan, keeps_nodes: bool) {
     let mut lines = plan.report.outlook.clone();
-    lines.extend(addresses(platform));
+    lines.extend(addresses(platform).into_iter().filter(|_| keeps_nodes));
     lines.push(format!("status: {}", platform.folder.status().display()));
     print(&lines);
 }
