@@ -16,39 +16,47 @@ BUILT = $(or $(CARGO_TARGET_DIR),target)/$(FOLDER)
 FOLDER = $(if $(filter dev test,$(PROFILE)),debug,$(PROFILE))
 
 .PHONY: help
-help: ## say what there is
+help: ## list the common targets
 	@grep -hE '^[a-z0-9-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z0-9-]+):.*## (.*)/  make \1\t\2/' | expand -t 22
+	@echo 'docs/contributing/testing.md has the other suites.'
 
 .PHONY: build
 build: ## build both programs and the demo
 	$(CARGO) build --profile $(PROFILE) --workspace --bins --examples
 
 .PHONY: demo
-demo: build ## three nodes are upgraded to group 0 under a client that changes the schema
-	$(BUILT)/examples/demo
+demo: build ## upgrade three nodes under a client; VERBOSE=1 shows more
+	$(BUILT)/examples/demo $(if $(VERBOSE),--verbose)
 
 .PHONY: demo-recovery
-demo-recovery: build ## five nodes lose one in the middle of the upgrade, then a majority, and are brought back
-	$(BUILT)/examples/demo-recovery
+demo-recovery: build ## lose a node, then a majority, and recover
+	$(BUILT)/examples/demo-recovery $(if $(VERBOSE),--verbose)
 
 .PHONY: bench
 bench: PROFILE = release
-bench: ## how fast schema changes and reads are, beside etcd on the same disk; ONLY='floor one many tables cycles', TABLES='300 3000', SECONDS=5, DIR=…
+bench: ## measure the node beside etcd
 	$(CARGO) build --profile $(PROFILE) --workspace --bins --example bench
 	$(BUILT)/examples/bench $(if $(ONLY),--only $(ONLY)) \
 	$(if $(TABLES),--tables $(TABLES)) $(if $(SECONDS),--seconds $(SECONDS)) $(if $(DIR),--dir '$(DIR)')
 
 .PHONY: test
-test: verify unit ## everything this machine can check; says what it skipped
+test: needs verify unit ## check all that this machine can, and name the rest
 
 .PHONY: unit
-unit: ## all tests of the workspace, documentation and clients included
+# All tests of the workspace, documentation and clients included.
+unit:
 	$(CARGO) test --workspace --no-fail-fast
 
 .PHONY: verify
-verify: format lint doc tidy deny charts ## format, lints, documentation, shape, generated files
+verify: format lint shellcheck doc tidy deny charts ## format, lints, documentation, shape, generated files
 
-.PHONY: format lint doc tidy deny charts
+.PHONY: needs format lint shellcheck doc tidy deny charts
+needs:
+	@tests/needs
+shellcheck:
+	@if command -v shellcheck >/dev/null; then \
+	shellcheck $$(git grep -lE '^(#!.*bash|# shellcheck shell=)' -- .ci charts images packaging tests) tests/e2e/stories/*; \
+	else echo 'skipped: shellcheck, it is not installed'; fi
 format:
 	$(CARGO) fmt --all --check
 lint:
@@ -65,13 +73,13 @@ charts:
 	@PATH="$$PATH:$(or $(GROUP0_CACHE),$(HOME)/.cache/group0)/cluster/bin" charts/check
 
 .PHONY: fix
-fix: ## format, and apply what clippy can correct by itself
+fix: ## format, and apply clippy's corrections
 	$(CARGO) clippy --workspace --all-targets --quiet --fix --allow-dirty --allow-staged
 	$(CARGO) fmt --all
 
-# The profile dev leaves our packages unoptimised. Tests of whole nodes would take a minute: `make unit` has them.
+# The profile dev is unoptimised. Tests of whole nodes would take a minute: `make unit` has them.
 .PHONY: quick
-quick: format ## the inner loop: format, check, and the suites that take seconds
+quick: format ## format, check, and run the suites that take seconds
 	$(CARGO) check --quiet --workspace --all-targets
 	$(CARGO) test --profile dev --quiet --workspace --lib --test plan --test tidy -- --skip node::tests
 
@@ -82,42 +90,51 @@ docs: ## build the manual as a book
 	else echo 'skipped: the manual, mdbook is not installed (cargo install mdbook --locked)'; fi
 
 .PHONY: generate
-generate: build ## write the generated files anew: the CRD, and tables of the manual
+# Write the generated files anew: the CRD, and tables of the manual.
+generate: build
 	$(BUILT)/group0-operator crd --dir crds
 	UPDATE=1 $(CARGO) test --quiet --workspace --test plan the_manual
 
 .PHONY: clients
-clients: ## cqlsh (two kinds) and the drivers for Python, Go, Java, Node.js and Rust against an upgrading cluster
+# Cqlsh (two kinds) and the drivers for Python, Go, Java, Node.js and Rust against an upgrading cluster.
+clients:
 	GROUP0_NEED_CLIENTS=1 $(CARGO) test --workspace --test clients -- --nocapture
 
 .PHONY: crash
-crash: ## kill a node at each persisted step, before and after, those of the upgrade ROUNDS times each
+# Kill a node at each persisted step, before and after, those of the upgrade ROUNDS times each.
+crash:
 	GROUP0_CRASH_ROUNDS=$(or $(ROUNDS),5) $(CARGO) test --workspace --test crash -- --nocapture
 
 .PHONY: linear
-linear: ## kill real nodes at random under clients, and check the answers against the history: RUNS clusters
+# Kill real nodes at random under clients, and check the answers against the history: RUNS clusters.
+linear:
 	GROUP0_LINEAR_RUNS=$(or $(RUNS),10) $(CARGO) test --workspace --test linear -- --nocapture
 
 .PHONY: resume
-resume: ## kill the operator again and again during an upgrade, and go on from its journal: ROUNDS upgrades
+# Kill the operator again and again during an upgrade, and go on from its journal: ROUNDS upgrades.
+resume:
 	GROUP0_RESUME_ROUNDS=$(or $(ROUNDS),50) $(CARGO) test --workspace --test steer -- --nocapture a_killed_operator
 
 .PHONY: idle
-idle: ## OBJECTS upgrades over as many clusters, all complete, for SECONDS: nothing is written, and what the operator has in memory
+# OBJECTS upgrades over as many clusters, all complete, for SECONDS: nothing is written, and what the operator has in memory.
+idle:
 	GROUP0_NEED_CLUSTER=1 GROUP0_IDLE_OBJECTS=$(or $(OBJECTS),100) GROUP0_IDLE_SECONDS=$(or $(SECONDS),300) \
 	$(CARGO) test --workspace --test operator -- --nocapture complete_cost_no_write
 
 .PHONY: sim
-sim: ## whole clusters in simulated worlds: SEEDS=n [FIRST_SEED=m], SEED=n, KILL=world:m or STORY=n [LOG=1]; WITHOUT=fault,… makes worlds smaller, all have WITH=fault,…
+# Whole clusters in simulated worlds: SEEDS=n [FIRST_SEED=m], SEED=n, KILL=world:m or STORY=n [LOG=1]; WITHOUT=fault,… makes worlds smaller, all have WITH=fault,….
+sim:
 	@KILL='$(KILL)' STORY='$(STORY)' SEEDS='$(SEEDS)' FIRST_SEED='$(FIRST_SEED)' SEED='$(SEED)' LOG='$(LOG)' WITH='$(WITH)' WITHOUT='$(WITHOUT)' NODES='$(NODES)' CHANGES='$(CHANGES)' \
 	$(CARGO) test --quiet --workspace --test sim
 
 .PHONY: mutants
-mutants: ## plant one bug after the other in operator and node, and expect each to be caught; MUTANT=name for one, MUTANT=--list for the table
+# Plant one bug after the other in operator and node, and expect each to be caught; MUTANT=name for one, MUTANT=--list for the table.
+mutants:
 	tests/mutants/run $(MUTANT)
 
 .PHONY: coverage
-coverage: ## which share of the lines of core and planner the suite reaches, file by file; SEEDS=n simulated worlds (20), MISSED=1 which not
+# Which share of the lines of core and planner the suite reaches, file by file; SEEDS=n simulated worlds (20), MISSED=1 which not.
+coverage:
 	SEEDS=$(or $(SEEDS),20) MISSED='$(MISSED)' tests/coverage
 
 # Release: what tests run on a cluster is what users get. PROFILE=dev makes images sooner.
@@ -125,32 +142,36 @@ IMAGES = $(or $(CARGO_TARGET_DIR),target)/images
 VERSION = $(shell sed -n '/^version/{s/.*"\(.*\)"/\1/p;q}' Cargo.toml)
 .PHONY: images
 images: PROFILE = release
-images: build ## both images as archives, as the Dockerfile makes them, without Docker
+# Both images as archives, as the Dockerfile makes them, without Docker.
+images: build
 	@mkdir -p $(IMAGES)
 	@for program in group0-node group0-operator; do \
 	images/archive $(BUILT)/$$program $$program:$(VERSION) $(IMAGES)/$$program.tar; done
 
 PACKAGES = $(abspath $(or $(CARGO_TARGET_DIR),target)/packages)
 .PHONY: package package-test
-package: ## write the files of a release: static programs, images, charts, manifest, checksums; ARCH='amd64 arm64' chooses
+package: ## write a release: programs, images and charts
 	packaging/build '$(PACKAGES)' $(ARCH)
-package-test: package ## install from these files alone, and follow the tour of the manual in kind
+# Install from these files alone, and follow the tour of the manual in kind.
+package-test: package
 	tests/package/run '$(PACKAGES)'
 
 .PHONY: kind kind-down
-kind: images ## a Kubernetes cluster of three workers with both images loaded, with or without Docker; says how to reach it
+kind: images ## start a Kubernetes cluster with both images
 	tests/cluster/up $(IMAGES)/group0-node.tar $(IMAGES)/group0-operator.tar
-kind-down: ## remove it; nothing but the cache is left
+kind-down: ## remove that cluster
 	tests/cluster/down
 
 # make e2e-all is every story. STORIES='paused drained' chooses.
 .PHONY: e2e e2e-all
-e2e: images ## a cluster of pods in kind is upgraded by the charts, under a client; STORIES=… for other stories than the plain one
+# A cluster of pods in kind is upgraded by the charts, under a client; STORIES=… for other stories than the plain one.
+e2e: images
 	CARGO_TARGET_DIR=$(abspath $(IMAGES)/..)/e2e-client $(CARGO) build --profile $(PROFILE) --manifest-path tests/e2e/client/Cargo.toml
 	images/archive $(IMAGES)/../e2e-client/$(FOLDER)/group0-e2e-client group0-e2e-client:$(VERSION) $(IMAGES)/group0-e2e-client.tar
 	IMAGES=$(IMAGES) tests/e2e/run $(STORIES)
 e2e-all: STORIES = all
-e2e-all: e2e ## the same with everything in between that tests/e2e/stories has
+# The same with everything in between that tests/e2e/stories has.
+e2e-all: e2e
 
 .PHONY: clean
 clean: ## remove build output and what the demo left
@@ -158,5 +179,6 @@ clean: ## remove build output and what the demo left
 	rm -rf demo
 
 .PHONY: dashboard
-dashboard: ## each query of the Grafana dashboard and each alert on a real Prometheus, which has watched an upgrade
+# Each query of the Grafana dashboard and each alert on a real Prometheus, which has watched an upgrade.
+dashboard:
 	GROUP0_NEED_CLUSTER=1 $(CARGO) test --workspace --test operator -- --nocapture dashboard::

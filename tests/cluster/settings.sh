@@ -1,3 +1,4 @@
+# shellcheck shell=bash disable=SC2034
 # Settings for the scripts in this folder: versions, paths, and the Docker engine to use. Sourcing
 # this file changes nothing on the machine.
 KIND_VERSION=v0.33.0 KUBE_VERSION=v1.34.4 HELM_VERSION=v3.19.0
