@@ -25,6 +25,10 @@ const ALL_AT_LEAST: usize = 100;
 
 #[tokio::main]
 async fn main() -> ExitCode {
+    println!(
+        "Each node restarts with Raft enabled, and is held until all have. Then they form group 0.\n\
+         A client changes the schema meanwhile, and sends again what is refused for a moment."
+    );
     let complaints = |verdict: &Verdict| verdict.complaints(EACH_AT_LEAST, ALL_AT_LEAST);
     Demo { name: "demo", limit: LIMIT, complaints }
         .run(Cluster::start(NODES, "upgrade.yaml", &[]).await, perform)

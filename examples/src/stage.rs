@@ -42,6 +42,7 @@ impl<V: Display> Demo<V> {
             Err(why) => vec![why],
         };
         if complaints.is_empty() {
+            println!("{}: passed", self.name);
             cluster.remove();
             return ExitCode::SUCCESS;
         }

@@ -217,7 +217,7 @@ blockers! {
     /// The operator carries out the recovery of a ScyllaDB cluster, but leaves the next command of the
     /// plan to a person. Ends when the nodes show its effect.
     RecoveryNeedsCommand { why: &'static str }: ByRepair => row(format!(
-        "run the next kubectl command of status.recovery.plan, and the operator continues: {why}"
+        "carry out the next line of status.recovery.plan, and the operator continues: {why}"
     )).how_to("scylladb/recover"),
     /// The operator waits for the effect of a step in the recovery of a ScyllaDB cluster. Removing
     /// a node or starting a node may take hours. Ends when the nodes show the effect.

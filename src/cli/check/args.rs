@@ -46,7 +46,8 @@ pub struct CheckArguments {
     /// ~/.cassandra/cqlshrc is tried if no node can be read without it.
     #[arg(long, value_name = "FILE")]
     pub cqlshrc: Option<PathBuf>,
-    /// The role to log in with. It needs SELECT on the keyspace system.
+    /// The role to log in with. It needs SELECT on the keyspace system. A recovery needs a
+    /// superuser.
     #[arg(long, value_name = "ROLE", requires = "password_file")]
     pub user: Option<String>,
     /// A file with the password of the role.

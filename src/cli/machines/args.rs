@@ -4,12 +4,12 @@ use crate::{
     cli::check::args::{CheckArguments, Lost},
     platform::machines::hooks::Hooks,
 };
-use clap::Args;
+use clap::{Arg, Args};
 use std::path::PathBuf;
 
 /// Arguments of `recover`.
 #[derive(Args, Debug)]
-#[command(about = None, long_about = None, after_help = "After a kill, run the same command again.\n\n\
+#[command(about = None, long_about = None, mut_args = on_machines, after_help = "After a kill, run the same command again.\n\n\
     Exit code: 0 if the cluster is recovered, 1 if no recovery is needed, 2 if a safety check refuses \
     it, 3 if the plan was not confirmed.")]
 pub struct RecoverArguments {
@@ -31,7 +31,7 @@ pub struct RecoverArguments {
 
 /// Arguments of `move-topology`.
 #[derive(Args, Debug)]
-#[command(about = None, long_about = None, after_help = "After a kill, run the same command again.\n\n\
+#[command(about = None, long_about = None, mut_args = on_machines, after_help = "After a kill, run the same command again.\n\n\
     Exit code: 0 if the topology is on Raft, 1 if something must be done first, 2 if the command has \
     failed, 3 if the move was not confirmed.")]
 pub struct MoveArguments {
@@ -43,4 +43,19 @@ pub struct MoveArguments {
     pub(super) yes: bool,
     #[command(flatten)]
     pub(super) cluster: CheckArguments,
+}
+
+/// Hides the options of `check` that mean nothing for a live cluster on machines.
+fn on_machines(option: Arg) -> Arg {
+    let others = [
+        "namespace",
+        "context",
+        "kubeconfig",
+        "as_user",
+        "as_groups",
+        "credentials_secret",
+        "from",
+        "output",
+    ];
+    if others.contains(&option.get_id().as_str()) { option.hide(true) } else { option }
 }

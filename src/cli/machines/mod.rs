@@ -293,6 +293,7 @@ impl Run {
         self.waiting = same.or(text.map(|text| (text, Instant::now())));
         if !plan.actions.is_empty() && plan.journal.failed_action.is_none() {
             self.shown.clear();
+            self.waiting = None;
         }
         let mut lasted = Duration::ZERO;
         if let Some((text, since)) = &self.waiting {

@@ -110,9 +110,16 @@ pub(super) fn explain_for(
         }
         (Some(Dialect::ScyllaDb), _) | (_, (true, false)) => {
             let meaning = scylla::meaning(&name);
-            text += &if meaning.is_empty() { reason(&name).unwrap_or_default() } else { meaning };
             let path = scylla::page_about(&name);
-            Some(path.to_owned())
+            if path == SCYLLA_FINDINGS && !meaning.is_empty() {
+                // The rest of that page is about other findings.
+                let _ = write!(text, "{meaning}\nAll findings: `{NAME} explain {path}`\n");
+                None
+            } else {
+                text +=
+                    &if meaning.is_empty() { reason(&name).unwrap_or_default() } else { meaning };
+                Some(path.to_owned())
+            }
         }
         _ => {
             text += &reason(&name).unwrap_or_default();

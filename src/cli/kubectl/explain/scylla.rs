@@ -52,7 +52,9 @@ fn stall_page(name: &str) -> Option<&'static str> {
 pub fn meaning(name: &str) -> String {
     let meanings = codes().filter(|(code, ..)| *code == name);
     meanings
-        .flat_map(|(_, meaning, _)| ["\n".to_owned(), meaning.replace(" | ", ". "), "\n".into()])
+        .flat_map(|(_, meaning, _)| {
+            ["\n".to_owned(), meaning.replace(" | ", ".\n\nNext: "), "\n".into()]
+        })
         .collect()
 }
 

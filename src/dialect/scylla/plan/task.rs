@@ -33,6 +33,7 @@ const ASK_AGAIN_AFTER: SignedDuration = SignedDuration::from_secs(3);
 
 const IN_ITS_POD: &str = "it restarts a container, because scylla-operator would not recreate the pod \
                           while one with a lower ordinal is lost";
+const NO_POD: &str = "it replaces a lost host whose pod the operator has never seen";
 const BY_A_PERSON: &str = "it gives a lost pod an empty disk. The operator deletes only the claims that \
                            the approved plan names, and only with spec.recovery.deleteLostClaims";
 
@@ -82,7 +83,13 @@ fn choose(
         .ok_or_else(|| running("check that every survivor is in the new group 0"))?;
     let pending = || running(&format!("{}. {}", step.title, step.note));
     let NodeRequest { node, request, .. } = order.ok_or_else(pending)?;
-    let name = input.observed.nodes.keys().find(|name| name.name == *node).ok_or_else(pending)?;
+    let name = input.observed.nodes.keys().find(|name| name.name == *node);
+    let name = name.ok_or_else(|| match request {
+        Request::Replace { .. } => {
+            (Box::new(Blocker::RecoveryNeedsCommand { why: NO_POD }), RECONCILE_EVERY)
+        }
+        _ => pending(),
+    })?;
     // The pod of a lost node may be missing.
     let uid = input.pod(name).map(|pod| pod.uid.clone());
     let uid = uid

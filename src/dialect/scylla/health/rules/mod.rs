@@ -52,6 +52,13 @@ pub(super) fn apply(survey: &Survey, readiness: Verdict, stuck_after: SignedDura
     findings.extend(cluster.of_logs());
     findings.extend(voters.iter().flat_map(|voters| cluster.of_voters(voters)));
     findings.extend(cluster.of_operations(&operations));
+    let missing = findings.iter().find(|it| it.code == Code::QuorumLost).map(|it| it.hosts.clone());
+    for finding in findings.iter_mut().filter(|it| it.code == Code::Group0Behind) {
+        if missing.as_ref().is_some_and(|all| finding.hosts.iter().all(|it| !all.contains(it))) {
+            finding.remedy = "No node can catch up without a majority. Restore that first.".into();
+            finding.operations.clear();
+        }
+    }
     if reference.is_group0_node() {
         // The commands are those of ScyllaDB's packages.
         for finding in &mut findings {
