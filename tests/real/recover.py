@@ -2,6 +2,7 @@
 import json
 import random
 import re
+import shlex
 import shutil
 import signal
 import subprocess
@@ -77,13 +78,15 @@ def kind_of(line: str) -> str:
     return re.sub(r"[0-9a-f-]{36}|[0-9.:]{8,}", "", line).strip()
 
 
-def recover(user: User, loss: Loss, kills: str | None = None) -> None:
+def recover(user: User, loss: Loss, kills: str | None = None, has_rest: bool = True) -> None:
     """`kills` is the victim at each kind of step: the `command`, or the `survivor` that the step names."""
     agent, journal = Agent(user, loss), user.cluster.folder / "journal.json"
     first = loss.survivors[0]
     refused = user.run("recover", "--journal", str(journal), "--yes")
     assert refused.returncode == 2 and all(host in refused.stdout for host in loss.lost), refused
     arguments = ["--lost", ",".join(loss.lost), "--journal", str(journal), "--yes", *agent.options()]
+    if not has_rest:
+        arguments += ["--api-port", "1", "--nodetool", f'{shlex.quote(loss.program)} nodetool -h "$NODE" $ARGUMENTS']
     seen: set[str] = set()
     if not kills:
         threading.Thread(target=measure, args=(user, loss, agent), daemon=True).start()

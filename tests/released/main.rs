@@ -22,3 +22,16 @@ mod release;
 mod rust;
 mod stored;
 mod surface;
+
+/// The file is from a real run of `recover`, with other addresses.
+#[test]
+fn a_journal_of_recover_opens_whole() {
+    let stored: serde_json::Value =
+        serde_json::from_str(include_str!("recover-journal.json")).unwrap();
+    let object: group0_operator::model::crd::Group0Upgrade =
+        serde_json::from_value(stored.clone()).unwrap();
+    let recovery =
+        |object: &serde_json::Value| object["status"]["journal"]["databaseRecovery"].clone();
+    assert!(recovery(&stored)["loss"].is_array());
+    assert_eq!(recovery(&serde_json::to_value(object).unwrap()), recovery(&stored));
+}

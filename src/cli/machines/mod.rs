@@ -47,7 +47,7 @@ const GIVE_UP_AFTER: Duration = Duration::from_secs(30);
 
 /// Recovers a cluster. Returns the exit code.
 pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
-    let (file, stored) = JournalFile::open(&arguments.journal)?;
+    let (file, stored) = open(&arguments.cluster, &arguments.journal)?;
     let journal = stored.as_ref().and_then(|it| it.status.as_ref()?.journal.as_deref());
     let begun = journal.and_then(|journal| journal.active_database_recovery());
     // Only the facts from before the first write show what was lost.
@@ -70,6 +70,11 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
             drop(facts.map(std::fs::remove_file));
             let (code, text) = refused(&refusals);
             terminal::write(&text);
+            let ended = journal.and_then(|it| it.database_recovery.as_ref()).filter(|_| code == 1);
+            if let Some((ended, led)) = ended.and_then(|it| Some((it, it.led.as_ref()?))) {
+                println!("The last recovery is complete. It left this to do:");
+                show_items(&recovery::leader::afterwards(ended.loss.as_deref(), led));
+            }
             return Ok(code);
         }
         lost = situation.lost;
@@ -94,7 +99,7 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
             say(
                 "The recovery is complete. `group0-operator health` shows the cluster. Left to do:",
             );
-            show(&lines.iter().map(|line| format!("- {line}")).collect::<Vec<_>>());
+            show_items(lines);
             return Ok(0);
         }
         let has_begun = plan.journal.active_database_recovery().is_some();
@@ -124,7 +129,7 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
 
 /// Moves the topology of a cluster to Raft. Returns the exit code.
 pub async fn move_topology(arguments: &MoveArguments) -> Result<u8, Error> {
-    let (file, stored) = JournalFile::open(&arguments.journal)?;
+    let (file, stored) = open(&arguments.cluster, &arguments.journal)?;
     let (source, cluster) = read(&arguments.cluster, stored.as_ref(), None).await?;
     let is_open = |it: &Group0Upgrade| {
         it.status
@@ -162,17 +167,24 @@ pub async fn move_topology(arguments: &MoveArguments) -> Result<u8, Error> {
     }
 }
 
+fn open(
+    arguments: &CheckArguments,
+    journal: &Path,
+) -> Result<(JournalFile, Option<Group0Upgrade>), Error> {
+    if arguments.hosts.is_empty() {
+        return Err(Error::mistake(
+            "give the address of a node with --hosts; in Kubernetes, a Group0Upgrade does this",
+        ));
+    }
+    JournalFile::open(journal)
+}
+
 /// Finds the cluster, and makes sure that a stored journal is its own.
 async fn read(
     arguments: &CheckArguments,
     stored: Option<&Group0Upgrade>,
     save: Option<&Path>,
 ) -> Result<(Source, Cluster), Error> {
-    if arguments.hosts.is_empty() {
-        return Err(Error::mistake(
-            "give the address of a node with --hosts; in Kubernetes, a Group0Upgrade does this",
-        ));
-    }
     let mut source = Source::of(arguments).await?.saving(arguments.save.as_deref().or(save))?;
     let cluster = source.read(Purpose::Recovery).await?.swap_remove(0);
     let nodes = &cluster.survey.nodes;
@@ -223,6 +235,10 @@ fn show(lines: &[String]) {
             wrapped(text, first.trim_matches('\n'), indent, text_width())
         ));
     }
+}
+
+fn show_items(items: &[String]) {
+    show(&items.iter().map(|item| format!("- {item}")).collect::<Vec<_>>());
 }
 
 struct Run {
