@@ -105,23 +105,30 @@ impl Access {
 
     async fn open_cql(&self, route: &Route) -> Result<Connection, ReadFailure> {
         let port = route.cql_port().unwrap_or(self.cql_port);
-        let mut stream = route
-            .open(port, self.limit)
-            .await
-            .map_err(|why| ReadFailure::Other(why.to_string()))?;
-        let opened = async {
+        let attempt = async || {
+            let mut stream = route
+                .open(port, self.limit)
+                .await
+                .map_err(|why| Failure::Unreachable(why.to_string()))?;
             if let Some(tls) = &self.tls {
                 stream = tls.handshake(stream, &route.names(self.limit).await, self.limit).await?;
             }
             Connection::open(stream, self.login.as_ref(), self.limit).await
         };
-        opened.await.map_err(|failure| {
+        // A port-forward accepts a connection even if nothing listens in the pod.
+        let is_forwarded = matches!(route, Route::Pod { .. });
+        let opened = match attempt().await {
+            // A node that stops closes its connections, too. Only one that runs does so twice.
+            Err(Failure::Broken(_)) if !is_forwarded => attempt().await,
+            first => first,
+        };
+        opened.map_err(|failure| {
             let Failure::Broken(why) = failure else { return unanswered(failure) };
             let cause = Tls::cause_of_close(self.tls.as_ref());
-            match route {
-                // A port-forward accepts a connection even if nothing listens in the pod.
-                Route::Pod { .. } => ReadFailure::Other(format!("port {port}: {why} ({cause})")),
-                _ => ReadFailure::Refused(format!("port {port} is open, but {why}; {cause}")),
+            if is_forwarded {
+                ReadFailure::Other(format!("port {port}: {why} ({cause})"))
+            } else {
+                ReadFailure::Refused(format!("port {port} is open, but {why}; {cause}"))
             }
         })
     }
@@ -334,4 +341,32 @@ pub(super) fn forget_others(facts: &mut Facts) {
     facts.removed.clear();
     facts.non_voters.clear();
     (facts.joint, facts.commit_index) = (None, None);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tokio::net::TcpListener;
+
+    /// Asks a server that closes so many connections, and its port before the last of them.
+    async fn failure_after(connections: usize) -> ReadFailure {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let cql_port = listener.local_addr().unwrap().port();
+        tokio::spawn(async move {
+            for _ in 1..connections {
+                listener.accept().await.unwrap();
+            }
+            let _last = listener.accept().await.unwrap();
+            drop(listener);
+        });
+        let limit = Duration::from_secs(30);
+        let access = Access { login: None, tls: None, cql_port, api_port: 0, limit };
+        access.open_cql(&Route::Direct("127.0.0.1".into())).await.err().unwrap()
+    }
+
+    #[tokio::test]
+    async fn a_node_that_stops_during_the_login_has_refused_nothing() {
+        assert!(matches!(failure_after(1).await, ReadFailure::Other(_)));
+        assert!(matches!(failure_after(2).await, ReadFailure::Refused(_)));
+    }
 }
