@@ -529,7 +529,9 @@ pub mod observe {
 pub mod plan {
     use super::{Observed, crd::Group0UpgradeSpec, engine, group0, model, observe::Observation};
     pub use audit as check;
-    pub use group0::guard;
+    pub mod guard {
+        pub use super::group0::guard::{GuardResult as Verdict, *};
+    }
     use k8s_openapi::jiff::Timestamp;
     pub use model::blocker::{
         Approval, Blocker, Blocker as WaitingFor, Blocker as Why, Ends, Remover,
@@ -751,7 +753,7 @@ pub mod quorum_loss {
                 self.orders.iter().all(|order| order.done)
             }
 
-            pub(super) fn of(step: today::Step, has_tasks: bool) -> Self {
+            pub(super) fn of(step: today::RecoveryStep, has_tasks: bool) -> Self {
                 let order = |today::NodeRequest { node, request, done }| {
                     let (request, task) = match request {
                         Request::Write { write, statements } => {
@@ -778,12 +780,12 @@ pub mod quorum_loss {
             }
 
             /// The kind is lost, which the text of a plan does not show.
-            pub(super) fn for_text(&self) -> today::Step {
+            pub(super) fn for_text(&self) -> today::RecoveryStep {
                 let order =
                     |it: &Order| moved!(it.clone() => today::NodeRequest { node, request, done });
                 let (orders, kind) =
                     (self.orders.iter().map(order).collect(), today::StepKind::Done);
-                moved!(self.clone() => today::Step { title, note, reversible; orders, kind })
+                moved!(self.clone() => today::RecoveryStep { title, note, reversible; orders, kind })
             }
         }
     }
@@ -793,7 +795,7 @@ pub mod quorum_loss {
 
         pub fn lines(plan: &Plan, namespace: &str) -> Vec<String> {
             let steps = plan.steps.iter().map(Step::for_text).collect();
-            let plan = moved!(plan.clone() => today::Plan { procedure, group, lost, losses, afterwards; steps, led: None, data: None });
+            let plan = moved!(plan.clone() => today::RecoveryPlan { procedure, group, lost, losses, afterwards; steps, led: None, data: None });
             today::text::status_lines(&plan, namespace, false)
         }
     }

@@ -1,7 +1,7 @@
 //! On a terminal the demo draws the progress itself, so that its own lines stay above the screen.
 
 use group0_operator::{
-    cli::{local::progress::Progress, terminal::Output},
+    cli::{local::progress::ProgressLog, terminal::Output},
     model::crd::Group0UpgradeStatus,
 };
 use std::{
@@ -10,10 +10,10 @@ use std::{
     sync::{LazyLock, Mutex, MutexGuard, PoisonError},
 };
 
-static PROGRESS: LazyLock<Mutex<Progress>> =
-    LazyLock::new(|| Mutex::new(Progress::new(Output::Text, is_verbose())));
+static PROGRESS: LazyLock<Mutex<ProgressLog>> =
+    LazyLock::new(|| Mutex::new(ProgressLog::new(Output::Text, is_verbose())));
 
-fn progress() -> MutexGuard<'static, Progress> {
+fn progress() -> MutexGuard<'static, ProgressLog> {
     PROGRESS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 

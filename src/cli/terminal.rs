@@ -137,7 +137,7 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// The look for standard output.
+    /// The layout for standard output.
     pub fn of_stdout() -> Self {
         Self { width: text_width(), colours: Colours::of_stdout() }
     }

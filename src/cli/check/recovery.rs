@@ -13,7 +13,7 @@ use super::{
 use crate::{
     cli::terminal::{Output, WIDTH, wrapped},
     dialect::scylla::recovery::{
-        Plan, RecoveryInput, is_over,
+        RecoveryInput, RecoveryPlan, is_over,
         losses::{Level, ReplicaLoss},
         plan,
         refusal::Refusal,
@@ -77,7 +77,7 @@ pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
 /// Updates the exit code for the clusters checked so far (`before`) with the outcome for one more
 /// cluster. The result is 0 if any cluster has a recovery plan. If none has, the result is 2 if a
 /// safety check refused a recovery, and 1 otherwise.
-fn code_of(outcome: &Result<Plan, Vec<Refusal>>, before: u8) -> u8 {
+fn code_of(outcome: &Result<RecoveryPlan, Vec<Refusal>>, before: u8) -> u8 {
     match outcome {
         Ok(_) => 0,
         Err(_) if before == 0 => 0,
@@ -127,7 +127,7 @@ pub(crate) fn refused(refusals: &[Refusal]) -> (u8, String) {
 struct Writer<'a>(Commands<'a>);
 
 impl Writer<'_> {
-    fn text(&self, cluster: Option<&str>, outcome: &Result<Plan, Vec<Refusal>>) -> String {
+    fn text(&self, cluster: Option<&str>, outcome: &Result<RecoveryPlan, Vec<Refusal>>) -> String {
         let mut text = title(cluster);
         if outcome.is_ok() {
             // A plan begins with an empty line of its own.

@@ -24,12 +24,12 @@ const COMMANDS_MAX: usize = 5;
 /// The width of the labels, in columns.
 const LABEL: usize = 9;
 
-pub(super) fn text(judged: &Judged<'_>, look: Layout) -> String {
+pub(super) fn text(judged: &Judged<'_>, layout: Layout) -> String {
     let (health, at) = (&judged.health, judged.cluster.survey.at);
     let field = |label: &str, text: &str| {
-        wrapped(text, &format!("{label:LABEL$}"), &" ".repeat(LABEL), look.width)
+        wrapped(text, &format!("{label:LABEL$}"), &" ".repeat(LABEL), layout.width)
     };
-    let mut text = verdict(judged, look);
+    let mut text = verdict(judged, layout);
     if !health.members.is_empty() {
         let _ = write!(text, "\n{}\n", map(&health.members));
         text +=
@@ -40,14 +40,14 @@ pub(super) fn text(judged: &Judged<'_>, look: Layout) -> String {
             text += &field(label, &(operation.description.clone() + &age.unwrap_or_default()));
         }
     }
-    text.extend(health.findings.iter().map(|finding| self::finding(judged, finding, look)));
+    text.extend(health.findings.iter().map(|finding| self::finding(judged, finding, layout)));
     if let Some(first) = judged.counted().find(|finding| finding.severity > Severity::Note) {
         let _ = writeln!(text, "\nMore: group0-operator explain {}", first.code.name());
     }
     text
 }
 
-fn verdict(judged: &Judged<'_>, look: Layout) -> String {
+fn verdict(judged: &Judged<'_>, layout: Layout) -> String {
     let status = judged.status();
     let style = match status {
         Status::Healthy => Style::Good,
@@ -61,7 +61,7 @@ fn verdict(judged: &Judged<'_>, look: Layout) -> String {
     let counts: String =
         [Severity::Problem, Severity::Risk].into_iter().filter_map(count).collect();
     let name = printable(judged.cluster.name().unwrap_or("?"));
-    format!("cluster {name}: {}{counts}\n", look.colours.paint(style, &status.name()))
+    format!("cluster {name}: {}{counts}\n", layout.colours.paint(style, &status.name()))
 }
 
 fn map(members: &[Member]) -> String {
@@ -123,7 +123,7 @@ fn voters(voters: &Voters) -> String {
     text
 }
 
-fn finding(judged: &Judged<'_>, finding: &Finding, look: Layout) -> String {
+fn finding(judged: &Judged<'_>, finding: &Finding, layout: Layout) -> String {
     let style = match finding.severity {
         Severity::Problem => Style::Bad,
         Severity::Risk => Style::Waiting,
@@ -132,14 +132,14 @@ fn finding(judged: &Judged<'_>, finding: &Finding, look: Layout) -> String {
     let (lead, indent) =
         if finding.caused_by.is_some() { ("  so: ", "      ") } else { ("\n", "  ") };
     let severity = if judged.ignores(finding) { "ignored" } else { finding.severity.name() };
-    let title = look.colours.paint(style, &format!("{severity} {}", finding.code.name()));
+    let title = layout.colours.paint(style, &format!("{severity} {}", finding.code.name()));
     let mut text = format!("{lead}{title} {}", printable(&listed(&finding.nodes)));
     text = text.trim_end().to_owned() + "\n";
     for (label, part) in
         [("", &finding.message), ("Seen: ", &finding.evidence), ("Next: ", &finding.remedy)]
     {
         if !part.is_empty() {
-            text += &wrapped(&format!("{label}{part}"), indent, indent, look.width);
+            text += &wrapped(&format!("{label}{part}"), indent, indent, layout.width);
         }
     }
     // A command is never wrapped, because people copy it.

@@ -1,5 +1,6 @@
 //! The command line of the plugin.
 
+use super::explain::DIALECTS;
 use crate::{
     cli::{
         health::args::{GATE_EXIT_CODES, HEALTH_EXIT_CODES, HealthOptions, Remove, Stop, formats},
@@ -262,7 +263,7 @@ pub struct ExplainArguments {
     pub topic: Option<String>,
     /// The software of the nodes, for a topic that means different things for each.
     #[arg(long, value_name = "NAME", ignore_case = true,
-          value_parser = PossibleValuesParser::new(["scylladb", "group0"]).map(|it| dialect(&it)))]
+          value_parser = PossibleValuesParser::new(DIALECTS.map(|it| it.1)).map(|it| dialect(&it)))]
     pub dialect: Option<Dialect>,
 }
 
@@ -312,7 +313,8 @@ fn reason(text: &str) -> Result<String, String> {
 }
 
 fn dialect(name: &str) -> Dialect {
-    if name.eq_ignore_ascii_case("scylladb") { Dialect::ScyllaDb } else { Dialect::Group0 }
+    let named = DIALECTS.iter().find(|(_, value)| name.eq_ignore_ascii_case(value));
+    named.map(|(dialect, _)| *dialect).unwrap_or_default()
 }
 
 fn duration(text: &str) -> Result<Duration, String> {

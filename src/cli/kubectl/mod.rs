@@ -129,10 +129,10 @@ pub async fn run(plugin: &Plugin) -> Result<u8, Error> {
 
 /// Prints a topic of the manual, or the list of all topics. Returns the exit code.
 pub fn explain(ExplainArguments { topic, dialect }: &ExplainArguments) -> Result<u8, Error> {
-    let look = Layout::of_stdout();
+    let layout = Layout::of_stdout();
     let text = match topic {
-        None => explain::list(look),
-        Some(topic) => explain::explain_for(topic, *dialect, look).map_err(Error::mistake)?,
+        None => explain::list(layout),
+        Some(topic) => explain::explain_for(topic, *dialect, layout).map_err(Error::mistake)?,
     };
     terminal::write(&text);
     Ok(0)

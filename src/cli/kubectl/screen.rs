@@ -25,66 +25,66 @@ const BAR: usize = 24;
 const LABEL: usize = 11;
 
 /// One upgrade on one screen.
-pub fn text(view: &View, now: Timestamp, look: Layout) -> String {
+pub fn text(view: &View, now: Timestamp, layout: Layout) -> String {
     let phase = if view.lacks_quorum {
-        look.colours.paint(Style::Bad, &format!("{}, NO QUORUM", view.phase))
+        layout.colours.paint(Style::Bad, &format!("{}, NO QUORUM", view.phase))
     } else {
-        look.colours.paint(style(view.phase), &view.phase.to_string())
+        layout.colours.paint(style(view.phase), &view.phase.to_string())
     };
-    let title = look.colours.paint(Style::Strong, &format!("{}/{}", view.namespace, view.name));
+    let title = layout.colours.paint(Style::Strong, &format!("{}/{}", view.namespace, view.name));
     let since = view.since.map_or_else(String::new, |since| {
         format!(", unchanged for {} (since {since:.0})", span(since, now))
     });
     let mut text = format!("{title}  {phase}{since}\n");
-    text += &field("cluster", &cluster(view), look);
+    text += &field("cluster", &cluster(view), layout);
     if let Some(progress) = &view.progress {
-        text += &field("progress", &format!("{}{}", bar(progress), estimate(view, now)), look);
+        text += &field("progress", &format!("{}{}", bar(progress), estimate(view, now)), layout);
     }
     if view.lacks_quorum {
         let quorum = "most voters of group 0 do not answer, so schema changes fail";
-        text += &field("quorum", quorum, look);
+        text += &field("quorum", quorum, layout);
     }
     text += "\n";
     if !view.doing.is_empty() {
-        text += &field("now", &view.doing, look);
+        text += &field("now", &view.doing, layout);
     }
     if let Some(wait) = &view.waits_for {
         let node = wait.node.as_ref().map_or_else(String::new, |node| format!(" ({node})"));
-        text += &field("waits for", &format!("{}{node}: {}", wait.reason, wait.message), look);
+        text += &field("waits for", &format!("{}{node}: {}", wait.reason, wait.message), layout);
     }
     for (number, finding) in view.findings.iter().enumerate() {
         let label = if number == 0 { "also" } else { "" };
-        text += &field(label, &format!("{}: {}", finding.code, finding.message), look);
+        text += &field(label, &format!("{}: {}", finding.code, finding.message), layout);
     }
     if let Some(class) = &view.stall {
         let evidence = view.evidence.as_deref().unwrap_or_default();
         let is_shown = |wait: &Wait| wait.message.starts_with(evidence.trim_end_matches('.'));
         let is_repeated = view.waits_for.as_ref().is_some_and(is_shown);
         let evidence = if is_repeated { String::new() } else { format!(": {evidence}") };
-        text += &field("stalled", &format!("{class}{evidence}"), look);
+        text += &field("stalled", &format!("{class}{evidence}"), layout);
     } else if let Some(at) = view.stalls_at {
-        text += &field("stalls", &format!("in {}, if nothing moves", span(now, at)), look);
+        text += &field("stalls", &format!("in {}, if nothing moves", span(now, at)), layout);
     }
     if let Some(result) = &view.result {
-        text += &field("result", result, look);
+        text += &field("result", result, layout);
     }
     for (number, advice) in view.advice.iter().enumerate() {
         let label = if number == 0 { "to do" } else { "" };
-        text += &offered(label, advice, look);
+        text += &offered(label, advice, layout);
     }
     for doubt in &view.doubts {
-        text += &field("note", doubt, look);
+        text += &field("note", doubt, layout);
     }
     text + &nodes(view, now)
 }
 
 /// The steps to come, and the plan of the present or the last recovery.
-pub fn plan(object: &Group0Upgrade, now: Timestamp, look: Layout) -> String {
+pub fn plan(object: &Group0Upgrade, now: Timestamp, layout: Layout) -> String {
     let status = object.status.clone().unwrap_or_default();
     let items = |lines: &[String]| -> String {
-        lines.iter().map(|line| wrapped(line, "- ", "  ", look.width)).collect()
+        lines.iter().map(|line| wrapped(line, "- ", "  ", layout.width)).collect()
     };
-    let title = |text: String| look.colours.paint(Style::Strong, &printable(&text)) + "\n";
+    let title = |text: String| layout.colours.paint(Style::Strong, &printable(&text)) + "\n";
     let place = format!("{}/{}", object.namespace().unwrap_or_default(), object.name_any());
     let mut text = title(format!("{place}, run {}", status.run_id));
     text += &if status.plan.is_empty() {
@@ -92,7 +92,7 @@ pub fn plan(object: &Group0Upgrade, now: Timestamp, look: Layout) -> String {
             &format!("the run has no steps to come in phase {}", status.phase),
             "",
             "",
-            look.width,
+            layout.width,
         )
     } else {
         items(&status.plan)
@@ -148,20 +148,20 @@ fn style(phase: Phase) -> Style {
     }
 }
 
-fn field(label: &str, text: &str, look: Layout) -> String {
+fn field(label: &str, text: &str, layout: Layout) -> String {
     let rest = " ".repeat(LABEL);
-    wrapped(text, &format!("{label:LABEL$}"), &rest, look.width)
+    wrapped(text, &format!("{label:LABEL$}"), &rest, layout.width)
 }
 
 /// Formats one piece of advice, with its command on the same line if there is room. The command is
 /// never wrapped, because people copy it.
-fn offered(label: &str, advice: &Advice, look: Layout) -> String {
-    let Some(command) = &advice.command else { return field(label, &advice.text, look) };
-    let text = field(label, &format!("{}:", advice.text), look);
+fn offered(label: &str, advice: &Advice, layout: Layout) -> String {
+    let Some(command) = &advice.command else { return field(label, &advice.text, layout) };
+    let text = field(label, &format!("{}:", advice.text), layout);
     let last = text.lines().last().unwrap_or_default().chars().count();
-    let fits = last + 1 + command.chars().count() <= look.width;
+    let fits = last + 1 + command.chars().count() <= layout.width;
     let between = if fits { " ".to_owned() } else { format!("\n{:LABEL$}  ", "") };
-    text.trim_end().to_owned() + &between + &look.colours.paint(Style::Strong, command) + "\n"
+    text.trim_end().to_owned() + &between + &layout.colours.paint(Style::Strong, command) + "\n"
 }
 
 fn cluster(view: &View) -> String {

@@ -17,8 +17,8 @@ fn shows(spec: &Value, status: &Value, expected: &Expect) {
     }))
     .unwrap();
     let now: Timestamp = "2026-07-01T12:00:00Z".parse().unwrap();
-    let look = Layout { width: WIDTH, colours: Colours::Off };
-    expected.assert_eq(&screen::text(&View::new(&object, now), now, look));
+    let layout = Layout { width: WIDTH, colours: Colours::Off };
+    expected.assert_eq(&screen::text(&View::new(&object, now), now, layout));
 }
 
 #[test]

@@ -42,7 +42,7 @@ use crate::{
     },
 };
 use args::LocalArguments;
-use progress::Progress;
+use progress::ProgressLog;
 use std::{
     collections::BTreeMap,
     io::{self, Write as _},
@@ -108,7 +108,7 @@ async fn reconcile_until_over(
     changed: &Notify,
     arguments: &LocalArguments,
 ) -> Result<(), Error> {
-    let mut progress = Progress::new(arguments.output, arguments.verbose);
+    let mut progress = ProgressLog::new(arguments.output, arguments.verbose);
     let mut operator = Operator::default();
     let run_id = || unique::id().to_string();
     let mut is_summary_printed = false;

@@ -24,14 +24,14 @@ enum Form {
 
 /// Writes the progress to standard output.
 #[derive(Debug)]
-pub struct Progress {
+pub struct ProgressLog {
     started: Instant,
     form: Form,
     screen: Screen,
     last: Group0UpgradeStatus,
 }
 
-impl Progress {
+impl ProgressLog {
     /// `is_verbose` asks for a line with every change of the status, also on a terminal.
     pub fn new(output: Output, is_verbose: bool) -> Self {
         let form = match output {

@@ -154,7 +154,7 @@ pub fn overridable() -> Vec<String> {
 
 /// The result of a guard.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Verdict {
+pub struct GuardResult {
     /// The guard.
     pub guard: Guard,
     /// Why the guard refuses. Empty if it passes.
@@ -163,7 +163,7 @@ pub struct Verdict {
     pub overridden: Option<String>,
 }
 
-impl Verdict {
+impl GuardResult {
     /// Whether the guard lets the run continue.
     pub fn passes(&self) -> bool {
         self.refused.is_empty() || self.overridden.is_some()
@@ -171,8 +171,8 @@ impl Verdict {
 }
 
 /// Evaluates the guards that `which` selects, and returns the result of each.
-pub(super) fn evaluate(input: &PlanInput<'_>, which: impl Fn(Guard) -> bool) -> Vec<Verdict> {
-    let judge = |guard: Guard| Verdict {
+pub(super) fn evaluate(input: &PlanInput<'_>, which: impl Fn(Guard) -> bool) -> Vec<GuardResult> {
+    let judge = |guard: Guard| GuardResult {
         guard,
         refused: guard.refuses(input),
         overridden: overridden(input, guard),
@@ -181,7 +181,7 @@ pub(super) fn evaluate(input: &PlanInput<'_>, which: impl Fn(Guard) -> bool) -> 
 }
 
 /// The blockers of all guards that refuse and are not overridden, each once.
-pub(super) fn refusals(verdicts: &[Verdict]) -> Vec<Blocker> {
+pub(super) fn refusals(verdicts: &[GuardResult]) -> Vec<Blocker> {
     let mut reasons = Vec::new();
     for why in
         verdicts.iter().filter(|verdict| !verdict.passes()).flat_map(|verdict| &verdict.refused)
@@ -194,9 +194,9 @@ pub(super) fn refusals(verdicts: &[Verdict]) -> Vec<Blocker> {
 }
 
 /// The record of each override that was needed.
-pub(super) fn overrides_used(verdicts: &[Verdict]) -> impl Iterator<Item = String> {
+pub(super) fn overrides_used(verdicts: &[GuardResult]) -> impl Iterator<Item = String> {
     let used = verdicts.iter().filter(|verdict| !verdict.refused.is_empty());
-    let text = |verdict: &Verdict| {
+    let text = |verdict: &GuardResult| {
         Some(format!("{}: {}", verdict.guard.name(), verdict.overridden.as_ref()?))
     };
     used.filter_map(text).map(|text| text.chars().take(MAX_OVERRIDE_CHARS).collect())

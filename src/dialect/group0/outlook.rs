@@ -84,7 +84,7 @@ fn recreate(name: &str) -> String {
     )
 }
 
-fn verdict(verdict: &guard::Verdict) -> String {
+fn verdict(verdict: &guard::GuardResult) -> String {
     let name = verdict.guard.name();
     match (verdict.refused.first(), &verdict.overridden) {
         (None, _) => format!("safety check {name}: passed"),

@@ -59,7 +59,7 @@ pub(super) fn next(input: &PlanInput<'_>) -> Plan {
         .unwrap_or_else(|| restart::recreate(input, Phase::Rolling, name, view))
 }
 
-fn record_overrides(journal: &mut Journal, verdicts: &[guard::Verdict]) {
+fn record_overrides(journal: &mut Journal, verdicts: &[guard::GuardResult]) {
     for text in guard::overrides_used(verdicts) {
         if journal.overridden.len() < MAX_OVERRIDES && !journal.overridden.contains(&text) {
             journal.overridden.push(text);

@@ -7,11 +7,11 @@ use crate::{
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 use std::mem::take;
 
-/// Returns the text with the width and the colours of `look`. Commands keep their lines.
-pub fn rendered(markdown: &str, look: Layout) -> String {
+/// Returns the text with the width and the colours of `layout`. Commands keep their lines.
+pub fn rendered(markdown: &str, layout: Layout) -> String {
     let mut page = Page::default();
     for event in Parser::new_ext(markdown, Options::ENABLE_TABLES) {
-        page.add(event, look);
+        page.add(event, layout);
     }
     page.text
 }
@@ -31,13 +31,13 @@ struct Page {
 }
 
 impl Page {
-    fn add(&mut self, event: Event<'_>, look: Layout) {
+    fn add(&mut self, event: Event<'_>, layout: Layout) {
         match event {
             Event::Text(text) | Event::InlineHtml(text) => self.block += &text,
             Event::Code(code) => self.block.extend(["`", &code, "`"]),
             Event::SoftBreak | Event::HardBreak => self.block.push(' '),
             Event::Start(Tag::List(first)) => {
-                self.paragraph(look);
+                self.paragraph(layout);
                 self.lists.push((first, 0));
             }
             Event::Start(Tag::Item) => {
@@ -46,7 +46,7 @@ impl Page {
                 (*number, *width) = (number.map(|number| number + 1), self.mark.len());
             }
             Event::Start(Tag::CodeBlock(_) | Tag::Table(_)) | Event::End(TagEnd::Item) => {
-                self.paragraph(look);
+                self.paragraph(layout);
             }
             Event::Start(Tag::TableHead | Tag::TableRow) => self.rows.push(Vec::new()),
             Event::End(TagEnd::TableCell) => {
@@ -59,15 +59,15 @@ impl Page {
                 | TagEnd::CodeBlock
                 | TagEnd::Table
                 | TagEnd::List(_)),
-            ) => self.end(end, look),
+            ) => self.end(end, layout),
             _ => {}
         }
     }
 
-    fn end(&mut self, block: TagEnd, look: Layout) {
+    fn end(&mut self, block: TagEnd, layout: Layout) {
         match block {
             TagEnd::Heading(_) => {
-                let title = look.colours.paint(Style::Strong, &take(&mut self.block));
+                let title = layout.colours.paint(Style::Strong, &take(&mut self.block));
                 self.write(&(title + "\n"));
             }
             TagEnd::CodeBlock => {
@@ -75,11 +75,11 @@ impl Page {
                 self.write(&code);
             }
             TagEnd::Table => {
-                let table = table(&take(&mut self.rows), look);
+                let table = table(&take(&mut self.rows), layout);
                 self.write(&table);
             }
             TagEnd::List(_) => drop(self.lists.pop()),
-            _ => self.paragraph(look),
+            _ => self.paragraph(layout),
         }
         self.is_apart |= self.lists.is_empty() || !matches!(block, TagEnd::List(_));
     }
@@ -88,11 +88,11 @@ impl Page {
         " ".repeat(self.lists.iter().map(|(_, width)| width).sum())
     }
 
-    fn paragraph(&mut self, look: Layout) {
+    fn paragraph(&mut self, layout: Layout) {
         if !self.block.is_empty() {
             let rest = self.indent();
             let first = format!("{:>1$}", take(&mut self.mark), rest.len());
-            let lines = wrapped(&take(&mut self.block), &first, &rest, look.width);
+            let lines = wrapped(&take(&mut self.block), &first, &rest, layout.width);
             self.write(&lines);
         }
     }
@@ -103,11 +103,11 @@ impl Page {
 }
 
 /// Shows a table with aligned columns if it is narrow enough. Otherwise shows each row as a list.
-fn table(rows: &[Vec<String>], look: Layout) -> String {
+fn table(rows: &[Vec<String>], layout: Layout) -> String {
     let filled: Vec<_> =
         rows.iter().filter(|row| !row.iter().all(String::is_empty)).cloned().collect();
     let lines = aligned(&filled);
-    if lines.iter().all(|line| line.chars().count() <= look.width) {
+    if lines.iter().all(|line| line.chars().count() <= layout.width) {
         return lines.into_iter().map(|line| line + "\n").collect();
     }
     let Some((heading, rows)) = rows.split_first() else { return String::new() };
@@ -115,11 +115,11 @@ fn table(rows: &[Vec<String>], look: Layout) -> String {
     for row in rows {
         let mut named = heading.iter().zip(row).filter(|(_, cell)| !cell.is_empty());
         if let Some((_, first)) = named.next() {
-            text += &wrapped(first, "", "  ", look.width);
+            text += &wrapped(first, "", "  ", layout.width);
         }
         for (name, cell) in named {
             let name = if name.is_empty() { String::new() } else { format!("{name}: ") };
-            text += &wrapped(&format!("{name}{cell}"), "    ", "      ", look.width);
+            text += &wrapped(&format!("{name}{cell}"), "    ", "      ", layout.width);
         }
     }
     text
@@ -132,7 +132,7 @@ mod tests {
 
     #[test]
     fn markdown_becomes_text() {
-        let look = Layout { width: 30, colours: Colours::Off };
+        let layout = Layout { width: 30, colours: Colours::Off };
         let markdown = "# One [thing](a.md)\n\nA paragraph over\ntwo **lines**.\n\n- an item \
                         that\n  is long enough to wrap\n- another\n\n```sh\nls  -l\n```\n<!-- mark \
                         -->\n\n| a | b |\n|---|---|\n| x | y |\n\n| name | what it does |\n|---|---|\n\
@@ -155,7 +155,7 @@ mod tests {
                 what it does: something
                   that needs more space
         "]]
-        .assert_eq(&rendered(markdown, look));
+        .assert_eq(&rendered(markdown, layout));
     }
 
     #[test]

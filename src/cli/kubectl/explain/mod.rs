@@ -8,7 +8,10 @@ mod scylla;
 use super::{NAME, change};
 use crate::{
     cli::terminal::Layout,
-    dialect::group0::guard::{DONOR_BEHIND, Guard, overridable},
+    dialect::{
+        group0::guard::{DONOR_BEHIND, Guard, overridable},
+        profile,
+    },
     model::{
         blocker::{Blocker, Ends},
         crd::Dialect,
@@ -43,33 +46,39 @@ pub fn topics() -> BTreeSet<String> {
 }
 
 /// Lists all topics.
-pub fn list(look: Layout) -> String {
+pub fn list(layout: Layout) -> String {
     let mut text = format!("To read about one of these: {NAME} explain TOPIC\n");
     for (kind, names) in by_kind() {
         let _ = write!(text, "\n## {kind}\n\n{}\n", names.join(", "));
     }
-    markdown::rendered(&text, look)
+    markdown::rendered(&text, layout)
 }
 
 /// Explains a topic. An error says that there is none of this name, and which one may be meant.
-pub fn explain(topic: &str, look: Layout) -> Result<String, String> {
-    explain_for(topic, None, look)
+pub fn explain(topic: &str, layout: Layout) -> Result<String, String> {
+    explain_for(topic, None, layout)
 }
 
-/// Returns the products that have a topic of this name: whether ScyllaDB has, and `group0-node`.
-fn products(name: &str) -> (bool, bool) {
-    let is_own = scylla::is_own_reason(name);
-    let is_shared = by_kind().iter().take(4).any(|(_, names)| names.iter().any(|it| it == name));
-    (is_own || scylla::codes().any(|(code, ..)| code == name), is_shared && !is_own)
+/// Each dialect with its value of `--dialect`.
+pub(super) const DIALECTS: [(Dialect, &str); 2] =
+    [(Dialect::ScyllaDb, "scylladb"), (Dialect::Group0, "group0")];
+
+/// Whether the clusters of this dialect have a reason, a finding or a step of this name.
+fn has_topic(dialect: Dialect, name: &str) -> bool {
+    let is_scyllas = scylla::is_own_reason(name);
+    match dialect {
+        Dialect::ScyllaDb => is_scyllas || scylla::codes().any(|(code, ..)| code == name),
+        Dialect::Group0 => {
+            !is_scyllas && by_kind().iter().take(4).any(|(_, all)| all.iter().any(|it| it == name))
+        }
+    }
 }
 
 /// Returns the command that explains a topic for a cluster of this dialect.
 pub(super) fn command(topic: &str, dialect: Dialect) -> String {
-    let option = match (dialect, products(topic)) {
-        (Dialect::Group0, (true, _)) => " --dialect group0",
-        (Dialect::ScyllaDb, (_, true)) => " --dialect scylladb",
-        _ => "",
-    };
+    let is_ambiguous = DIALECTS.iter().any(|(it, _)| *it != dialect && has_topic(*it, topic));
+    let value = DIALECTS.iter().find(|(it, _)| is_ambiguous && *it == dialect);
+    let option = value.map(|(_, value)| format!(" --dialect {value}")).unwrap_or_default();
     format!("{NAME} explain {}{option}", crate::model::text::shell_word(topic))
 }
 
@@ -78,7 +87,7 @@ pub(super) fn command(topic: &str, dialect: Dialect) -> String {
 pub(super) fn explain_for(
     topic: &str,
     dialect: Option<Dialect>,
-    look: Layout,
+    layout: Layout,
 ) -> Result<String, String> {
     let named = topics().into_iter().find(|name| name.eq_ignore_ascii_case(topic));
     let section =
@@ -95,20 +104,29 @@ pub(super) fn explain_for(
                 "{name} is a runbook for group0-node. For ScyllaDB, run: {NAME} explain {SCYLLA_FINDINGS}"
             ));
         }
-        return Ok(shown(&name, text, look));
+        return Ok(shown(&name, text, layout));
     }
     let mut text = format!("# {name}\n");
-    let about = match (dialect, products(&name)) {
-        (None, (true, true)) => {
-            let [scylla, node] = [Dialect::ScyllaDb, Dialect::Group0].map(|it| command(&name, it));
-            let _ = write!(
-                text,
-                "\nWhat to do depends on the software of the nodes. The steps for one would harm the \
-                 other.\n\n```\n{scylla}    # ScyllaDB\n{node}      # group0-node\n```\n"
-            );
+    let having: Vec<_> =
+        DIALECTS.iter().map(|it| it.0).filter(|it| has_topic(*it, &name)).collect();
+    let meant = match (dialect, &having[..]) {
+        (Some(Dialect::ScyllaDb), _) | (_, [_, _, ..]) => dialect,
+        (_, [only]) => Some(*only),
+        (_, []) => Some(dialect.unwrap_or_default()),
+    };
+    let about = match meant {
+        None => {
+            text += "\nWhat to do depends on the software of the nodes. The steps for one would harm \
+                     the other.\n\n```\n";
+            let commands: Vec<_> = having.iter().map(|it| command(&name, *it)).collect();
+            let width = commands.iter().map(String::len).max().unwrap_or_default();
+            for (command, dialect) in commands.iter().zip(having) {
+                let _ = writeln!(text, "{command:width$}    # {}", profile(dialect).software);
+            }
+            text += "```\n";
             None
         }
-        (Some(Dialect::ScyllaDb), _) | (_, (true, false)) => {
+        Some(Dialect::ScyllaDb) => {
             let meaning = scylla::meaning(&name);
             let path = scylla::page_about(&name);
             if path == SCYLLA_FINDINGS && !meaning.is_empty() {
@@ -121,14 +139,14 @@ pub(super) fn explain_for(
                 Some(path.to_owned())
             }
         }
-        _ => {
+        Some(Dialect::Group0) => {
             text += &reason(&name).unwrap_or_default();
             text += &guard(&name).unwrap_or_default();
             page_about(&name)
         }
     };
-    let about = about.and_then(|path| Some("\n".to_owned() + &shown(&path, page(&path)?, look)));
-    Ok(markdown::rendered(&text, look) + &about.unwrap_or_default())
+    let about = about.and_then(|path| Some("\n".to_owned() + &shown(&path, page(&path)?, layout)));
+    Ok(markdown::rendered(&text, layout) + &about.unwrap_or_default())
 }
 
 /// Whether a page has steps that only `group0-node` takes.
@@ -137,13 +155,13 @@ fn is_node_runbook(path: &str) -> bool {
 }
 
 /// Returns a page, with the product of a runbook before it and further pages after it.
-fn shown(path: &str, text: &str, look: Layout) -> String {
+fn shown(path: &str, text: &str, layout: Layout) -> String {
     let product = if is_node_runbook(path) {
         format!("This page is for group0-node. For ScyllaDB: {NAME} explain {SCYLLA_FINDINGS}\n\n")
     } else {
         String::new()
     };
-    product + &markdown::rendered(text, look) + &more(path, text)
+    product + &markdown::rendered(text, layout) + &more(path, text)
 }
 
 /// Describes a reason for which an upgrade waits.
@@ -214,12 +232,12 @@ mod tests {
     use super::*;
     use crate::cli::terminal::{Colours, WIDTH};
 
-    const LOOK: Layout = Layout { width: WIDTH, colours: Colours::Off };
+    const LAYOUT: Layout = Layout { width: WIDTH, colours: Colours::Off };
 
     #[test]
     fn every_topic_is_explained() {
         for topic in topics() {
-            let text = explain(&topic, LOOK).unwrap();
+            let text = explain(&topic, LAYOUT).unwrap();
             assert!(text.lines().count() > 3, "{topic}: {text}");
             assert!(!text.contains("]("), "{topic}: {text}");
         }
@@ -227,11 +245,11 @@ mod tests {
 
     #[test]
     fn a_stall_and_a_reason_show_their_pages() {
-        let text = explain("nodelost", LOOK).unwrap();
+        let text = explain("nodelost", LAYOUT).unwrap();
         assert!(text.contains("The upgrade waits for a permanently lost node"), "{text}");
-        let text = explain("ClockOff", LOOK).unwrap();
+        let text = explain("ClockOff", LAYOUT).unwrap();
         assert!(text.contains("kubectl group0 override ClockOff"), "{text}");
-        let text = explain("FlagNotTaken", LOOK).unwrap();
+        let text = explain("FlagNotTaken", LAYOUT).unwrap();
         assert!(text.contains("A node runs without its flag"), "{text}");
     }
 
@@ -242,19 +260,22 @@ mod tests {
             text.contains("This page is for group0-node") || PAGES.iter().any(named)
         };
         for topic in topics().into_iter().filter(|topic| page(topic).is_none()) {
-            let text = explain_for(&topic, Some(Dialect::ScyllaDb), LOOK).unwrap();
+            let text = explain_for(&topic, Some(Dialect::ScyllaDb), LAYOUT).unwrap();
             assert!(!leads_astray(&text), "{topic}: {text}");
-            let text = explain(&topic, LOOK).unwrap();
-            assert!(!products(&topic).0 || !leads_astray(&text), "{topic}: {text}");
+            let text = explain(&topic, LAYOUT).unwrap();
+            assert!(
+                !has_topic(Dialect::ScyllaDb, &topic) || !leads_astray(&text),
+                "{topic}: {text}"
+            );
         }
-        assert!(leads_astray(&explain_for("QuorumLost", Some(Dialect::Group0), LOOK).unwrap()));
-        assert!(explain_for("how-to/recover-by-hand", Some(Dialect::ScyllaDb), LOOK).is_err());
+        assert!(leads_astray(&explain_for("QuorumLost", Some(Dialect::Group0), LAYOUT).unwrap()));
+        assert!(explain_for("how-to/recover-by-hand", Some(Dialect::ScyllaDb), LAYOUT).is_err());
     }
 
     #[test]
     fn a_misspelt_topic_is_corrected() {
-        let error = explain("ClokOff", LOOK).unwrap_err();
+        let error = explain("ClokOff", LAYOUT).unwrap_err();
         assert!(error.contains("Did you mean ClockOff?"), "{error}");
-        assert!(!explain("qwzx", LOOK).unwrap_err().contains("Did you mean"));
+        assert!(!explain("qwzx", LAYOUT).unwrap_err().contains("Did you mean"));
     }
 }

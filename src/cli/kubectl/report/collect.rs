@@ -94,8 +94,8 @@ pub async fn collect(
     let operating = operators.as_deref().unwrap_or_default();
     let machines = hide_machines(cluster, pods, operating, &mut found.redactor).await;
 
-    let (now, look) = (Timestamp::now(), Layout { width: WIDTH, colours: Colours::Off });
-    found.text("status.txt", Ok(screen::text(&View::new(object, now), now, look)));
+    let (now, layout) = (Timestamp::now(), Layout { width: WIDTH, colours: Colours::Off });
+    found.text("status.txt", Ok(screen::text(&View::new(object, now), now, layout)));
     found.objects("group0upgrade.yaml", &Ok(vec![object]), fields::UPGRADE);
     found.objects("kubernetes-nodes.yaml", &machines, fields::NODE);
     found.objects("pods.yaml", &own.pods, fields::POD);

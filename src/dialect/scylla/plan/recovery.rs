@@ -13,7 +13,7 @@ use crate::{
         recovery::{
             self, RecoveryInput, exposure,
             refusal::{self, Refusal, RestartedPod},
-            steps::{Step, StepKind},
+            steps::{RecoveryStep, StepKind},
             text,
         },
     },
@@ -267,7 +267,11 @@ fn refused(input: &PlanInput<'_>, refusals: Vec<Refusal>) -> Outcome {
 }
 
 /// Follows the plan, as far as `spec` and the approval of a person permit.
-fn follow(input: &PlanInput<'_>, situation: &RecoveryInput, plan: &recovery::Plan) -> Outcome {
+fn follow(
+    input: &PlanInput<'_>,
+    situation: &RecoveryInput,
+    plan: &recovery::RecoveryPlan,
+) -> Outcome {
     let active = input.journal.active_database_recovery();
     let stored = active.filter(|_| plan.led.is_none()).map(|recovery| recovery.group);
     let group = stored.or(plan.group.map(GroupId));
@@ -277,12 +281,13 @@ fn follow(input: &PlanInput<'_>, situation: &RecoveryInput, plan: &recovery::Pla
     let frozen = active.filter(is_same).filter(|_| recovery::has_begun(situation));
     let hash = frozen.map(|it| it.plan_hash.clone()).or(group.map(|it| hash(it, &lost, plan)));
     let hash = hash.unwrap_or_default();
-    if frozen.is_some() && plan.steps.iter().all(Step::is_done) {
+    if frozen.is_some() && plan.steps.iter().all(RecoveryStep::is_done) {
         return end(input, situation);
     }
     // An approval confirms that the lost nodes are isolated.
-    let is_open =
-        |step: &&Step| !step.is_done() && (active.is_none() || step.kind != StepKind::Isolate);
+    let is_open = |step: &&RecoveryStep| {
+        !step.is_done() && (active.is_none() || step.kind != StepKind::Isolate)
+    };
     let step = plan.steps.iter().find(is_open);
     let is_managed = input.observed.reach.hosting.homes.values().any(|home| home.is_managed);
     let report = DatabaseRecoveryReport {
@@ -359,7 +364,7 @@ fn follow(input: &PlanInput<'_>, situation: &RecoveryInput, plan: &recovery::Pla
 fn only_by_hand(
     input: &PlanInput<'_>,
     situation: &RecoveryInput,
-    plan: &recovery::Plan,
+    plan: &recovery::RecoveryPlan,
 ) -> Option<&'static str> {
     plan.led.as_ref()?;
     let mut answers = situation.nodes.iter().flat_map(|node| &node.answer);
@@ -372,7 +377,7 @@ fn only_by_hand(
 /// Returns the hash (SHA-256, in hexadecimal) by which a person approves a recovery plan. It covers
 /// the former group 0 and the lost hosts. With a leader it also covers that leader, the fate and the
 /// claims of each lost host, and the loss. It stays the same while the plan is carried out.
-fn hash(group: GroupId, lost: &BTreeSet<HostId>, plan: &recovery::Plan) -> String {
+fn hash(group: GroupId, lost: &BTreeSet<HostId>, plan: &recovery::RecoveryPlan) -> String {
     let lost: Vec<_> = lost.iter().map(ToString::to_string).collect();
     // Stored approvals of the procedure without a leader must stay valid.
     let choices =

@@ -6,7 +6,7 @@ use crate::{
         recovery::{
             self,
             next::next,
-            steps::{NodeRequest, Request, Step, StepKind},
+            steps::{NodeRequest, RecoveryStep, Request, StepKind},
         },
     },
     model::{
@@ -47,11 +47,11 @@ pub(super) fn action(node: &PodName, task: &DatabaseTask) -> Action {
 
 pub(super) fn plan(
     input: &PlanInput<'_>,
-    plan: &recovery::Plan,
+    plan: &recovery::RecoveryPlan,
     mut recovery: DatabaseRecovery,
 ) -> Plan {
     // A crash of the leader passes the point of no return, too.
-    let is_past = |step: &Step| step.kind == StepKind::RestartLeader && step.is_done();
+    let is_past = |step: &RecoveryStep| step.kind == StepKind::RestartLeader && step.is_done();
     recovery.is_irreversible |= plan.steps.iter().any(is_past);
     let (blockers, actions, until) = match choose(input, plan, &mut recovery) {
         Ok(action) => (Vec::new(), vec![action], RECONCILE_EVERY),
@@ -69,7 +69,7 @@ pub(super) fn plan(
 /// Returns the next action, and records it. Otherwise returns why and for how long to wait.
 fn choose(
     input: &PlanInput<'_>,
-    plan: &recovery::Plan,
+    plan: &recovery::RecoveryPlan,
     recovery: &mut DatabaseRecovery,
 ) -> Result<Action, Wait> {
     let has_restarted = |node: &str| {

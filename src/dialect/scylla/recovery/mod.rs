@@ -37,12 +37,12 @@ use crate::model::{
     observe::Claim,
     text::shell_word,
 };
-use leader::Course;
+use leader::LeaderRecovery;
 use losses::ReplicaLoss;
 use refusal::Refusal;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
-use steps::Step;
+use steps::RecoveryStep;
 use survivors::{Details, RecoveryStage, Survivor};
 use uuid::Uuid;
 
@@ -85,7 +85,7 @@ pub enum Procedure {
 /// The plan for one cluster.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Plan {
+pub struct RecoveryPlan {
     /// The procedure.
     pub procedure: Procedure,
     /// The id of the group 0 that the survivors were in. The plan is wrong for any other group.
@@ -95,7 +95,7 @@ pub struct Plan {
     /// The replicas that are lost, at worst.
     pub losses: Vec<ReplicaLoss>,
     /// The steps, in their order.
-    pub steps: Vec<Step>,
+    pub steps: Vec<RecoveryStep>,
     /// The work that remains after the last step.
     pub afterwards: Vec<String>,
     /// The leader, and the fate of each lost host. `None` in a procedure without a leader.
@@ -107,7 +107,7 @@ pub struct Plan {
 }
 
 /// Returns the plan, or all reasons why there is none.
-pub fn plan(situation: &RecoveryInput) -> Result<Plan, Vec<Refusal>> {
+pub fn plan(situation: &RecoveryInput) -> Result<RecoveryPlan, Vec<Refusal>> {
     let survivors = survivors::of(situation);
     let Some(first) = survivors.first() else {
         let names = situation.nodes.iter().map(|node| node.name.clone()).collect();
@@ -118,16 +118,16 @@ pub fn plan(situation: &RecoveryInput) -> Result<Plan, Vec<Refusal>> {
         return Err(vec![Refusal::new(RefusalCode::NoSurvivor, names, message)]);
     };
     leader::is_present(situation, &survivors)?;
-    if let Some(course) = Course::begun(situation, &survivors) {
-        let refusals = course.refusals();
-        return if refusals.is_empty() { Ok(course.plan(true)) } else { Err(refusals) };
+    if let Some(recovery) = LeaderRecovery::begun(situation, &survivors) {
+        let refusals = recovery.refusals();
+        return if refusals.is_empty() { Ok(recovery.plan(true)) } else { Err(refusals) };
     }
     let known = survivors::members(&survivors);
     let procedure = refusal::procedure(situation, &survivors, &known)?;
-    if let Some(course) =
-        Course::new(situation, &survivors).filter(|_| procedure == Procedure::RecoveryLeader)
+    if let Some(recovery) = LeaderRecovery::new(situation, &survivors)
+        .filter(|_| procedure == Procedure::RecoveryLeader)
     {
-        return Ok(course.plan(false));
+        return Ok(recovery.plan(false));
     }
     let lost: BTreeMap<Uuid, String> = situation
         .lost
@@ -161,7 +161,7 @@ pub fn plan(situation: &RecoveryInput) -> Result<Plan, Vec<Refusal>> {
     } else {
         steps::recovery_state(&survivors, &lost, &lost_names, situation.is_in_pods)
     };
-    Ok(Plan {
+    Ok(RecoveryPlan {
         procedure,
         group,
         losses: losses::of(&keyspaces, &members, &situation.lost),
@@ -247,7 +247,7 @@ pub(crate) fn remaining(
 
 /// Whether a recovery with a leader is past its first deletion.
 pub(crate) fn has_begun(situation: &RecoveryInput) -> bool {
-    Course::begun(situation, &survivors::of(situation)).is_some()
+    LeaderRecovery::begun(situation, &survivors::of(situation)).is_some()
 }
 
 /// Whether any survivor has forgotten its former group 0. Then the recovery must be finished.

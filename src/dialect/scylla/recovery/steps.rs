@@ -201,7 +201,7 @@ impl NodeRequest {
 /// One step. It must be done on every node that it names before the next step begins.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Step {
+pub struct RecoveryStep {
     /// Its purpose.
     pub kind: StepKind,
     /// A one-line summary of the step.
@@ -215,7 +215,7 @@ pub struct Step {
     pub orders: Vec<NodeRequest>,
 }
 
-impl Step {
+impl RecoveryStep {
     pub(super) fn new(kind: StepKind, title: &str, note: &str, orders: Vec<NodeRequest>) -> Self {
         Self { kind, title: title.into(), note: note.into(), reversible: true, orders }
     }
@@ -265,7 +265,7 @@ pub(super) fn isolate(
     is_in_pods: bool,
     has_begun: bool,
     survivors: &[Survivor<'_>],
-) -> Step {
+) -> RecoveryStep {
     let order =
         |name: &String| NodeRequest { done: has_begun, ..NodeRequest::new(name, Request::Isolate) };
     let mut note =
@@ -287,7 +287,12 @@ pub(super) fn isolate(
         note += " No REST API answers, so check with `nodetool status` on a survivor that each lost \
                  node is down.";
     }
-    Step::new(StepKind::Isolate, "Keep the lost nodes out", &note, lost.iter().map(order).collect())
+    RecoveryStep::new(
+        StepKind::Isolate,
+        "Keep the lost nodes out",
+        &note,
+        lost.iter().map(order).collect(),
+    )
 }
 
 /// Returns one removal request for each lost host that a survivor still lists. Each request tells
@@ -323,7 +328,7 @@ pub(super) fn recovery_state(
     lost: &BTreeMap<Uuid, String>,
     names: &[String],
     is_in_pods: bool,
-) -> Vec<Step> {
+) -> Vec<RecoveryStep> {
     let versions: BTreeSet<_> =
         survivors.iter().filter_map(|node| node.facts.schema_version).collect();
     let compare =
@@ -341,14 +346,14 @@ pub(super) fn recovery_state(
             survivors.iter().any(|node| node.reached != RecoveryStage::Nothing),
             survivors,
         ),
-        Step::new(
+        RecoveryStep::new(
             StepKind::OrderRecovery,
             "Order recovery on every survivor",
             "Do this on all survivors before you restart any of them. Do not change the schema \
              from now until the recovery is finished.",
             write(survivors, RecoveryStage::Ordered, Write::OrderRecovery),
         ),
-        Step::new(
+        RecoveryStep::new(
             StepKind::RestartInRecovery,
             "Restart the survivors, one after the other",
             "After its restart, each survivor runs in recovery mode, and its log says RECOVERY. \
@@ -358,14 +363,14 @@ pub(super) fn recovery_state(
              one after the other.",
             restart(survivors, RecoveryStage::InRecovery, &Request::Restart),
         ),
-        Step::new(
+        RecoveryStep::new(
             StepKind::RemoveHosts,
             "Remove the lost nodes from the cluster",
             REMOVAL,
             remove(survivors, lost),
         )
         .irreversible(),
-        Step::new(
+        RecoveryStep::new(
             StepKind::ForgetGroup,
             "Forget the former group 0 on every survivor",
             "Do this only on nodes in recovery mode. On a recovered node it would delete the \
@@ -373,14 +378,14 @@ pub(super) fn recovery_state(
             write(survivors, RecoveryStage::Forgot, Write::ForgetGroup),
         )
         .irreversible(),
-        Step::new(
+        RecoveryStep::new(
             StepKind::CompareSchemas,
             "Compare the schema versions",
             "All survivors must report the same schema version. If the versions differ for more \
              than a minute, restart the survivors once more.",
             comparison,
         ),
-        Step::new(
+        RecoveryStep::new(
             StepKind::EndRecovery,
             "Leave recovery on every survivor",
             "Do this on every survivor: a node that stays in recovery mode never joins the new \
@@ -388,7 +393,7 @@ pub(super) fn recovery_state(
             write(survivors, RecoveryStage::Left, Write::LeaveRecovery),
         )
         .irreversible(),
-        Step::new(
+        RecoveryStep::new(
             StepKind::Rejoin,
             "Restart the survivors again, one after the other",
             "The first restarted node waits for the others. Seconds after the last restart, all \
@@ -400,12 +405,12 @@ pub(super) fn recovery_state(
 }
 
 /// The way back for nodes that are in recovery mode although no node is lost.
-pub(super) fn leave_recovery(survivors: &[Survivor<'_>]) -> Vec<Step> {
+pub(super) fn leave_recovery(survivors: &[Survivor<'_>]) -> Vec<RecoveryStep> {
     let there = |node: &&Survivor<'_>| node.reached != RecoveryStage::Nothing;
     let order = |node: &Survivor<'_>, request| NodeRequest::new(node.name, request);
     let runs_in_mode = |node: &&Survivor<'_>| node.reached > RecoveryStage::Ordered;
     vec![
-        Step::new(
+        RecoveryStep::new(
             StepKind::EndRecovery,
             "Withdraw the request to enter recovery mode",
             "Every node still belongs to its group 0. Only schema changes that were made in \
@@ -416,7 +421,7 @@ pub(super) fn leave_recovery(survivors: &[Survivor<'_>]) -> Vec<Step> {
                 .map(|node| order(node, Request::Cql(vec![RESET_STATE.into()])))
                 .collect(),
         ),
-        Step::new(
+        RecoveryStep::new(
             StepKind::Rejoin,
             "Restart these nodes, one after the other",
             "",

@@ -45,7 +45,7 @@ fn codes(situation: &RecoveryInput) -> Vec<RefusalCode> {
 }
 
 /// Returns the number of the first step that is not done.
-fn next(plan: &Plan) -> usize {
+fn next(plan: &RecoveryPlan) -> usize {
     plan.steps.iter().position(|step| !step.is_done()).map_or(0, |index| index + 1)
 }
 

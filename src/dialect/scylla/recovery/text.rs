@@ -2,7 +2,7 @@
 //! with its own commands and its own layout.
 
 use super::{
-    Plan, Procedure, exposure,
+    Procedure, RecoveryPlan, exposure,
     losses::{Level, ReplicaLoss},
     pods,
     steps::{NodeRequest, Request, StepKind, repair_arguments},
@@ -29,7 +29,7 @@ pub(crate) enum Line<'a> {
 }
 
 /// Returns the text of a plan. A step that is done has only its title.
-pub(crate) fn lines(plan: &Plan) -> Vec<Line<'_>> {
+pub(crate) fn lines(plan: &RecoveryPlan) -> Vec<Line<'_>> {
     let heading = |text: &str| Line::Heading(text.into());
     let mut lines = vec![heading(match plan.procedure {
         Procedure::RecoveryState => {
@@ -108,7 +108,7 @@ pub(crate) fn lines(plan: &Plan) -> Vec<Line<'_>> {
 
 /// Returns the plan for `status.recovery.plan`. `namespace` is that of the pods, and empty on machines.
 /// `is_managed` says that they are scylla-operator's.
-pub(crate) fn status_lines(plan: &Plan, namespace: &str, is_managed: bool) -> Vec<String> {
+pub(crate) fn status_lines(plan: &RecoveryPlan, namespace: &str, is_managed: bool) -> Vec<String> {
     let mut shown = Vec::new();
     for line in lines(plan) {
         match line {

@@ -4,7 +4,7 @@
 mod steps;
 
 use super::{
-    Plan, Procedure, RecoveryInput, exposure,
+    Procedure, RecoveryInput, RecoveryPlan, exposure,
     losses::{self, Location, can_remove},
     names, names_of_the_lost,
     refusal::Refusal,
@@ -56,7 +56,7 @@ pub(super) fn is_present(
 }
 
 /// A recovery, before its first write or after it.
-pub(super) struct Course<'a> {
+pub(super) struct LeaderRecovery<'a> {
     input: &'a RecoveryInput,
     survivors: &'a [Survivor<'a>],
     leader: &'a Survivor<'a>,
@@ -64,7 +64,7 @@ pub(super) struct Course<'a> {
     former: Uuid,
 }
 
-impl<'a> Course<'a> {
+impl<'a> LeaderRecovery<'a> {
     /// Returns the recovery that would begin now.
     pub fn new(input: &'a RecoveryInput, survivors: &'a [Survivor<'a>]) -> Option<Self> {
         let leader = choose(survivors)?;
@@ -189,7 +189,7 @@ impl<'a> Course<'a> {
     }
 
     /// Returns the plan. Once a recovery has begun, its choices and its loss are those of the journal.
-    pub fn plan(&self, has_begun: bool) -> Plan {
+    pub fn plan(&self, has_begun: bool) -> RecoveryPlan {
         let (input, leader) = (self.input, self.leader);
         let known = survivors::members(self.survivors);
         let address =
@@ -215,7 +215,7 @@ impl<'a> Course<'a> {
         let mut keyspaces = leader.details.keyspaces.clone();
         // Every node has the roles, so this keyspace is not used.
         keyspaces.remove("system_auth");
-        Plan {
+        RecoveryPlan {
             procedure: Procedure::RecoveryLeader,
             group: Some(self.former),
             losses: if is_intact {

@@ -6,13 +6,13 @@
 //! - The setting is cleared before nodes are replaced, because a new node refuses to start with it.
 //! - It is cleared through CQL, too, because a reload of the file ignores a key that is gone.
 
-use super::Course;
+use super::LeaderRecovery;
 use crate::{
     dialect::scylla::{
         readiness::release::Behavior,
         recovery::{
             pods,
-            steps::{NodeRequest, Request, Step, StepKind, isolate},
+            steps::{NodeRequest, RecoveryStep, Request, StepKind, isolate},
             survivors::Survivor,
             writes::{LEADER_KEY, REPLACE_KEY},
         },
@@ -33,8 +33,8 @@ pub(super) fn undo(former: Uuid) -> String {
     )
 }
 
-impl Course<'_> {
-    pub(super) fn steps(&self, led: &LeaderPlan) -> Vec<Step> {
+impl LeaderRecovery<'_> {
+    pub(super) fn steps(&self, led: &LeaderPlan) -> Vec<RecoveryStep> {
         let has_left = self.leader.facts.group != Some(self.former);
         let names: Vec<_> = led.fates.values().map(|fate| fate.node.clone()).collect();
         let setting = Request::AddSetting(format!("{LEADER_KEY}: {}", led.leader));
@@ -45,7 +45,7 @@ impl Course<'_> {
         let before = [
             isolate(&names, self.input.is_in_pods, has_left, self.survivors),
             self.confirm(has_left),
-            Step::new(
+            RecoveryStep::new(
                 StepKind::NameLeader,
                 "Name the leader in scylla.yaml on every survivor",
                 "This is harmless as long as a node has its group id.",
@@ -53,7 +53,7 @@ impl Course<'_> {
             ),
         ];
         let after = self.regroup(led).into_iter().chain(self.refill(led)).chain(self.finish(led));
-        let after = after.filter(|step| !step.orders.is_empty()).map(Step::irreversible);
+        let after = after.filter(|step| !step.orders.is_empty()).map(RecoveryStep::irreversible);
         before.into_iter().chain(after).collect()
     }
 
@@ -103,7 +103,7 @@ impl Course<'_> {
     }
 
     /// Returns the step that shows whether the leader is the right one.
-    fn confirm(&self, has_left: bool) -> Step {
+    fn confirm(&self, has_left: bool) -> RecoveryStep {
         let position = Request::Cql(vec![
             format!("SELECT commit_idx FROM system.raft WHERE group_id = {} LIMIT 1", self.former),
             "SELECT state_id FROM system.group0_history LIMIT 1".into(),
@@ -115,7 +115,7 @@ impl Course<'_> {
         let note = "The leader has the highest commit index and the newest history. Both must be at rest \
                     on every survivor: with the wrong leader the schema splits. If one keeps changing for \
                     minutes, restart that node.";
-        Step::new(
+        RecoveryStep::new(
             StepKind::ConfirmLeader,
             "Confirm the leader",
             note,
@@ -124,7 +124,7 @@ impl Course<'_> {
     }
 
     /// Returns the steps that bring all survivors into a new group 0.
-    fn regroup(&self, led: &LeaderPlan) -> [Step; 5] {
+    fn regroup(&self, led: &LeaderPlan) -> [RecoveryStep; 5] {
         let (leader, former) = (self.leader, self.former);
         let members: Vec<_> =
             self.input.lost.intersection(&leader.facts.in_topology).copied().collect();
@@ -151,7 +151,7 @@ impl Course<'_> {
             [remove, self.write(node, Write::ClearLeader, is_clear)]
         };
         [
-            Step::new(
+            RecoveryStep::new(
                 StepKind::ForgetGroup,
                 "Forget the former group 0 on the leader only",
                 &format!(
@@ -160,7 +160,7 @@ impl Course<'_> {
                 ),
                 vec![self.forget(leader)],
             ),
-            Step::new(
+            RecoveryStep::new(
                 StepKind::RestartLeader,
                 "Restart the leader",
                 &format!(
@@ -169,19 +169,19 @@ impl Course<'_> {
                 ),
                 vec![self.restart(leader), self.compare(leader)],
             ),
-            Step::new(
+            RecoveryStep::new(
                 StepKind::ExcludeHosts,
                 "Exclude the lost nodes",
                 "A lost node that starts then ends by itself.",
                 leader.facts.has(Behavior::ExcludeNode).then_some(exclude).into_iter().collect(),
             ),
-            Step::new(
+            RecoveryStep::new(
                 StepKind::Rejoin,
                 "Let each other survivor join, one after the other",
                 &joined,
                 self.all().skip(1).flat_map(join).collect(),
             ),
-            Step::new(
+            RecoveryStep::new(
                 StepKind::ClearLeader,
                 "Clear recovery_leader on every survivor",
                 "While it is set, a lost node that returns is admitted, and a new node refuses to start.",
@@ -199,7 +199,7 @@ impl Course<'_> {
     }
 
     /// Returns the steps that replace or remove each lost host, and repair the data.
-    fn refill(&self, led: &LeaderPlan) -> [Step; 3] {
+    fn refill(&self, led: &LeaderPlan) -> [RecoveryStep; 3] {
         let (leader, silent) = (self.leader, self.silent());
         // Without the exclusion, each operation must be told of the lost hosts that are still members.
         let mut left = &self.input.lost & &leader.facts.in_topology;
@@ -257,13 +257,13 @@ impl Course<'_> {
         let with_tokens =
             self.all().filter(|it| !leader.details.without_tokens.contains(&it.facts.host_id));
         [
-            Step::new(
+            RecoveryStep::new(
                 StepKind::ReplaceHosts,
                 "Replace the lost nodes, one after the other",
                 &self.replacing(&silent),
                 replacements,
             ),
-            Step::new(
+            RecoveryStep::new(
                 StepKind::RemoveHosts,
                 "Remove the lost nodes that the cluster can do without",
                 "A removal copies data and may take hours. If the connection breaks, send the request \
@@ -272,7 +272,7 @@ impl Course<'_> {
                  the last removal.",
                 removals,
             ),
-            Step::new(
+            RecoveryStep::new(
                 StepKind::Repair,
                 "Repair the data",
                 "`repair -pr` skips tablets, which `cluster repair` repairs once. Run it on the new nodes, too.",
@@ -314,20 +314,20 @@ impl Course<'_> {
         note
     }
 
-    fn finish(&self, led: &LeaderPlan) -> [Step; 2] {
+    fn finish(&self, led: &LeaderPlan) -> [RecoveryStep; 2] {
         let delete = |node: &Survivor<'_>| {
             self.write(node, Write::DeleteLog, !node.details.committed.contains_key(&self.former))
         };
         let is_whole = self.silent().is_empty() && self.all().all(|node| self.compare(node).done);
         let is_over = is_whole && self.input.lost.iter().all(|host| self.is_gone(*host));
         [
-            Step::new(
+            RecoveryStep::new(
                 StepKind::DeleteLog,
                 "Delete the log of the former group 0 on every survivor",
                 "",
                 self.all().filter(|_| !self.former.is_nil()).map(delete).collect(),
             ),
-            Step::new(
+            RecoveryStep::new(
                 StepKind::Verify,
                 "Verify the cluster",
                 "Every node must be up. `group0-operator health` says more.",
