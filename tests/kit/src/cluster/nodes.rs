@@ -1,7 +1,8 @@
 //! A cluster of real nodes, and operations on all of them.
 
-use super::{Node, Start, encryption::Encryption, subnet::Subnet};
+use super::{Node, Start, WAIT_MAX, brief, encryption::Encryption, subnet::Subnet};
 use group0_api::v1::Status;
+use std::time::{Duration, Instant};
 use tempfile::TempDir;
 
 /// The upgrade state of a node that has completed the upgrade.
@@ -109,20 +110,34 @@ impl Cluster {
     }
 }
 
+/// Waits until all nodes report one schema version, and returns the status of the first. Any node
+/// may be behind, the first too.
+async fn agreed(nodes: &[Node]) -> Status {
+    let deadline = Instant::now() + WAIT_MAX;
+    loop {
+        let mut statuses = Vec::new();
+        for node in nodes {
+            statuses.push(node.until("to answer", |_| true).await);
+        }
+        if statuses.iter().all(|status| status.schema_version == statuses[0].schema_version) {
+            return statuses.remove(0);
+        }
+        assert!(
+            Instant::now() < deadline,
+            "the schema versions differ after {WAIT_MAX:?}: {:#?}",
+            statuses.iter().map(brief).collect::<Vec<_>>()
+        );
+        tokio::time::sleep(Duration::from_millis(10)).await;
+    }
+}
+
 /// Returns the schema rows of these nodes. Fails unless all nodes have the same rows. No client may
 /// change the schema during this call.
 ///
 /// After the upgrade, the deletions of whole rows may differ, because each node purges them at its
 /// own time.
 pub async fn same_schema(nodes: &[Node]) -> Vec<String> {
-    let first = nodes[0].status().await.expect("a node that serves answers");
-    let (version, is_final) = (first.schema_version, first.upgrade_state == FINAL);
-    for node in nodes {
-        node.until("to have the schema version of the first", |status| {
-            status.schema_version == version
-        })
-        .await;
-    }
+    let is_final = agreed(nodes).await.upgrade_state == FINAL;
     let mut rows = Vec::new();
     for node in nodes {
         rows.push(node.schema().await.expect("a node that serves answers"));
