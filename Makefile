@@ -45,7 +45,7 @@ test: needs verify unit ## check all that this machine can, and name the rest
 .PHONY: unit
 # All tests of the workspace, documentation and clients included.
 unit:
-	$(CARGO) test --workspace --no-fail-fast
+	CARGO='$(CARGO)' tests/unit
 
 .PHONY: verify
 verify: format lint shellcheck doc tidy deny charts ## format, lints, documentation, shape, generated files
