@@ -96,7 +96,8 @@ fn tls(arguments: &CheckArguments, ssl: &Ssl) -> Result<Tls, Error> {
         passphrase: passphrase.as_deref(),
     };
     let identity = identity.as_ref().map(|(cert, key)| (cert.as_slice(), key.as_slice()));
-    Tls::with(&Pem { ca: trusted.join("\n").as_bytes(), identity }, options).map_err(Error::mistake)
+    Tls::with(&Pem { ca: trusted.join("\n").as_bytes(), identity }, options)
+        .map_err(|why| Error::mistake(why.to_string()))
 }
 
 /// Reads a password from the first line of a file that is not empty. Blanks belong to it.

@@ -176,7 +176,8 @@ impl Source {
                 add_details(sampler.access, &mut cluster).await;
             }
             if wants(&[Purpose::Gate, Purpose::Recovery]) {
-                cluster.placement = sampler.placement(&cluster.survey, &cluster.found.routes).await;
+                let read = sampler.placement(&cluster.survey, &cluster.found.routes).await;
+                cluster.placement = read.map_err(|why| why.to_string());
             }
             clusters.push(cluster);
         }

@@ -76,7 +76,7 @@ fn tls_with(data: &Data, checks: Checks) -> Result<Tls, String> {
         checks,
         ..Options::default()
     };
-    Tls::with(&pem, options)
+    Tls::with(&pem, options).map_err(|why| why.to_string())
 }
 
 /// The login and the certificates that a `Group0Upgrade` names, as they are stored.

@@ -6,6 +6,21 @@ const STRING_BYTES_MAX: usize = 600;
 /// The most bytes that are kept of one value, after its strings were cut.
 const VALUE_BYTES_MAX: usize = 64 << 10;
 
+/// Why an answer cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum Malformed {
+    #[error("a value has more than {VALUE_BYTES_MAX} bytes")]
+    LargeValue,
+    #[error("the answer is no list")]
+    NoList,
+    #[error("the list has no end")]
+    NoEnd,
+    #[error("the list has more than {0} items")]
+    LongList(usize),
+    #[error(transparent)]
+    Item(#[from] serde_json::Error),
+}
+
 /// Cuts long strings, and splits a list into its items.
 #[derive(Default)]
 pub(super) struct Splitter {
@@ -31,8 +46,8 @@ impl Splitter {
     pub fn feed(
         &mut self,
         bytes: &[u8],
-        item: &mut impl FnMut(&[u8]) -> Result<(), String>,
-    ) -> Result<(), String> {
+        item: &mut impl FnMut(&[u8]) -> Result<(), Malformed>,
+    ) -> Result<(), Malformed> {
         for &byte in bytes {
             if let Some(length) = self.string {
                 self.in_string(byte, length);
@@ -40,7 +55,7 @@ impl Splitter {
                 self.between_strings(byte, item)?;
             }
             if self.value.len() > VALUE_BYTES_MAX {
-                return Err(format!("a value has more than {VALUE_BYTES_MAX} bytes"));
+                return Err(Malformed::LargeValue);
             }
         }
         Ok(())
@@ -69,11 +84,11 @@ impl Splitter {
     fn between_strings(
         &mut self,
         byte: u8,
-        item: &mut impl FnMut(&[u8]) -> Result<(), String>,
-    ) -> Result<(), String> {
+        item: &mut impl FnMut(&[u8]) -> Result<(), Malformed>,
+    ) -> Result<(), Malformed> {
         match (self.splits, self.depth, byte) {
             (true, 0, b'[') if !self.is_closed => self.depth = 1,
-            (true, 0, _) => return Err("the answer is no list".into()),
+            (true, 0, _) => return Err(Malformed::NoList),
             (true, 1, b',' | b']') => {
                 if !self.value.is_empty() {
                     item(&std::mem::take(&mut self.value))?;
@@ -95,12 +110,8 @@ impl Splitter {
     }
 
     /// Returns the text that is no item of a split list. Fails if that list has not ended.
-    pub fn finish(self) -> Result<Vec<u8>, String> {
-        if self.splits && !self.is_closed {
-            Err("the list has no end".into())
-        } else {
-            Ok(self.value)
-        }
+    pub fn finish(self) -> Result<Vec<u8>, Malformed> {
+        if self.splits && !self.is_closed { Err(Malformed::NoEnd) } else { Ok(self.value) }
     }
 }
 
@@ -110,11 +121,11 @@ mod tests {
     use proptest::prelude::*;
     use serde_json::{Value, json};
 
-    fn items(text: &[u8], piece: usize) -> Result<Vec<Value>, String> {
+    fn items(text: &[u8], piece: usize) -> Result<Vec<Value>, Malformed> {
         let (mut splitter, mut items) = (Splitter::of_list(), Vec::new());
         for bytes in text.chunks(piece) {
             splitter.feed(bytes, &mut |item| {
-                items.push(serde_json::from_slice(item).map_err(|error| error.to_string())?);
+                items.push(serde_json::from_slice(item)?);
                 Ok(())
             })?;
         }
@@ -142,7 +153,7 @@ mod tests {
     fn a_pair_of_escapes_is_not_cut_in_two() {
         for length in STRING_BYTES_MAX - 12..=STRING_BYTES_MAX {
             let text = format!(r#"["{}\ud83d\ude00\ud83d\ude00"]"#, "x".repeat(length));
-            assert_eq!(items(text.as_bytes(), 7).map(|items| items.len()), Ok(1), "{length}");
+            assert_eq!(items(text.as_bytes(), 7).unwrap().len(), 1, "{length}");
         }
     }
 

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::dialect::scylla::{
     placement::{Placement, Range, TabletTable},
-    readiness::rows::kept,
+    readiness::{rows::kept, verdict::ReadFailure},
     recovery::survivors::{Details, questions},
 };
 use uuid::Uuid;
@@ -16,6 +16,19 @@ const RANGES_MAX: usize = 2_000_000;
 
 /// The stages in which a tablet is written only to its new replicas.
 const ARRIVED: [&str; 3] = ["use_new", "cleanup", "end_migration"];
+
+/// Why the places of the data are not known.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum PlacementError {
+    #[error("no node answers")]
+    NoNode,
+    #[error("{0}")]
+    Node(ReadFailure),
+    #[error("tablets and tokens cannot be read: {0}")]
+    Ranges(#[from] Failure),
+    #[error("the cluster has more than {RANGES_MAX} tablets and tokens")]
+    TooMany,
+}
 
 /// Takes a table that the release lacks for an empty one.
 pub(super) fn missing_is_empty(scanned: Result<(), Failure>) -> Result<(), Failure> {
@@ -33,27 +46,24 @@ pub(super) fn replicas(list: Cell<'_>) -> Vec<(Uuid, Option<i32>)> {
 
 impl Session {
     /// Reads the keyspaces, the tablets and the tokens. All are local, so no majority is needed.
-    pub(crate) async fn placement(&mut self) -> Result<Placement, String> {
-        let answers = self.answers(&questions()).await.map_err(|why| why.to_string())?;
-        let Details { keyspaces, history, .. } = Details::read(&answers)?;
+    pub(crate) async fn placement(&mut self) -> Result<Placement, PlacementError> {
+        let answers = self.answers(&questions()).await;
+        let details = answers.and_then(|it| Details::read(&it).map_err(ReadFailure::Refused));
+        let Details { keyspaces, history, .. } = details.map_err(PlacementError::Node)?;
         let mut placement = Placement { history, keyspaces, ..Placement::default() };
         let mut count = 0;
-        let read = async {
-            self.tablets(&mut placement, &mut count).await?;
-            for table in ["system.peers", "system.local"] {
-                let note = |[host, tokens]: [Cell<'_>; 2]| {
-                    let tokens = tokens.items().filter_map(|it| it.text()?.parse().ok());
-                    let tokens: Vec<_> = tokens.take(RANGES_MAX.saturating_sub(count)).collect();
-                    count += tokens.len();
-                    placement.tokens.extend(host.uuid().map(|host| (host, tokens)));
-                };
-                self.cql.scan(table, ["host_id", "tokens"], 0, note).await?;
-            }
-            Ok::<_, Failure>(())
-        };
-        read.await.map_err(|why| format!("tablets and tokens cannot be read: {why}"))?;
+        self.tablets(&mut placement, &mut count).await?;
+        for table in ["system.peers", "system.local"] {
+            let note = |[host, tokens]: [Cell<'_>; 2]| {
+                let tokens = tokens.items().filter_map(|it| it.text()?.parse().ok());
+                let tokens: Vec<_> = tokens.take(RANGES_MAX.saturating_sub(count)).collect();
+                count += tokens.len();
+                placement.tokens.extend(host.uuid().map(|host| (host, tokens)));
+            };
+            self.cql.scan(table, ["host_id", "tokens"], 0, note).await?;
+        }
         if count >= RANGES_MAX {
-            return Err(format!("the cluster has more than {RANGES_MAX} tablets and tokens"));
+            return Err(PlacementError::TooMany);
         }
         Ok(placement)
     }

@@ -299,8 +299,9 @@ impl Poll {
             self.placement = None;
         } else if self.placement.as_ref().is_none_or(is_due) {
             let read = session.placement().await;
-            let read =
-                read.inspect_err(|why| tracing::warn!(why, "the places of the data are not known"));
+            let read = read.inspect_err(|why| {
+                tracing::warn!(why = why.to_string(), "the places of the data are not known")
+            });
             self.placement = read.ok().map(|it| (Arc::new(it), Instant::now()));
         }
         let placement = self.placement.as_ref().map(|(placement, _)| placement.clone());

@@ -60,7 +60,8 @@ impl Access {
                 Ok(self.loopback(route).await?.patient().order(&removal_path(&host.0, &[])).await?)
             }
             DatabaseTask::Repair { tablets: true } => {
-                let placement = session.placement().await.map_err(refused)?;
+                let placement =
+                    session.placement().await.map_err(|why| refused(why.to_string()))?;
                 repair_tablets(&mut self.loopback(route).await?.patient(), &placement).await
             }
             DatabaseTask::Repair { tablets: false } => {

@@ -1,7 +1,11 @@
 //! Sends requests to the REST API of a ScyllaDB node. By default a node offers this API only on
 //! 127.0.0.1, so other machines often cannot reach it.
 
-use super::{error::Error, json::Splitter, route::Stream};
+use super::{
+    error::Error,
+    json::{Malformed, Splitter},
+    route::Stream,
+};
 use bytes::Bytes;
 use http_body_util::{BodyExt as _, Empty};
 use hyper::{
@@ -62,9 +66,9 @@ impl Connection {
         let mut items = Vec::new();
         let item = |bytes: &[u8]| {
             if items.len() >= ITEMS_MAX {
-                return Err(format!("the list has more than {ITEMS_MAX} items"));
+                return Err(Malformed::LongList(ITEMS_MAX));
             }
-            items.push(read(serde_json::from_slice(bytes).map_err(|error| error.to_string())?));
+            items.push(read(serde_json::from_slice(bytes)?));
             Ok(())
         };
         self.answer(Method::GET, path, Splitter::of_list(), item).await?;
@@ -94,7 +98,7 @@ impl Connection {
         method: Method,
         path: &str,
         splitter: Splitter,
-        mut item: impl FnMut(&[u8]) -> Result<(), String>,
+        mut item: impl FnMut(&[u8]) -> Result<(), Malformed>,
     ) -> Result<Vec<u8>, Error> {
         let exchange = async {
             self.sender.ready().await?;

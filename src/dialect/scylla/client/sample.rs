@@ -3,7 +3,9 @@
 use super::{
     ask::{Access, Session},
     error::Error,
-    gossip, rest,
+    gossip,
+    placement::PlacementError,
+    rest,
     route::Route,
 };
 use crate::dialect::scylla::{
@@ -249,11 +251,11 @@ impl<'a> Sampler<'a> {
         &self,
         survey: &Survey,
         routes: &BTreeMap<String, Route>,
-    ) -> Result<Session, String> {
+    ) -> Result<Session, PlacementError> {
         let host = survey.furthest().map(|(host, _)| host);
         let node = survey.nodes.iter().find(|node| host.is_some() && node.host_id == host);
-        let route = node.and_then(|node| routes.get(&node.name)).ok_or("no node answers")?;
-        self.access.open(route).await.map_err(|why| why.to_string())
+        let route = node.and_then(|node| routes.get(&node.name)).ok_or(PlacementError::NoNode)?;
+        self.access.open(route).await.map_err(PlacementError::Node)
     }
 
     /// Adds the operations, from one node.
@@ -268,7 +270,7 @@ impl<'a> Sampler<'a> {
         &self,
         survey: &Survey,
         routes: &BTreeMap<String, Route>,
-    ) -> Result<Placement, String> {
+    ) -> Result<Placement, PlacementError> {
         self.furthest(survey, routes).await?.placement().await
     }
 }

@@ -2,12 +2,14 @@
 //! `client_encryption_options` decides whether TLS is needed. [`pem`] reads the files, and [`verify`]
 //! judges the certificate of a node.
 
+mod error;
 mod pem;
 #[cfg(test)]
 mod tests;
 mod verify;
 
 use super::{error::Failure, route::Stream};
+use error::SetupError;
 use std::{io, sync::Arc, time::Duration};
 use tokio::time::timeout;
 use tokio_rustls::{
@@ -71,10 +73,11 @@ impl Tls {
     /// Reads the certificates and the key. An error names the part that cannot be used.
     pub fn new(pem: &Pem<'_>, server_name: Option<&str>) -> Result<Self, String> {
         Self::with(pem, Options { server_name, ..Options::default() })
+            .map_err(|why| why.to_string())
     }
 
     /// The same with further settings.
-    pub(crate) fn with(pem: &Pem<'_>, options: Options<'_>) -> Result<Self, String> {
+    pub(crate) fn with(pem: &Pem<'_>, options: Options<'_>) -> Result<Self, SetupError> {
         let provider = Arc::new(ring::default_provider());
         let algorithms = provider.signature_verification_algorithms;
         let trusted = match options.checks {
@@ -82,10 +85,9 @@ impl Tls {
             _ => pem::certificates(pem.ca),
         };
         let trust = trusted.and_then(|trusted| Trust::new(trusted, algorithms, options.checks));
-        let trust = Arc::new(trust.map_err(|why| format!("the CA certificate: {why}"))?);
+        let trust = Arc::new(trust.map_err(SetupError::Ca)?);
         let config = ClientConfig::builder_with_provider(provider)
-            .with_safe_default_protocol_versions()
-            .map_err(|error| error.to_string())?
+            .with_safe_default_protocol_versions()?
             .dangerous()
             .with_custom_certificate_verifier(Arc::new(Verifier::new(trust.clone(), Vec::new())));
         let mut config = match pem.identity {
@@ -162,9 +164,8 @@ impl Tls {
     }
 }
 
-fn name(text: &str) -> Result<ServerName<'static>, String> {
-    ServerName::try_from(text.to_owned())
-        .map_err(|_| format!("'{text}' is not a DNS name or IP address; correct the server name"))
+fn name(text: &str) -> Result<ServerName<'static>, SetupError> {
+    ServerName::try_from(text.to_owned()).map_err(|_| SetupError::ServerName(text.into()))
 }
 
 /// Returns the cause and the remedy if TLS has ended a connection.

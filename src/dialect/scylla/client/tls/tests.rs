@@ -147,8 +147,9 @@ fn files_are_read_as_people_save_them() {
         let saved = |file| encode(&str::from_utf8(file).unwrap().replace('\n', " \r\n"), encoding);
         assert!(pem::identity(&saved(&certificate), &saved(&key), None).is_ok(), "{encoding:?}");
     }
-    let why =
-        |key: &str, passphrase| pem::identity(&certificate, &files.read(key), passphrase).err();
+    let why = |key: &str, passphrase| {
+        pem::identity(&certificate, &files.read(key), passphrase).err().map(|why| why.to_string())
+    };
     for cipher in ["aes-256-cbc", "des3"] {
         files.run(&format!(
             "openssl pkcs8 -topk8 -v2 {cipher} -in ops.key -passout pass:x -out locked"

@@ -7,7 +7,7 @@
 //!
 //! OpenSSL accepts all three, and so does this module. It still checks signature, dates and name.
 
-use super::Checks;
+use super::{Checks, error::PemError};
 use std::{net::IpAddr, sync::Arc};
 use tokio_rustls::rustls::{
     CertificateError, DigitallySignedStruct, Error, OtherError, RootCertStore, SignatureScheme,
@@ -84,10 +84,10 @@ impl Trust {
         certificates: Vec<CertificateDer<'static>>,
         algorithms: WebPkiSupportedAlgorithms,
         checks: Checks,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, PemError> {
         let mut roots = RootCertStore::empty();
         for certificate in &certificates {
-            roots.add(certificate.clone()).map_err(|error| error.to_string())?;
+            roots.add(certificate.clone()).map_err(PemError::NoAnchor)?;
         }
         Ok(Self { certificates, roots, algorithms, checks })
     }
