@@ -135,6 +135,8 @@ def restart_each(nodes):
 def become_final(nodes):
     for node in nodes:
         wait(f"{node.address} to be final", lambda node=node: node.state()["state"] == FINAL)
+        # A new node is final a moment before it opens its CQL port.
+        wait(f"{node.address} to serve", node.is_ready)
 
 
 def see_down(live, lost):
