@@ -26,6 +26,7 @@ class Kubelet:
         self.pods: dict[str, str] = {}
         self.claims: dict[str, str] = {}
         self.starts: list[str] = []
+        self.is_paused = False
 
     def uid(self, kind: str, name: str) -> str | None:
         found = self.api.get(self.user.name, kind, name)
@@ -50,7 +51,7 @@ class Kubelet:
     def run(self) -> None:
         while self.is_running:
             time.sleep(1)
-            for it in self.api.get(self.user.name, "pods")["items"]:
+            for it in [] if self.is_paused else self.api.get(self.user.name, "pods")["items"]:
                 pod, uid = it["metadata"]["name"], it["metadata"]["uid"]
                 if pod not in self.pods or self.pods[pod] == uid or not (claim := self.uid("pvc", f"data-{pod}")):
                     continue
@@ -163,7 +164,11 @@ class Story:
                     kubelet.start(command.split()[4])
                 else:
                     assert kubelet.claims == claims, "the operator deletes no claim unasked"
-                    subprocess.run([TOOLS / "kubectl", *command.split()[1:]], env=self.api.environment, check=True)
+                    kubelet.is_paused = True
+                    # kubectl can miss the end of a pod that is recreated at once, and then waits without end.
+                    subprocess.run([TOOLS / "kubectl", *command.split()[1:], "--wait=false"], env=self.api.environment, check=True)
+                    until("the operator to see the new claim", lambda: "Do not delete it again" in self.status()["message"], 90)
+                    kubelet.is_paused = False
                 until("the operator to continue", lambda: self.status().get("blockedBy") != "RecoveryNeedsCommand")
                 self.edit(deleteLostClaims=True)
             return journal if status["recovery"]["step"] == "Done" else None

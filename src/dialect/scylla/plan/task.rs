@@ -14,7 +14,7 @@ use crate::{
         blocker::Blocker,
         crd::Phase,
         journal::{Action, DatabaseRecovery, DatabaseTask, LastTask},
-        observe::PodName,
+        observe::{Claim, PodName},
         plan::{Plan, RECONCILE_EVERY},
         timing::fresh,
     },
@@ -102,6 +102,13 @@ fn choose(
     if let DatabaseTask::Replace { claims, .. } = &task {
         let is_allowed = input.spec.recovery.delete_lost_claims && !claims.is_empty();
         if !is_allowed && !input.observed.reach.hosting.is_on_machines {
+            // A person who repeats the command would wipe the new node.
+            if are_renewed(input, name, claims) {
+                return Err(running(&format!(
+                    "{name} has an empty disk, and its new node must join. Do not delete it again. \
+                     If a NetworkPolicy still isolates the pod, delete that"
+                )));
+            }
             return Err((
                 Box::new(Blocker::RecoveryNeedsCommand { why: BY_A_PERSON }),
                 RECONCILE_EVERY,
@@ -143,6 +150,14 @@ fn would_stay_away(input: &PlanInput<'_>, pod: &PodName) -> bool {
         .iter()
         .filter(|(it, _)| it.rack == pod.rack && it.ordinal < pod.ordinal);
     is_managed && before.any(|(_, view)| fresh(input.spec, &view.node).is_err())
+}
+
+/// Whether new claims of the pod have taken the place of all these.
+fn are_renewed(input: &PlanInput<'_>, pod: &PodName, former: &[Claim]) -> bool {
+    let present = input.observed.reach.hosting.homes.get(pod).map_or(&[][..], |home| &home.claims);
+    let is_renewed =
+        |old: &Claim| present.iter().any(|it| it.name == old.name && it.uid != old.uid);
+    !former.is_empty() && former.iter().all(is_renewed)
 }
 
 /// Whether every member that is not lost answers. One that does not may be a replacement that
