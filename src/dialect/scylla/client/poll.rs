@@ -300,7 +300,7 @@ impl Poll {
         } else if self.placement.as_ref().is_none_or(is_due) {
             let read = session.placement().await;
             let read = read.inspect_err(|why| {
-                tracing::warn!(why = why.to_string(), "the places of the data are not known")
+                tracing::warn!(why = why.to_string(), "the places of the data are not known");
             });
             self.placement = read.ok().map(|it| (Arc::new(it), Instant::now()));
         }
