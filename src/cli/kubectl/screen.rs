@@ -5,7 +5,7 @@ pub use crate::model::text::span;
 use super::{
     advice::{self, Advice},
     change::declarations,
-    view::{NodesDone, View, Wait},
+    view::{Progress, View, Wait},
 };
 use crate::{
     cli::terminal::{Layout, Style, wrapped},
@@ -171,8 +171,8 @@ fn cluster(view: &View) -> String {
     format!("{software}, StatefulSet{plural} {sets}")
 }
 
-fn bar(progress: &NodesDone) -> String {
-    let NodesDone { done, total, means } = progress;
+fn bar(progress: &Progress) -> String {
+    let Progress { done, total, means } = progress;
     let filled = (done * BAR).checked_div(*total).unwrap_or_default().min(BAR);
     format!("[{}{}] {done} of {total} nodes {means}", "#".repeat(filled), "-".repeat(BAR - filled))
 }

@@ -4,7 +4,7 @@
 use super::{
     PROGRAM,
     args::{ChangeArguments, REFUSED},
-    change::{Change, ChangeRefusal, Request, decide},
+    change::{Change, Refusal, Request, decide},
     place::Cluster,
 };
 use crate::{
@@ -57,17 +57,17 @@ pub async fn run(
 }
 
 /// Reports why nothing is changed. It is no failure if everything is as the person wants it.
-fn refused(refusal: ChangeRefusal) -> Result<u8, Error> {
+fn refused(refusal: Refusal) -> Result<u8, Error> {
     match refusal {
-        ChangeRefusal::Already(text) => {
+        Refusal::Already(text) => {
             terminal::write(&format!("{text}\n"));
             Ok(0)
         }
-        ChangeRefusal::NotNow(text) => {
+        Refusal::NotNow(text) => {
             eprintln!("{text}");
             Ok(REFUSED)
         }
-        ChangeRefusal::Unknown(text) => Err(Error::mistake(text)),
+        Refusal::Unknown(text) => Err(Error::mistake(text)),
     }
 }
 

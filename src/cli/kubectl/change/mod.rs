@@ -75,7 +75,7 @@ pub struct Change {
 
 /// Why a command changes nothing.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ChangeRefusal {
+pub enum Refusal {
     /// Everything is already as the person wants it.
     Already(String),
     /// The command makes no sense now. The text says why, and what to do instead.
@@ -84,7 +84,7 @@ pub enum ChangeRefusal {
     Unknown(String),
 }
 
-impl ChangeRefusal {
+impl Refusal {
     /// The text for people.
     pub fn text(&self) -> &str {
         match self {
@@ -98,10 +98,10 @@ pub fn decide(
     object: &Group0Upgrade,
     request: &Request,
     now: Timestamp,
-) -> Result<Change, ChangeRefusal> {
+) -> Result<Change, Refusal> {
     let upgrade = Upgrade::new(object);
     if upgrade.phase == Phase::Failed && !matches!(request, Request::Pause | Request::Resume) {
-        return Err(ChangeRefusal::NotNow(format!(
+        return Err(Refusal::NotNow(format!(
             "the operator does nothing for {}: {}",
             upgrade.name, upgrade.status.message
         )));
