@@ -16,7 +16,6 @@ mod creation;
 pub mod ddl;
 mod describe;
 mod encoding;
-mod json;
 mod local_index;
 mod lookup;
 mod parts;

@@ -4,7 +4,7 @@
 //! too.
 
 use super::{compaction, compression, invalid, misconfigured, options};
-use crate::{cql::ast::Term, io::CqlError, schema::json};
+use crate::{cql::ast::Term, io::CqlError};
 use std::collections::BTreeMap;
 
 type Given = BTreeMap<String, String>;
@@ -12,9 +12,9 @@ type Given = BTreeMap<String, String>;
 /// Checks and completes the value of an option that is a map. `None` if the map has no effect.
 pub(super) fn map(name: &str, term: &Term) -> Result<Option<Given>, CqlError> {
     let given = match (name, term) {
-        ("caching", Term::Text(text)) => match json::object(text) {
-            Some(given) => given,
-            None => return misconfigured(format!("Invalid caching options: {text}")),
+        ("caching", Term::Text(text)) => match serde_json::from_str::<Given>(text) {
+            Ok(given) if !given.is_empty() => given,
+            _ => return misconfigured(format!("Invalid caching options: {text}")),
         },
         _ => options::text_map(name, term)?,
     };
