@@ -16,7 +16,10 @@ const fn millis(number: u64) -> Duration {
 }
 
 fn each_seed(check: impl Fn(u64)) {
-    (0..SEEDS).for_each(check);
+    for seed in 0..SEEDS {
+        println!("seed {seed}");
+        check(seed);
+    }
 }
 
 fn changed(world: &World, number: u128, version: u64) -> Endpoint {
@@ -32,12 +35,10 @@ fn all_hosts_see_each_other_within_two_seconds() {
     each_seed(|seed| {
         let mut world = World::new(seed);
         (1..=5).for_each(|number| world.start(endpoint(number, 1), &[1]));
-        let time = world.run_until(LIMIT, World::all_meet);
-        assert!(time < millis(1_500), "seed {seed}: {time:?}");
-        let time = world.run_until(LIMIT, |world| {
+        world.run_until(millis(1_500), World::all_meet);
+        world.run_until(millis(5_000), |world| {
             world.nodes.values().all(|node| node.gossip.seen_by().count() == 4)
         });
-        assert!(time < millis(5_000), "seed {seed}: {time:?}");
     });
 }
 
@@ -50,10 +51,9 @@ fn hosts_find_each_other_and_learn_of_changes_despite_packet_loss() {
         world.run_until(LIMIT, World::all_meet);
         world.give(3, GossipInput::Update(changed(&world, 3, 1)));
         let me = world.node(3).me().clone();
-        let time = world.run_until(LIMIT, |world| {
+        world.run_until(millis(15_000), |world| {
             world.nodes.values().all(|it| it.gossip.endpoints()[&me.host] == me)
         });
-        assert!(time < millis(15_000), "seed {seed}: {time:?}");
     });
 }
 
@@ -65,8 +65,7 @@ fn seeds_that_start_late_are_tried_each_second() {
         world.run(millis(30_000));
         assert!(world.nodes[&host(2)].sent >= 30);
         world.start(endpoint(1, 1), &[1]);
-        let time = world.run_until(LIMIT, World::all_meet);
-        assert!(time < millis(1_200), "seed {seed}: {time:?}");
+        world.run_until(millis(1_200), World::all_meet);
     });
 }
 
@@ -82,8 +81,7 @@ fn a_new_host_at_the_address_of_a_seed_learns_of_the_ring_at_once() {
         world.start(endpoint(8, 2), &[1]);
         world.run(millis(5_000));
         world.start(Endpoint { host: host(9), ..endpoint(1, 1) }, &[1]);
-        let time = world.run_until(LIMIT, |world| world.node(9).endpoints().len() > 1);
-        assert!(time < millis(1_200), "seed {seed}: {time:?}");
+        world.run_until(millis(1_200), |world| world.node(9).endpoints().len() > 1);
     });
 }
 
@@ -110,8 +108,7 @@ fn stored_peers_are_contacted_like_seeds() {
         world.kill(2);
         world.kill(3);
         world.start_with(endpoint(3, 2), &[3], &[1, 2, 3], BTreeSet::new());
-        let time = world.run_until(LIMIT, World::all_meet);
-        assert!(time < millis(1_200), "seed {seed}: {time:?}");
+        world.run_until(millis(1_200), World::all_meet);
         world.run_until(millis(2_600), |world| world.nobody_else_sees(2));
     });
 }
@@ -135,12 +132,12 @@ fn an_orderly_shutdown_is_seen_at_once() {
         let mut world = World::of(seed, 5);
         world.give(2, GossipInput::Shutdown);
         world.run(millis(20));
-        assert!(world.nobody_else_sees(2), "seed {seed}");
+        assert!(world.nobody_else_sees(2));
         assert_eq!(world.node(4).endpoints()[&host(2)].status, RingStatus::Shutdown);
         world.run(millis(3_000));
-        assert!(world.nobody_else_sees(2), "seed {seed}");
+        assert!(world.nobody_else_sees(2));
         world.start(endpoint(2, 2), &[1]);
-        assert!(world.run_until(LIMIT, World::all_meet) < millis(1_500));
+        world.run_until(millis(1_500), World::all_meet);
     });
 }
 
@@ -153,10 +150,7 @@ fn a_change_reaches_all_live_peers_in_one_hop() {
         let me = world.node(3).me().clone();
         assert_eq!(me.version, version + 1);
         world.run(millis(20));
-        assert!(
-            world.nodes.values().all(|it| it.gossip.endpoints()[&me.host] == me),
-            "seed {seed}"
-        );
+        assert!(world.nodes.values().all(|it| it.gossip.endpoints()[&me.host] == me));
         world.give(3, GossipInput::Update(Endpoint { version: 99, ..me.clone() }));
         assert_eq!(*world.node(3).me(), me, "nothing new, nothing told");
     });
@@ -171,12 +165,11 @@ fn a_restart_is_seen_quickly_and_does_not_flap() {
             world.kill(2);
             world.run(millis(100));
             world.start(Endpoint { address: address(moved_to), ..endpoint(2, 2) }, &[1]);
-            let time = world.run_until(LIMIT, World::all_meet);
-            assert!(time < millis(1_200), "seed {seed}: {time:?}");
+            world.run_until(millis(1_200), World::all_meet);
             world.run(millis(4_000));
             assert_eq!(world.node(4).endpoints()[&host(2)].generation, Generation(2));
             assert_eq!(world.node(4).host_at(address(moved_to)), Some(host(2)));
-            assert_eq!(world.events(4), [GossipEvent::Changed(host(2))], "seed {seed}");
+            assert_eq!(world.events(4), [GossipEvent::Changed(host(2))]);
         }
     });
 }
@@ -192,13 +185,9 @@ fn partitioned_hosts_go_down_and_come_back_after_the_partition() {
         world.run(millis(3_000));
         world.give(1, GossipInput::Update(changed(&world, 1, 5)));
         world.cuts.clear();
-        let time = world.run_until(LIMIT, World::all_meet);
-        assert!(time < millis(4_000), "seed {seed}: {time:?}");
+        world.run_until(millis(4_000), World::all_meet);
         world.start(endpoint(2, 2), &[1]);
-        assert!(
-            world.run_until(LIMIT, World::all_meet) < millis(1_500),
-            "a restart wins over renewals"
-        );
+        world.run_until(millis(1_500), World::all_meet); // A restart wins over renewals.
     });
 }
 
@@ -212,8 +201,7 @@ fn two_halves_of_a_cluster_merge() {
         });
         world.run(millis(3_000));
         world.cuts.clear();
-        let time = world.run_until(LIMIT, World::all_meet);
-        assert!(time < millis(5_000), "seed {seed}: {time:?}");
+        world.run_until(millis(5_000), World::all_meet);
     });
 }
 
@@ -229,8 +217,7 @@ fn two_hosts_that_cannot_reach_each_other_stay_up() {
         world.run_until(millis(6_000), |world| world.node(3).endpoints()[&host(2)] == me);
         for number in 1..=4 {
             assert!(
-                world.events(number).iter().all(|event| matches!(event, GossipEvent::Changed(_))),
-                "seed {seed}"
+                world.events(number).iter().all(|event| matches!(event, GossipEvent::Changed(_)))
             );
         }
     });
@@ -252,7 +239,7 @@ fn a_removed_host_stays_removed() {
                 !world.node(number).endpoints().contains_key(&host(2))
                     && !world.node(number).is_up(host(2))
             );
-            assert_eq!(world.node(number).live().count(), 3, "seed {seed}");
+            assert_eq!(world.node(number).live().count(), 3);
             assert!(world.node(number).ignored().removed > 0);
         }
         assert!(world.node(3).is_up(host(2)), "3 has not removed it");
@@ -272,7 +259,7 @@ fn another_host_takes_over_the_address_of_a_dead_one() {
         world.kill(2);
         world.start(Endpoint { address: address(2), ..endpoint(7, 1) }, &[1]);
         world.run_until(millis(4_000), |world| world.nobody_else_sees(2) && world.all_meet());
-        assert_eq!(world.node(1).host_at(address(2)), Some(host(7)), "seed {seed}");
+        assert_eq!(world.node(1).host_at(address(2)), Some(host(7)));
         assert!(world.node(1).endpoints().contains_key(&host(2)), "known, but not alive");
     });
 }
@@ -287,8 +274,7 @@ fn a_host_raises_its_generation_above_the_one_that_peers_remember() {
         world.kill(2);
         world.run(millis(3_000));
         world.start(endpoint(2, 3), &[1]);
-        let time = world.run_until(LIMIT, World::all_meet);
-        assert!(time < millis(4_000), "seed {seed}: {time:?}");
+        world.run_until(millis(4_000), World::all_meet);
         assert_eq!(world.node(2).me().generation, Generation(9));
         assert!(world.events(2).contains(&GossipEvent::Changed(host(2))));
     });
@@ -340,7 +326,7 @@ fn hosts_of_a_large_cluster_with_many_tokens_find_each_other() {
         let tokens = (0..256).map(|token| i64::MAX / (token + i64::from(number) * 1_000)).collect();
         world.start(Endpoint { tokens, ..endpoint(number, 1) }, &[1, 2, 3]);
     }
-    assert!(world.run_until(LIMIT, World::all_meet) < millis(4_000));
+    world.run_until(millis(4_000), World::all_meet);
     assert_eq!(world.node(1).ignored().oversized, 0);
 }
 

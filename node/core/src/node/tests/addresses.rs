@@ -2,19 +2,13 @@
 //! pass to another host. So a node must refuse messages that are meant for the previous owner of
 //! its address. It must also refuse late messages from a removed host.
 
-use super::{agree, is_final, proceed, report, ring, roll, upgraded, world::World};
+use super::{agree, is_final, proceed, ring, roll, steps::LIMIT, upgraded, world::World};
 use crate::{
     ids::HostId,
-    io::{AdminReply, AdminRequest, CallError, Header, Message, PeerRequest, Refusal},
+    io::{CallError, Header, Message, PeerRequest, Refusal},
     upgrade::UpgradeStep,
 };
 use std::time::Duration;
-
-const LIMIT: Duration = Duration::from_secs(30);
-
-fn host(world: &World, number: usize) -> HostId {
-    world.node(number).host
-}
 
 /// Restarts the host at another address.
 fn move_to(world: &mut World, host: usize, last: u8) {
@@ -58,7 +52,7 @@ fn moved_in_step_1(addresses: [u8; 2]) -> World {
     let joins = |world: &World| {
         (0..3).any(|host| world.node(host).upgrade.machine.step() == Some(UpgradeStep::JoinGroup0))
     };
-    assert!(world.run_until(LIMIT, joins), "{}", report(&world));
+    world.until(LIMIT, joins);
     for (host, last) in [1, 2].into_iter().zip(addresses) {
         world.crash(host);
         world.hosts[host].settings.broadcast_address = ([127, 0, 0, last], 7000).into();
@@ -71,17 +65,17 @@ fn moved_in_step_1(addresses: [u8; 2]) -> World {
 #[test]
 fn hosts_are_found_although_their_addresses_change_while_they_join() {
     let mut world = moved_in_step_1([22, 33]);
-    assert!(world.run_until(LIMIT, is_final), "{}", report(&world));
+    world.until(LIMIT, is_final);
     assert!(all_know(&world, 1) && all_know(&world, 2));
 }
 
 #[test]
 fn hosts_are_found_although_they_swap_addresses_while_they_join() {
     let mut world = moved_in_step_1([3, 2]);
-    assert!(world.run_until(LIMIT, is_final), "{}", report(&world));
+    world.until(LIMIT, is_final);
     assert!(all_know(&world, 1) && all_know(&world, 2));
-    let members = world.node(0).group0.raft.as_ref().unwrap().1.configuration().members();
-    assert_eq!(members, (0..3).map(|number| host(&world, number)).collect());
+    let members = world.raft(0).configuration().members();
+    assert_eq!(members, (0..3).map(|number| world.id(number)).collect());
 }
 
 #[test]
@@ -90,7 +84,7 @@ fn a_message_for_the_previous_host_at_an_address_is_refused() {
     let other = HostId::of(99);
     let header = Header { to: Some(other), ..world.header(1, other) };
     let id = world.ask(0, header, PeerRequest::GetGroup0UpgradeState);
-    let ours = host(&world, 0);
+    let ours = world.id(0);
     assert_eq!(
         world.peer_replies[&id].as_ref().err(),
         Some(&Refusal::WrongDestination { ours, meant: other })
@@ -100,20 +94,17 @@ fn a_message_for_the_previous_host_at_an_address_is_refused() {
 #[test]
 fn a_late_message_of_a_removed_host_is_refused() {
     let mut world = upgraded(3);
-    let gone = host(&world, 2);
-    let header = world.header(2, host(&world, 0));
+    let gone = world.id(2);
+    let header = world.header(2, world.id(0));
     let late = world.overhear(2, 0, Duration::from_secs(1));
     assert!(
         late.iter().any(|message| matches!(message, Message::Raft(..)))
             && late.iter().any(|m| matches!(m, Message::Gossip(_)))
     );
     world.crash(2);
-    assert!(world.run_until(LIMIT, |world| !world.node(0).cluster.is_up(gone)));
-    let removal =
-        world.admin(0, AdminRequest::RemoveNode { order: None, host: gone, ignore: vec![] });
-    assert!(world.run_until(LIMIT, |world| world.admin_replies.contains_key(&removal)));
-    assert!(matches!(world.admin_replies[&removal], AdminReply::Done));
-    let term = world.node(0).group0.raft.as_ref().unwrap().1.status().term;
+    world.until(LIMIT, |world| !world.node(0).cluster.is_up(gone));
+    world.remove(0, gone, &[]).unwrap();
+    let term = world.raft(0).status().term;
     for message in late {
         world.send_message(0, header.clone(), message);
     }
@@ -127,7 +118,7 @@ fn a_late_message_of_a_removed_host_is_refused() {
         assert!(CallError::Refused(refusal.clone()).is_removal_of(gone), "{refusal}");
     }
     world.run(Duration::from_secs(2));
-    assert_eq!(world.node(0).group0.raft.as_ref().unwrap().1.status().term, term);
+    assert_eq!(world.raft(0).status().term, term);
     assert!(!world.node(0).cluster.is_up(gone) && !world.node(0).cluster.hosts().contains(&gone));
     assert!(
         !world

@@ -8,8 +8,8 @@ use super::{
 };
 use crate::{
     ids::HostId,
-    io::{AdminReply, AdminRequest, RequestId},
-    node::{Node, local::key},
+    io::{AdminRequest, RequestId},
+    node::Node,
     upgrade::UpgradeState,
 };
 use std::{collections::BTreeSet, time::Duration};
@@ -48,10 +48,10 @@ impl Change {
     fn ask(self, world: &mut World) -> Option<RequestId> {
         match self {
             Self::Remove(by, gone, ignored) => {
-                let ignore = ignored.into_iter().map(|number| host(world, number)).collect();
+                let ignore = ignored.into_iter().map(|number| world.id(number)).collect();
                 Some(world.admin(
                     by,
-                    AdminRequest::RemoveNode { order: None, host: host(world, gone), ignore },
+                    AdminRequest::RemoveNode { order: None, host: world.id(gone), ignore },
                 ))
             }
             Self::Leave(number) => {
@@ -72,22 +72,12 @@ impl Change {
                 world.hosts[number].ready.clone()
             }
             (_, Some(id)) => {
-                let is_answered =
-                    world.run_until(DEPARTURE_LIMIT, |world| world.admin_replies.contains_key(&id));
-                assert!(is_answered, "{self:?} hangs\n{}", report(world));
-                match &world.admin_replies[&id] {
-                    AdminReply::Done => Ok(()),
-                    AdminReply::Refused(why) => Err(why.clone()),
-                    other => panic!("{other:?}"),
-                }
+                world.until(DEPARTURE_LIMIT, |world| world.answered(id).is_some());
+                world.answer(id)
             }
             _ => unreachable!(),
         }
     }
-}
-
-fn host(world: &World, number: usize) -> HostId {
-    world.hosts[number].stored(key::HOST_ID).unwrap().parse().unwrap()
 }
 
 /// Returns a cluster before the upgrade, and two more hosts that have never run.
@@ -118,7 +108,7 @@ fn beginning(base: &World, changes: [Change; 2]) -> World {
         hosts.iter().all(|it| world.node(*it).cluster.live().count() == hosts.len() - 1)
     };
     let all: Vec<_> = there.collect();
-    assert!(world.run_until(JOIN_LIMIT, |world| see(world, &all)), "{}", report(&world));
+    world.until(JOIN_LIMIT, |world| see(world, &all));
     world.run(Duration::from_secs(1));
     let leaves = |number: usize| {
         changes.iter().any(|change| matches!(change, Change::Leave(it) if *it == number))
@@ -131,7 +121,7 @@ fn beginning(base: &World, changes: [Change; 2]) -> World {
     for number in down {
         world.crash(number);
     }
-    assert!(world.run_until(JOIN_LIMIT, |world| see(world, &up)), "{}", report(&world));
+    world.until(JOIN_LIMIT, |world| see(world, &up));
     world.run(Duration::from_secs(2));
     world
 }
@@ -146,7 +136,7 @@ fn end_in_agreement(world: &mut World, down: &[HostId], gone: &[HostId]) {
     };
     let staying: Vec<_> = (0..world.hosts.len()).filter(is_in).collect();
     let hosts: BTreeSet<_> =
-        staying.iter().map(|number| host(world, *number)).chain(down.iter().copied()).collect();
+        staying.iter().map(|number| world.id(*number)).chain(down.iter().copied()).collect();
     assert!(gone.iter().all(|host| !hosts.contains(host)));
     for number in &staying {
         let node = world.node(*number);
@@ -199,7 +189,7 @@ fn at_once(
         assert!(is_right(&ends), "{changes:?}, {gap} ms apart, reversed: {is_reversed}: {ends:?}");
         let hosts = |is_done: bool| -> Vec<_> {
             let of = changes.iter().zip(&ends).filter(|(_, end)| end.is_ok() == is_done);
-            of.filter_map(|(change, _)| change.gone()).map(|number| host(&world, number)).collect()
+            of.filter_map(|(change, _)| change.gone()).map(|number| world.id(number)).collect()
         };
         let gone = hosts(true);
         let down: Vec<_> = hosts(false).into_iter().filter(|host| !gone.contains(host)).collect();
@@ -224,11 +214,10 @@ fn are_upgraded(world: &mut World) {
     for number in 0..world.hosts.len() {
         world.hosts[number].settings.flag = Some(true);
         if world.hosts[number].node.is_some() {
-            world.crash(number);
-            world.start(number);
+            world.restart(number);
         }
     }
-    assert!(world.run_until(Duration::from_mins(1), is_upgraded), "{}", report(world));
+    world.until(Duration::from_mins(1), is_upgraded);
 }
 
 const fn both_are_done(ends: &[Result<(), String>; 2]) -> bool {
@@ -330,10 +319,8 @@ fn the_last_two_hosts_cannot_both_leave() {
             refusals.iter().all(|why| why.contains("because no other host is up")),
             "{gap} ms: {ends:?}"
         );
-        let gone: Vec<_> = (0..2)
-            .filter(|number| ends[*number].is_ok())
-            .map(|number| host(&world, number))
-            .collect();
+        let gone: Vec<_> =
+            (0..2).filter(|number| ends[*number].is_ok()).map(|number| world.id(number)).collect();
         end_in_agreement(&mut world, &[], &gone);
     }
 }

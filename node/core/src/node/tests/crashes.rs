@@ -337,16 +337,6 @@ fn before_the_upgrade() -> World {
     world
 }
 
-fn are(world: &World, hosts: &[usize], upgrade_state: UpgradeState) -> bool {
-    hosts.iter().all(|host| {
-        world.hosts[*host].node.as_ref().is_some_and(|node| node.upgrade_state() == upgrade_state)
-    })
-}
-
-fn are_final(world: &World, hosts: &[usize]) -> bool {
-    are(world, hosts, UpgradeState::PostRaft)
-}
-
 /// Whether these hosts are in the ring and see each other.
 fn have_met(world: &World, hosts: &[usize]) -> bool {
     let has_met = |host: &Host| {
@@ -363,7 +353,7 @@ fn upgrade_with(base: &World, checks_per_change: usize, crashes: &[Crash]) -> Ou
     let mut story = Story::new(World::after(base), checks_per_change);
     story.plan(crashes);
     (0..3).for_each(|host| story.world.start(host));
-    story.run_until(|world| are_final(world, &[0, 1, 2]));
+    story.run_until(|world| world.are_final(&[0, 1, 2]));
     let outcome = story.outcome();
     story.ends(&[0, 1, 2]);
     outcome
@@ -433,18 +423,18 @@ fn run_until_step(story: &mut Story, host: usize, step: UpgradeStep) {
         // fail in `synchronize`. When the other hosts are done, crash this host so that it retries
         // the upgrade after its restart.
         UpgradeStep::EarlyFinish => {
-            story.run_until(|world| are(world, &[host], UpgradeState::Synchronize));
+            story.run_until(|world| world.are(&[host], UpgradeState::Synchronize));
             story.world.hosts[host]
                 .node
                 .as_mut()
                 .unwrap()
                 .upgrade_event(Event::Fatal("out of luck".into()));
-            story.run_until(|world| are_final(world, &others));
+            story.run_until(|world| world.are_final(&others));
             story.world.crash(host);
         }
         _ => {}
     }
-    story.run_until(|world| is_in(world, host, step) || are_final(world, &[host]));
+    story.run_until(|world| is_in(world, host, step) || world.are_final(&[host]));
     assert!(is_in(&story.world, host, step), "host {host} has not come to {step:?}");
 }
 
@@ -464,7 +454,7 @@ fn a_power_failure_in_any_step_of_the_upgrade_is_survived() {
         for victim in victims {
             story.world.crash(victim);
         }
-        story.run_until(|world| are_final(world, &[0, 1, 2]));
+        story.run_until(|world| world.are_final(&[0, 1, 2]));
         story.ends(&[0, 1, 2]);
     }
 }

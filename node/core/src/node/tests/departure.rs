@@ -2,16 +2,13 @@
 
 use super::{
     has_table,
-    recovery::{ENTER, LEAVE, restart},
+    recovery::{ENTER, LEAVE},
     report, ring, roll, upgrade, upgraded, with_keyspace,
     world::World,
 };
 use crate::{
     ids::HostId,
-    io::{
-        AdminReply, AdminRequest, JoinReply, Order, PeerReply, PeerRequest, Persist, Point,
-        Refusal, RequestId,
-    },
+    io::{AdminRequest, JoinReply, Order, PeerReply, PeerRequest, Persist, Point, Refusal},
     node::{Node, StartError, departure::LEFT},
     raft::Member,
     upgrade::{UpgradeState, UpgradeStep},
@@ -20,31 +17,8 @@ use std::time::Duration;
 
 const LIMIT: Duration = Duration::from_secs(20);
 
-fn host(world: &World, number: usize) -> HostId {
-    world.node(number).host
-}
-
-fn answer(world: &mut World, id: RequestId) -> Result<(), String> {
-    assert!(
-        world.run_until(LIMIT, |world| world.admin_replies.contains_key(&id)),
-        "no answer\n{}",
-        report(world)
-    );
-    match &world.admin_replies[&id] {
-        AdminReply::Done => Ok(()),
-        AdminReply::Refused(why) => Err(why.clone()),
-        other => panic!("{other:?}"),
-    }
-}
-
-fn remove(world: &mut World, by: usize, gone: HostId) -> Result<(), String> {
-    let id = world.admin(by, AdminRequest::RemoveNode { order: None, host: gone, ignore: vec![] });
-    answer(world, id)
-}
-
 fn decommission(world: &mut World, number: usize) -> Result<(), String> {
-    let id = world.admin(number, AdminRequest::Decommission { order: None });
-    answer(world, id)
+    world.order(number, AdminRequest::Decommission { order: None })
 }
 
 fn has_forgotten(node: &Node, gone: HostId) -> bool {
@@ -65,7 +39,7 @@ fn has_forgotten(node: &Node, gone: HostId) -> bool {
 fn goes_on_without(world: &mut World, gone: HostId, staying: &[usize]) {
     let forgotten =
         |world: &World| staying.iter().all(|number| has_forgotten(world.node(*number), gone));
-    assert!(world.run_until(LIMIT, forgotten), "{}", report(world));
+    world.until(LIMIT, forgotten);
     for number in staying {
         let name = format!("after_{}_{number}", world.now.as_micros());
         world.execute(*number, &format!("CREATE TABLE ks.{name} (a int PRIMARY KEY)"));
@@ -76,7 +50,7 @@ fn goes_on_without(world: &mut World, gone: HostId, staying: &[usize]) {
 }
 
 fn wait_until_down(world: &mut World, number: usize, by: usize) {
-    let host = host(world, number);
+    let host = world.id(number);
     world.crash(number);
     assert!(
         world.run_until(LIMIT, |world| !world.node(by).cluster.is_up(host)),
@@ -88,28 +62,23 @@ fn wait_until_down(world: &mut World, number: usize, by: usize) {
 fn are_upgraded(world: &mut World, hosts: &[usize]) {
     for number in hosts {
         world.hosts[*number].settings.flag = Some(true);
-        world.crash(*number);
-        world.start(*number);
+        world.restart(*number);
         world.run(Duration::from_secs(4));
     }
-    let are_final = |world: &World| {
-        hosts.iter().all(|number| world.node(*number).upgrade_state() == UpgradeState::PostRaft)
-    };
-    assert!(world.run_until(Duration::from_secs(30), are_final), "{}", report(world));
+    world.until(Duration::from_secs(30), |world| world.are_final(hosts));
 }
 
 #[test]
 fn hosts_can_leave_one_by_one_until_one_remains() {
     let mut world = upgraded(3);
-    let leads = |world: &World, number: usize| world.node(number).group0.is_leader();
-    let leader = (0..3).find(|number| leads(&world, *number)).unwrap();
+    let leader = world.leader().unwrap();
     let mut staying: Vec<_> = (0..3).filter(|number| *number != leader).collect();
-    let gone = host(&world, leader);
+    let gone = world.id(leader);
     decommission(&mut world, leader).unwrap();
     goes_on_without(&mut world, gone, &staying);
     assert_eq!(world.hosts[leader].ready, Err(LEFT.to_owned()));
     let next = staying.pop().unwrap();
-    let gone = host(&world, next);
+    let gone = world.id(next);
     decommission(&mut world, next).unwrap();
     goes_on_without(&mut world, gone, &staying);
     let why = decommission(&mut world, staying[0]).unwrap_err();
@@ -128,60 +97,53 @@ fn a_host_that_has_left_does_not_start_again() {
 #[test]
 fn a_removed_host_learns_of_its_removal_when_it_returns() {
     let mut world = upgraded(3);
-    let gone = host(&world, 2);
-    let why = remove(&mut world, 0, gone).unwrap_err();
+    let gone = world.id(2);
+    let why = world.remove(0, gone, &[]).unwrap_err();
     assert!(why.contains("is alive, maybe you should use decommission instead?"), "{why}");
     wait_until_down(&mut world, 2, 0);
-    remove(&mut world, 0, gone).unwrap();
+    world.remove(0, gone, &[]).unwrap();
     goes_on_without(&mut world, gone, &[0, 1]);
-    remove(&mut world, 1, gone).unwrap();
+    world.remove(1, gone, &[]).unwrap();
     world.start(2);
-    let knows = |world: &World| world.hosts[2].ready == Err(LEFT.to_owned());
-    assert!(world.run_until(LIMIT, knows), "{:?}", world.hosts[2].ready);
+    world.until(LIMIT, |world| world.hosts[2].ready == Err(LEFT.to_owned()));
     goes_on_without(&mut world, gone, &[0, 1]);
 }
 
 #[test]
 fn impossible_removals_are_refused_with_the_reason() {
     let mut world = upgraded(3);
-    let (me, nobody) = (host(&world, 0), HostId::of(99));
-    assert!(remove(&mut world, 0, me).unwrap_err().contains("use decommission"));
-    assert!(remove(&mut world, 0, nobody).unwrap_err().contains("is not in this cluster"));
-    let others = [host(&world, 1), host(&world, 2)];
+    let (me, nobody) = (world.id(0), HostId::of(99));
+    assert!(world.remove(0, me, &[]).unwrap_err().contains("use decommission"));
+    assert!(world.remove(0, nobody, &[]).unwrap_err().contains("is not in this cluster"));
+    let others = [world.id(1), world.id(2)];
     wait_until_down(&mut world, 1, 0);
     wait_until_down(&mut world, 2, 0);
     let first =
         world.admin(0, AdminRequest::RemoveNode { order: None, host: others[0], ignore: vec![] });
-    let why = remove(&mut world, 0, others[1]).unwrap_err();
+    let why = world.remove(0, others[1], &[]).unwrap_err();
     assert!(why.contains("is still removing host"), "{why}");
-    let why = answer(&mut world, first).unwrap_err();
+    let why = world.answer(first).unwrap_err();
     assert!(why.contains("3 voters, 1 up"), "{why}");
 }
 
 #[test]
 fn no_host_can_be_removed_during_the_upgrade() {
     let mut world = ring(3);
-    let gone = host(&world, 2);
+    let gone = world.id(2);
     world.hosts[2].crash_at = Some((Point::FeatureEnabled, false));
     upgrade(&mut world);
     let is_stuck = |world: &World| {
-        world.hosts[2].node.is_none()
-            && !world.node(0).cluster.is_up(gone)
-            && world.node(0).flag().enabled
+        world.is_down(2) && !world.node(0).cluster.is_up(gone) && world.node(0).flag().enabled
     };
-    assert!(world.run_until(LIMIT, is_stuck), "{}", report(&world));
-    let why = remove(&mut world, 0, gone).unwrap_err();
+    world.until(LIMIT, is_stuck);
+    let why = world.remove(0, gone, &[]).unwrap_err();
     assert!(why.contains("start a recovery"), "{why}");
 }
 
 #[test]
 fn the_upgrade_completes_without_a_host_that_left_before_it() {
     let mut world = ring(3);
-    world.execute(
-        0,
-        "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': \
-         1}",
-    );
+    world.execute(0, super::KEYSPACE);
     world.run(Duration::from_secs(1));
     world.loses_pushes = true;
     world.client(2, "CREATE TABLE ks.of_who_leaves (a int PRIMARY KEY)");
@@ -197,15 +159,13 @@ fn the_upgrade_completes_without_a_host_that_left_before_it() {
 #[test]
 fn a_host_that_was_down_learns_later_of_a_removal_by_gossip() {
     let mut world = ring(4);
-    let (gone, away) = (host(&world, 3), host(&world, 2));
+    let (gone, away) = (world.id(3), world.id(2));
     wait_until_down(&mut world, 3, 0);
     wait_until_down(&mut world, 2, 0);
     world.run(Duration::from_secs(3));
-    let why = remove(&mut world, 0, gone).unwrap_err();
+    let why = world.remove(0, gone, &[]).unwrap_err();
     assert!(why.contains(&format!("[{away}]")) && why.contains("ignore_nodes"), "{why}");
-    let id =
-        world.admin(0, AdminRequest::RemoveNode { order: None, host: gone, ignore: vec![away] });
-    answer(&mut world, id).unwrap();
+    world.remove(0, gone, &[away]).unwrap();
     assert!([0, 1].into_iter().all(|number| has_forgotten(world.node(number), gone)));
     world.start(2);
     assert!(
@@ -219,13 +179,13 @@ fn a_host_that_was_down_learns_later_of_a_removal_by_gossip() {
 /// has returned, but only the second host sees it as up.
 fn one_is_back_and_seen_by_one() -> (World, HostId) {
     let mut world = ring(4);
-    let back = host(&world, 3);
+    let back = world.id(3);
     world.crash(3);
     let sees = |world: &World, number: usize| world.node(number).cluster.is_up(back);
-    assert!(world.run_until(LIMIT, |world| (0..3).all(|number| !sees(world, number))));
+    world.until(LIMIT, |world| (0..3).all(|number| !sees(world, number)));
     world.cut(3, &[0, 2]);
     world.start(3);
-    assert!(world.run_until(LIMIT, |world| sees(world, 1)));
+    world.until(LIMIT, |world| sees(world, 1));
     assert!(!sees(&world, 0) && !sees(&world, 2));
     (world, back)
 }
@@ -236,7 +196,7 @@ fn one_is_back_and_seen_by_one() -> (World, HostId) {
 #[test]
 fn a_refused_removal_by_gossip_has_no_effect_on_any_host() {
     let (mut world, back) = one_is_back_and_seen_by_one();
-    let why = remove(&mut world, 0, back).unwrap_err();
+    let why = world.remove(0, back, &[]).unwrap_err();
     assert!(why.contains("is alive"), "{why}");
     world.cuts.clear();
     world.run(Duration::from_secs(5));
@@ -253,10 +213,8 @@ fn a_refused_removal_by_gossip_has_no_effect_on_any_host() {
 #[test]
 fn a_live_host_must_agree_to_a_removal_although_the_request_ignores_it() {
     let (mut world, back) = one_is_back_and_seen_by_one();
-    let named = host(&world, 1);
-    let id =
-        world.admin(0, AdminRequest::RemoveNode { order: None, host: back, ignore: vec![named] });
-    let why = answer(&mut world, id).unwrap_err();
+    let named = world.id(1);
+    let why = world.remove(0, back, &[named]).unwrap_err();
     assert!(why.contains("is alive"), "{why}");
     world.run(Duration::from_secs(5));
     assert!(
@@ -268,29 +226,28 @@ fn a_live_host_must_agree_to_a_removal_although_the_request_ignores_it() {
 #[test]
 fn a_host_removed_by_gossip_learns_of_it_when_it_returns() {
     let mut world = ring(3);
-    let gone = host(&world, 2);
+    let gone = world.id(2);
     wait_until_down(&mut world, 2, 0);
     world.run(Duration::from_secs(3));
-    remove(&mut world, 0, gone).unwrap();
+    world.remove(0, gone, &[]).unwrap();
     world.start(2);
-    let knows = |world: &World| world.hosts[2].ready == Err(LEFT.to_owned());
-    assert!(world.run_until(LIMIT, knows), "{:?}", world.hosts[2].ready);
+    world.until(LIMIT, |world| world.hosts[2].ready == Err(LEFT.to_owned()));
 }
 
 #[test]
 fn a_repeated_request_completes_an_interrupted_removal() {
     for (victim, after) in [(0, false), (0, true), (1, false), (1, true)] {
         let mut world = upgraded(4);
-        let gone = host(&world, 3);
+        let gone = world.id(3);
         wait_until_down(&mut world, 3, 0);
         world.run(Duration::from_secs(3));
         world.hosts[victim].crash_at = Some((Point::Configuration, after));
         world.admin(0, AdminRequest::RemoveNode { order: None, host: gone, ignore: vec![] });
         world.run(Duration::from_secs(5));
-        assert!(world.hosts[victim].node.is_none(), "{victim} has not crashed");
+        assert!(world.is_down(victim), "{victim} has not crashed");
         world.start(victim);
         world.run(Duration::from_secs(5));
-        remove(&mut world, 0, gone).unwrap();
+        world.remove(0, gone, &[]).unwrap();
         goes_on_without(&mut world, gone, &[0, 1, 2]);
     }
 }
@@ -299,11 +256,11 @@ fn a_repeated_request_completes_an_interrupted_removal() {
 fn a_repeated_request_completes_an_interrupted_decommission() {
     for (victim, after) in [(0, false), (0, true), (1, false), (1, true), (2, false), (2, true)] {
         let mut world = upgraded(3);
-        let gone = host(&world, 2);
+        let gone = world.id(2);
         world.hosts[victim].crash_at = Some((Point::Configuration, after));
         world.admin(2, AdminRequest::Decommission { order: None });
         world.run(Duration::from_secs(5));
-        if world.hosts[victim].node.is_none() && world.try_start(victim) == Err(StartError::Left) {
+        if world.is_down(victim) && world.try_start(victim) == Err(StartError::Left) {
             assert_eq!(victim, 2);
         }
         world.run(Duration::from_secs(5));
@@ -319,33 +276,26 @@ fn a_repeated_request_completes_an_interrupted_decommission() {
 #[test]
 fn a_host_in_recovery_cannot_leave_while_others_are_in_group_0() {
     let mut world = upgraded(3);
-    let gone = host(&world, 1);
-    world.execute(1, ENTER);
-    restart(&mut world, 1);
+    let gone = world.id(1);
+    world.restart_after(1, ENTER);
     world.run(Duration::from_secs(3));
     for _ in 0..2 {
         let why = decommission(&mut world, 1).unwrap_err();
         assert!(why.contains("End the recovery first"), "{why}");
     }
-    world.execute(1, LEAVE);
-    restart(&mut world, 1);
-    let is_final = |world: &World| world.node(1).upgrade_state() == UpgradeState::PostRaft;
-    assert!(world.run_until(LIMIT, is_final), "{}", report(&world));
+    world.restart_after(1, LEAVE);
+    world.until(LIMIT, |world| world.node(1).upgrade_state() == UpgradeState::PostRaft);
     decommission(&mut world, 1).unwrap();
-    world.execute(
-        0,
-        "CREATE KEYSPACE IF NOT EXISTS ks WITH replication = {'class': 'SimpleStrategy', \
-         'replication_factor': 1}",
-    );
+    world.execute(0, &super::KEYSPACE.replace("ks", "IF NOT EXISTS ks"));
     goes_on_without(&mut world, gone, &[0, 2]);
 }
 
 #[test]
 fn a_host_can_leave_by_gossip_if_all_hosts_are_in_recovery() {
     let mut world = upgraded(3);
-    let gone = host(&world, 1);
+    let gone = world.id(1);
     (0..3).for_each(|number| world.execute(number, ENTER));
-    (0..3).for_each(|number| restart(&mut world, number));
+    (0..3).for_each(|number| world.restart(number));
     world.run(Duration::from_secs(5));
     decommission(&mut world, 1).unwrap();
     world.run(Duration::from_secs(2));
@@ -355,28 +305,26 @@ fn a_host_can_leave_by_gossip_if_all_hosts_are_in_recovery() {
 #[test]
 fn a_leader_that_enters_recovery_transfers_leadership() {
     let mut world = upgraded(4);
-    let leads = |world: &World, number: usize| {
-        world.node(number).group0.raft.as_ref().unwrap().1.status().is_leader
-    };
-    let leader = (0..4).find(|number| leads(&world, *number)).unwrap();
+    let leader = world.leader().unwrap();
     let others: Vec<_> = (0..4).filter(|number| *number != leader).collect();
     world.execute(leader, ENTER);
-    let other_leads = |world: &World| others.iter().any(|number| leads(world, *number));
+    let other_leads =
+        |world: &World| others.iter().any(|number| world.raft(*number).status().is_leader);
     assert!(world.run_until(Duration::from_secs(1), other_leads), "nobody has taken it over");
 
     let (group, header) = (
         world.node(leader).group0.raft.as_ref().unwrap().0,
-        world.header(others[0], host(&world, leader)),
+        world.header(others[0], world.id(leader)),
     );
     let id = world.ask(
         leader,
         header,
         PeerRequest::Group0ModifyConfig { group, add: vec![], remove: vec![] },
     );
-    let name = host(&world, leader).to_string();
+    let name = world.id(leader).to_string();
     assert!(matches!(&world.peer_replies[&id], Err(Refusal::NotNow(why)) if why.contains(&name)));
 
-    let gone = host(&world, others[0]);
+    let gone = world.id(others[0]);
     decommission(&mut world, others[0]).unwrap();
     goes_on_without(&mut world, gone, &others[1..]);
 }
@@ -387,17 +335,14 @@ fn a_leader_that_enters_recovery_transfers_leadership() {
 #[test]
 fn a_removed_host_is_not_added_again_through_an_unaware_member() {
     let mut world = upgraded(3);
-    let gone = Member { host: host(&world, 2), address: world.hosts[2].settings.broadcast_address };
+    let gone = Member { host: world.id(2), address: world.hosts[2].settings.broadcast_address };
     wait_until_down(&mut world, 2, 0);
-    remove(&mut world, 0, gone.host).unwrap();
+    world.remove(0, gone.host, &[]).unwrap();
     goes_on_without(&mut world, gone.host, &[0, 1]);
-    let leads =
-        |number: &usize| world.node(*number).group0.raft.as_ref().unwrap().1.status().is_leader;
-    let leader = (0..2).find(leads).unwrap();
-    let last_index =
-        |world: &World| world.node(leader).group0.raft.as_ref().unwrap().1.status().last_index;
+    let leader = world.leader().unwrap();
+    let last_index = |world: &World| world.raft(leader).status().last_index;
     let (before, group) = (last_index(&world), world.node(leader).group0.raft.as_ref().unwrap().0);
-    let header = world.header(1 - leader, host(&world, leader));
+    let header = world.header(1 - leader, world.id(leader));
     let id = world.ask(
         leader,
         header,
@@ -417,19 +362,19 @@ fn a_removed_host_is_not_added_again_through_an_unaware_member() {
 #[test]
 fn a_removed_host_that_is_still_a_member_can_be_removed_again() {
     let mut world = upgraded(3);
-    let gone = host(&world, 2);
+    let gone = world.id(2);
     wait_until_down(&mut world, 2, 0);
     for number in 0..2 {
         world.hosts[number].node.as_mut().unwrap().local.add_removed(&mut Persist::default(), gone);
     }
-    remove(&mut world, 0, gone).unwrap();
+    world.remove(0, gone, &[]).unwrap();
     goes_on_without(&mut world, gone, &[0, 1]);
 }
 
 #[test]
 fn a_host_cannot_request_join_approval_for_another_one() {
     let mut world = ring(2);
-    let header = world.header(1, host(&world, 0));
+    let header = world.header(1, world.id(0));
     let endpoint = crate::gossip::Endpoint {
         host: HostId::of(9),
         ..world.node(1).cluster.gossip.me().clone()
@@ -474,22 +419,18 @@ fn a_host_that_leaves_by_gossip_sends_a_large_schema_in_pieces() {
 #[test]
 fn a_late_answer_about_an_earlier_removal_does_not_end_a_decommission() {
     let mut world = upgraded(4);
-    let gone = host(&world, 3);
-    let number = (0..3).find(|number| !leads(&world, *number)).unwrap();
+    let gone = world.id(3);
+    let number = (0..3).find(|number| world.leader() != Some(*number)).unwrap();
     wait_until_down(&mut world, 3, number);
-    remove(&mut world, number, gone).unwrap();
+    world.remove(number, gone, &[]).unwrap();
     let id = world.admin(number, AdminRequest::Decommission { order: None });
-    assert!(world.run_until(LIMIT, |world| world.node(number).is_leaving()));
+    world.until(LIMIT, |world| world.node(number).is_leaving());
     world.hosts[number].node.as_mut().unwrap().departure_answered(gone, &Ok(PeerReply::Modified));
     assert!(world.node(number).group0.raft.is_some(), "it takes the answer for one about itself");
-    answer(&mut world, id).unwrap();
+    world.answer(id).unwrap();
     let staying: Vec<usize> = (0..3).filter(|other| *other != number).collect();
-    let me = world.hosts[number].stored(crate::node::local::key::HOST_ID).unwrap().parse().unwrap();
+    let me = world.id(number);
     goes_on_without(&mut world, me, &staying);
-}
-
-fn leads(world: &World, number: usize) -> bool {
-    world.node(number).group0.is_leader()
 }
 
 /// The leader of group 0 hands over leadership while another voter is in recovery. That voter takes
@@ -499,18 +440,17 @@ fn leads(world: &World, number: usize) -> bool {
 fn leadership_is_transferred_only_to_a_member_that_takes_part() {
     for after in 1..4 {
         let mut world = upgraded(4);
-        let leader = (0..4).find(|number| leads(&world, *number)).unwrap();
+        let leader = world.leader().unwrap();
         let idle = (leader + after) % 4;
-        world.execute(idle, ENTER);
-        restart(&mut world, idle);
-        let has_reported = |world: &World| {
-            world.node(leader).cluster.endpoints()[&host(world, idle)].group.is_none()
-        };
-        assert!(world.run_until(LIMIT, |world| has_reported(world)
-            && world.node(leader).cluster.is_up(host(world, idle))));
+        world.restart_after(idle, ENTER);
+        let has_reported =
+            |world: &World| world.node(leader).cluster.endpoints()[&world.id(idle)].group.is_none();
+        world.until(LIMIT, |world| {
+            has_reported(world) && world.node(leader).cluster.is_up(world.id(idle))
+        });
         world.admin(leader, AdminRequest::StepDown);
         world.run(Duration::from_secs(1));
-        let target = (0..4).find(|number| leads(&world, *number)).unwrap();
+        let target = world.leader().unwrap();
         assert!(
             target != leader && target != idle,
             "{target} leads after {leader}, and {idle} takes no part"
@@ -525,12 +465,12 @@ fn leadership_is_transferred_only_to_a_member_that_takes_part() {
 fn a_host_that_crashed_while_leaving_can_be_removed_during_the_upgrade() {
     let mut world = with_keyspace(4);
     roll(&mut world);
-    let gone = host(&world, 3);
+    let gone = world.id(3);
     world.admin(3, AdminRequest::Proceed(Order::default()));
     world.run(Duration::from_secs(2));
     world.hosts[3].crash_at = Some((Point::Left, true));
     world.admin(3, AdminRequest::Decommission { order: None });
-    assert!(world.run_until(LIMIT, |world| world.hosts[3].node.is_none()), "{}", report(&world));
+    world.until(LIMIT, |world| world.is_down(3));
     assert!(matches!(world.try_start(3), Err(StartError::Left)));
     for number in 0..3 {
         world.admin(number, AdminRequest::Proceed(Order::default()));
@@ -538,10 +478,7 @@ fn a_host_that_crashed_while_leaving_can_be_removed_during_the_upgrade() {
     world.run(LIMIT);
     let waits = |node: &Node| node.upgrade.machine.step() == Some(UpgradeStep::AskPeers);
     assert!((0..3).all(|number| waits(world.node(number))), "{}", report(&world));
-    remove(&mut world, 0, gone).unwrap();
-    let are_final = |world: &World| {
-        (0..3).all(|number| world.node(number).upgrade_state() == UpgradeState::PostRaft)
-    };
-    assert!(world.run_until(LIMIT, are_final), "{}", report(&world));
+    world.remove(0, gone, &[]).unwrap();
+    world.until(LIMIT, |world| world.are_final(&[0, 1, 2]));
     goes_on_without(&mut world, gone, &[0, 1, 2]);
 }

@@ -1,20 +1,18 @@
 //! Tests drained nodes. The process of such a node keeps running, but the node takes no part in the
 //! cluster. Also tests the ring tokens that nodes report.
 
-use super::{KEYSPACE, is_final, report, ring, upgrade, upgraded, world::World};
+use super::{KEYSPACE, is_final, ring, steps::LIMIT, upgrade, upgraded, world::World};
 use crate::{
     ids::Now,
     io::{AdminReply, AdminRequest, Apply, Input, Order, PeerRequest, Refusal},
 };
 use std::time::Duration;
 
-const LIMIT: Duration = Duration::from_secs(30);
-
 /// Returns three hosts that have completed the upgrade. The first one is drained.
 fn one_is_drained() -> World {
     let mut world = ring(3);
     upgrade(&mut world);
-    assert!(world.run_until(LIMIT, is_final), "{}", report(&world));
+    world.until(LIMIT, is_final);
     let id = world.admin(0, AdminRequest::Drain);
     assert!(matches!(world.admin_replies[&id], AdminReply::Done));
     world
@@ -44,13 +42,8 @@ fn a_drained_node_serves_no_requests_and_the_others_continue() {
     let before = world.hosts[0].steps;
     world.run(Duration::from_mins(1));
     assert_eq!(world.node(0).wake_at(), None, "after {} steps", world.hosts[0].steps - before);
-    world.crash(0);
-    world.start(0);
-    assert!(
-        world.run_until(LIMIT, |world| world.all(|node| node.cluster.live().count() == 2)),
-        "{}",
-        report(&world)
-    );
+    world.restart(0);
+    world.until(LIMIT, |world| world.all(|node| node.cluster.live().count() == 2));
     world.execute(0, "DROP KEYSPACE ks");
 }
 

@@ -1,6 +1,6 @@
 //! Tests that the state in memory equals what a restart would load, after every single step.
 
-use super::{is_final, report, ring, upgrade, upgraded, with_keyspace, world::World};
+use super::{is_final, ring, upgrade, upgraded, with_keyspace, world::World};
 use crate::{
     group0::History,
     io::{AdminRequest, Image, Table},
@@ -49,7 +49,7 @@ fn watch_until(world: &mut World, condition: impl Fn(&World) -> bool) {
         }
         condition(world)
     };
-    assert!(world.run_until(Duration::from_secs(30), durable), "{}", report(world));
+    world.until(Duration::from_secs(30), durable);
 }
 
 fn watch(world: &mut World, time: Duration) {
@@ -60,11 +60,7 @@ fn watch(world: &mut World, time: Duration) {
 #[test]
 fn the_state_in_memory_equals_the_stored_one() {
     let mut world = ring(3);
-    world.client(
-        0,
-        "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': \
-         1}",
-    );
+    world.client(0, super::KEYSPACE);
     watch(&mut world, Duration::from_secs(1));
     upgrade(&mut world);
     watch_until(&mut world, is_final);

@@ -17,10 +17,7 @@ fn held() -> World {
     world.hosts[0].settings.flag = Some(true);
     world.hosts[0].settings.hold = true;
     world.start(0);
-    assert!(
-        world
-            .run_until(Duration::from_secs(20), |world| world.all(|node| node.boot.is_completed()))
-    );
+    world.until(Duration::from_secs(20), |world| world.all(|node| node.boot.is_completed()));
     world
 }
 
@@ -39,11 +36,7 @@ fn restart(generation: u64) -> AdminRequest {
 /// Sends a request, and returns the refusal if there is one.
 fn ask(world: &mut World, request: AdminRequest) -> Result<(), String> {
     let id = world.admin(0, request);
-    match &world.admin_replies[&id] {
-        AdminReply::Done => Ok(()),
-        AdminReply::Refused(why) => Err(why.clone()),
-        other => panic!("{other:?}"),
-    }
+    world.answered(id).unwrap()
 }
 
 /// Steps the node and returns the effects, which are not carried out.

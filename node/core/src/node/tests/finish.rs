@@ -3,10 +3,10 @@
 //! the nodes have compared their schemas.
 
 use super::{
-    agree, has_table, is_final, recovery::ENTER, report, upgrade, with_keyspace, world::World,
+    agree, has_table, is_final, recovery::ENTER, report, steps::LIMIT, upgrade, with_keyspace,
+    world::World,
 };
 use crate::{
-    ids::HostId,
     io::{AdminRequest, InjectedFault, Order, PeerReply, PeerRequest, Point, Table},
     node::local::key,
     schema::Rows,
@@ -17,8 +17,6 @@ use std::{
     time::Duration,
 };
 use tracing::{Level, Metadata, Subscriber, field, span};
-
-const LIMIT: Duration = Duration::from_secs(30);
 
 /// Collects logged warnings.
 #[derive(Clone, Default)]
@@ -51,10 +49,6 @@ impl Subscriber for Warnings {
     fn exit(&self, _: &span::Id) {}
 }
 
-fn host(world: &World, number: usize) -> HostId {
-    world.node(number).host
-}
-
 /// Returns schema rows that no host of the tested cluster has. They are made by creating `tables`
 /// in a separate simulated cluster, in a keyspace of the same name. Each table has a CQL comment
 /// that is `comment` bytes long.
@@ -76,10 +70,8 @@ fn one_fails_and_stays() -> World {
     let mut world = with_keyspace(3);
     upgrade(&mut world);
     world.admin(1, AdminRequest::FailBeforeSynchronize(Some(InjectedFault::Once)));
-    let others_wait = |world: &World| {
-        [0, 2].iter().all(|other| world.node(*other).upgrade_state() == UpgradeState::Synchronize)
-    };
-    assert!(world.run_until(LIMIT, others_wait), "{}", report(&world));
+    let others_wait = |world: &World| world.are(&[0, 2], UpgradeState::Synchronize);
+    world.until(LIMIT, others_wait);
     world
 }
 
@@ -92,7 +84,7 @@ fn a_node_accepts_schema_changes_as_soon_as_it_is_final() {
             world.hosts[host].stored(key::UPGRADE_STATE).as_deref()
                 == Some(UpgradeState::PostRaft.name())
         };
-        assert!(world.run_until(LIMIT, is_stored), "{}", report(&world));
+        world.until(LIMIT, is_stored);
         world.execute(host, "CREATE TABLE ks.t (a int PRIMARY KEY)");
         agree(&mut world);
         assert!(is_final(&world) && has_table(&world, host, "t"));
@@ -105,7 +97,7 @@ fn a_node_whose_upgrade_failed_is_named_in_the_warnings_of_the_others() {
     let _guard = tracing::subscriber::set_default(warnings.clone());
     let mut world = one_fails_and_stays();
     world.run(Duration::from_secs(70));
-    let failed = host(&world, 1);
+    let failed = world.id(1);
     for other in [0, 2] {
         assert_eq!(world.node(other).upgrade_state(), UpgradeState::Synchronize);
         assert!(
@@ -132,12 +124,11 @@ fn a_failed_upgrade_completes_after_a_restart_or_retry() {
         let mut world = one_fails_and_stays();
         world.run(Duration::from_secs(20));
         if restarts {
-            world.crash(1);
-            world.start(1);
+            world.restart(1);
         } else {
             world.admin(1, AdminRequest::RetryUpgrade(Order::default()));
         }
-        assert!(world.run_until(LIMIT, is_final), "{}", report(&world));
+        world.until(LIMIT, is_final);
         agree(&mut world);
     }
 }
@@ -149,21 +140,19 @@ fn a_permanently_injected_failure_repeats_until_it_is_disabled() {
     world.hosts[0].settings.fails_before_synchronize = Some(InjectedFault::Always);
     world.start(0);
     let has_failed = |world: &World| matches!(&world.node(0).upgrade.machine.phase, Phase::Failed(_, cause) if cause.contains("injection"));
-    assert!(world.run_until(LIMIT, has_failed), "{}", report(&world));
+    world.until(LIMIT, has_failed);
     world.admin(0, AdminRequest::RetryUpgrade(Order::default()));
     assert!(has_failed(&world) && world.node(0).upgrade_state() == UpgradeState::PreRaft);
     world.admin(0, AdminRequest::FailBeforeSynchronize(None));
     world.admin(0, AdminRequest::RetryUpgrade(Order::default()));
-    assert!(world.run_until(LIMIT, is_final), "{}", report(&world));
+    world.until(LIMIT, is_final);
 }
 
 #[test]
 fn stuck_hosts_accept_schema_changes_again_in_recovery() {
     let mut world = one_fails_and_stays();
     for host in 0..3 {
-        world.execute(host, ENTER);
-        world.crash(host);
-        world.start(host);
+        world.restart_after(host, ENTER);
     }
     world.run(Duration::from_secs(5));
     assert!(world.all(|node| node.upgrade_state() == UpgradeState::Recovery));
@@ -176,7 +165,7 @@ fn stuck_hosts_accept_schema_changes_again_in_recovery() {
 #[test]
 fn the_upgrade_waits_for_a_host_without_the_raft_feature_and_names_it() {
     let mut world = with_keyspace(3);
-    let without = host(&world, 2);
+    let without = world.id(2);
     for host in [0, 1] {
         world.hosts[host].settings.flag = Some(true);
         world.crash(host);
@@ -193,9 +182,8 @@ fn the_upgrade_waits_for_a_host_without_the_raft_feature_and_names_it() {
         world.execute(host, &format!("CREATE TABLE ks.t{host} (a int PRIMARY KEY)"));
     }
     world.hosts[2].settings.flag = Some(true);
-    world.crash(2);
-    world.start(2);
-    assert!(world.run_until(LIMIT, is_final), "{}", report(&world));
+    world.restart(2);
+    world.until(LIMIT, is_final);
     agree(&mut world);
 }
 
@@ -228,12 +216,12 @@ fn rows_pushed_after_the_schema_comparison_go_through_the_log() {
         upgrade(&mut world);
         let compares =
             |world: &World| matches!(world.node(number).upgrade.machine.phase, Phase::Confirm(_));
-        assert!(world.run_until(LIMIT, compares), "{}", report(&world));
-        let header = world.header((number + 1) % 3, host(&world, number));
+        world.until(LIMIT, compares);
+        let header = world.header((number + 1) % 3, world.id(number));
         let id = world.ask(number, header, PeerRequest::DefinitionsUpdate(rows.clone()));
         assert!(matches!(world.peer_replies[&id], Ok(PeerReply::Merged { .. })));
         assert!(!has_table(&world, number, "late"), "what was compared has changed");
-        assert!(world.run_until(LIMIT, is_final), "{}", report(&world));
+        world.until(LIMIT, is_final);
         agree(&mut world);
         assert!(has_table(&world, number, "late"));
         let merges = world
@@ -253,16 +241,13 @@ fn rows_missing_from_group_0_are_split_into_several_commands() {
     let mut world = with_keyspace(3);
     world.hosts[2].crash_at = Some((Point::Final, false));
     upgrade(&mut world);
-    let others_are_final = |world: &World| {
-        world.hosts[2].node.is_none()
-            && [0, 1].iter().all(|host| world.node(*host).upgrade_state() == UpgradeState::PostRaft)
-    };
-    assert!(world.run_until(LIMIT, others_are_final), "{}", report(&world));
+    let others_are_final = |world: &World| world.is_down(2) && world.are_final(&[0, 1]);
+    world.until(LIMIT, others_are_final);
     world.start(2);
-    let header = world.header(0, host(&world, 2));
+    let header = world.header(0, world.id(2));
     world.ask(2, header, PeerRequest::DefinitionsUpdate(rows));
     assert!(has_table(&world, 2, "a") && !has_table(&world, 0, "a"));
-    assert!(world.run_until(LIMIT, is_final), "{}", report(&world));
+    world.until(LIMIT, is_final);
     agree(&mut world);
     assert!(names.iter().all(|name| has_table(&world, 0, name)));
     let merges = world

@@ -4,10 +4,9 @@
 
 use super::{
     manual_recovery::{FORGET_DISCOVERY, FORGET_GROUP},
-    recovery::restart,
-    recovery_plans::{Plan, incarnations},
-    report,
+    recovery_plans::Plan,
     rules::foreign_rows,
+    steps::LIMIT,
     upgraded,
     world::{Host, World},
 };
@@ -15,16 +14,14 @@ use crate::{
     gossip::Endpoint,
     ids::{GroupId, HostId, Incarnation},
     io::{
-        AdminReply, AdminRequest, CallError, DiscoveryPeer, ExchangeReply, Header, JoinReply,
-        Message, PeerReply, PeerRequest, RecoveryStep, Refusal, Replacement, StateReply,
+        CallError, DiscoveryPeer, ExchangeReply, Header, JoinReply, Message, PeerReply,
+        PeerRequest, RecoveryStep, Refusal, Replacement, StateReply,
     },
     node::{Node, departure::LEFT},
     raft::{Member, RaftMessage},
     schema::Rows,
 };
 use std::{collections::BTreeSet, iter::successors, time::Duration};
-
-const LIMIT: Duration = Duration::from_secs(30);
 
 /// A host that sends requests to a node, and the data for these requests. `victim` is a third host,
 /// which the sender asks the node to remove or replace.
@@ -42,9 +39,9 @@ impl Sender {
         let node = world.node(number);
         Self {
             endpoint: node.cluster.gossip.me().clone(),
-            header: world.header(number, host(world, to)),
+            header: world.header(number, world.id(to)),
             group: node.group0.joining.group().unwrap(),
-            victim: host(world, victim),
+            victim: world.id(victim),
             rows: foreign_rows(),
         }
     }
@@ -116,10 +113,6 @@ fn messages_of_every_kind(world: &mut World, one: usize) -> Vec<Message> {
     heard
 }
 
-fn host(world: &World, number: usize) -> HostId {
-    world.node(number).host
-}
-
 /// Everything on a host that an outsider could change: its store, and its view of the cluster.
 fn state_of(world: &World, number: usize) -> impl PartialEq + use<> {
     let node = world.node(number);
@@ -153,7 +146,7 @@ fn is_refused(
     why: impl Fn(&Refusal) -> bool,
 ) {
     let before = state_of(world, to);
-    let header = Header { to: Some(host(world, to)), ..sender.header.clone() };
+    let header = Header { to: Some(world.id(to)), ..sender.header.clone() };
     for request in sender.every_request() {
         let verb = format!("{request:?}");
         let id = world.ask(to, header.clone(), request);
@@ -176,7 +169,7 @@ fn is_refused_as_removed(world: &mut World, to: usize, sender: &Sender, messages
     let gone = sender.endpoint.host;
     let is_removal = |refusal: &Refusal| CallError::Refused(refusal.clone()).is_removal_of(gone);
     is_refused(world, to, sender, messages, is_removal);
-    let present = world.node(to).group0.joining.group().unwrap_or(sender.group);
+    let present = world.group(to).unwrap_or(sender.group);
     let header = Header { incarnation: Incarnation(99), ..sender.header.clone() };
     let impostor = Sender {
         header,
@@ -185,7 +178,7 @@ fn is_refused_as_removed(world: &mut World, to: usize, sender: &Sender, messages
         rows: sender.rows.clone(),
         ..*sender
     };
-    let to_host = host(world, to);
+    let to_host = world.id(to);
     let of_present_group = |message: &Message| match message {
         Message::Raft(_, message) => {
             Message::Raft(present, RaftMessage { to: to_host, term: 99, ..message.clone() })
@@ -202,7 +195,7 @@ fn hosts_that_a_recovery_removed_are_refused_permanently() {
     let plan = Plan { number: 1, live: vec![1, 2], lost: vec![0, 3, 4] };
     let sender = Sender::new(&world, 0, 1, 2);
     let late = messages_of_every_kind(&mut world, 0);
-    plan.lose(&mut world);
+    world.lose(&plan.lost);
     plan.enter(&mut world);
     plan.roll_forward(&mut world);
     plan.insist(&mut world, 1, RecoveryStep::ResetGroup0);
@@ -212,7 +205,7 @@ fn hosts_that_a_recovery_removed_are_refused_permanently() {
     });
     plan.insist(&mut world, 2, RecoveryStep::ResetGroup0);
     plan.on_each(&mut world, RecoveryStep::LeaveRecovery);
-    plan.restart_each(&mut world);
+    world.restart_each(&plan.live);
     for number in [1, 2] {
         is_refused_as_removed(&mut world, number, &sender, &late);
     }
@@ -221,19 +214,15 @@ fn hosts_that_a_recovery_removed_are_refused_permanently() {
     world.start(0);
     let again = world.overhear(0, 1, Duration::from_secs(2));
     assert!(!again.is_empty());
-    assert!(
-        world.run_until(LIMIT, |world| world.hosts[0].ready == Err(LEFT.to_owned())),
-        "{:?}",
-        world.hosts[0].ready
-    );
+    world.until(LIMIT, |world| world.hosts[0].ready == Err(LEFT.to_owned()));
     let gone = sender.endpoint.host;
     for number in [1, 2] {
-        restart(&mut world, number);
+        world.restart(number);
         world.run(Duration::from_secs(3));
         is_refused_as_removed(&mut world, number, &sender, &[late.clone(), again.clone()].concat());
         assert!(!world.node(number).cluster.endpoints().contains_key(&gone));
     }
-    assert_eq!(incarnations(&world, &plan.live), [Incarnation(2); 2]);
+    assert_eq!(world.incarnations(&plan.live), [Incarnation(2); 2]);
     world.execute(1, "CREATE TABLE ks.after (a int PRIMARY KEY)");
 }
 
@@ -244,15 +233,8 @@ fn a_removed_host_is_refused_in_every_request_and_in_gossip() {
     let sender = Sender::new(&world, 3, 0, 2);
     let late = messages_of_every_kind(&mut world, 3);
     world.crash(3);
-    assert!(world.run_until(LIMIT, |world| !world.node(0).cluster.is_up(sender.endpoint.host)));
-    let removal = world.admin(
-        0,
-        AdminRequest::RemoveNode { order: None, host: sender.endpoint.host, ignore: vec![] },
-    );
-    assert!(world.run_until(LIMIT, |world| matches!(
-        world.admin_replies.get(&removal),
-        Some(AdminReply::Done)
-    )));
+    world.until(LIMIT, |world| !world.node(0).cluster.is_up(sender.endpoint.host));
+    world.remove(0, sender.endpoint.host, &[]).unwrap();
     world.run(Duration::from_secs(2));
     for number in 0..3 {
         is_refused_as_removed(&mut world, number, &sender, &late);
@@ -264,19 +246,16 @@ fn a_removed_host_is_refused_in_every_request_and_in_gossip() {
 /// as members of the old group. No host has removed them.
 fn two_of_a_former_group() -> World {
     let mut world = upgraded(3);
-    world.crash(1);
-    world.crash(2);
-    world.run(Duration::from_secs(4));
+    world.lose(&[1, 2]);
     world.execute(0, FORGET_DISCOVERY);
     world.execute(0, FORGET_GROUP);
-    world.hosts[0].settings.recovery_leader = Some(host(&world, 0));
-    restart(&mut world, 0);
-    let leads = |world: &World| world.node(0).group0.is_leader();
-    assert!(world.run_until(LIMIT, leads), "{}", report(&world));
+    world.hosts[0].settings.recovery_leader = Some(world.id(0));
+    world.restart(0);
+    world.until(LIMIT, |world| world.node(0).group0.is_leader());
     world.start(1);
     world.start(2);
     world.run(Duration::from_secs(5));
-    assert_eq!(incarnations(&world, &[0, 1, 2]), [Incarnation(2), Incarnation(1), Incarnation(1)]);
+    assert_eq!(world.incarnations(&[0, 1, 2]), [Incarnation(2), Incarnation(1), Incarnation(1)]);
     world
 }
 
@@ -333,7 +312,7 @@ fn names_the_group_of(node: &Node, sender: &Node, reply: &PeerReply) -> bool {
 fn requests_from_a_host_of_an_earlier_group_change_nothing() {
     let mut world = two_of_a_former_group();
     let sender = Sender::new(&world, 1, 0, 2);
-    let (former, present) = (sender.group, world.node(0).group0.joining.group());
+    let (former, present) = (sender.group, world.group(0));
     assert_ne!(Some(former), present);
     // A discovery request makes the receiver store any new information about the ring. Send such a
     // request now, before the receiver's data is copied to `before`. Otherwise, the first discovery
@@ -378,14 +357,14 @@ fn requests_from_a_host_of_an_earlier_group_change_nothing() {
 #[test]
 fn a_host_of_an_earlier_group_learns_of_the_new_one_by_gossip() {
     let mut world = two_of_a_former_group();
-    let groups = |world: &World| [0, 1, 2].map(|number| world.node(number).group0.joining.group());
+    let groups = |world: &World| [0, 1, 2].map(|number| world.group(number));
     let before = groups(&world);
     assert!(
         [1, 2]
             .into_iter()
             .all(|number| world.node(number).evidence().incarnation == Incarnation(2))
     );
-    assert!(world.node(0).cluster.is_up(host(&world, 1)));
+    assert!(world.node(0).cluster.is_up(world.id(1)));
     world.execute(0, "CREATE TABLE ks.present (a int PRIMARY KEY)");
     world.execute(1, "CREATE TABLE ks.former (a int PRIMARY KEY)");
     world.run(Duration::from_secs(10));
@@ -400,22 +379,13 @@ fn a_host_of_an_earlier_group_learns_of_the_new_one_by_gossip() {
 #[test]
 fn a_new_host_learns_of_earlier_removals() {
     let mut world = upgraded(3);
-    let gone = host(&world, 2);
+    let gone = world.id(2);
     world.crash(2);
-    assert!(world.run_until(LIMIT, |world| !world.node(0).cluster.is_up(gone)));
-    let removal =
-        world.admin(0, AdminRequest::RemoveNode { order: None, host: gone, ignore: vec![] });
-    assert!(world.run_until(LIMIT, |world| matches!(
-        world.admin_replies.get(&removal),
-        Some(AdminReply::Done)
-    )));
+    world.until(LIMIT, |world| !world.node(0).cluster.is_up(gone));
+    world.remove(0, gone, &[]).unwrap();
     world.hosts.push(Host::new(4));
     world.start(3);
-    assert!(
-        world.run_until(LIMIT, |world| world.hosts[3].ready.is_ok()),
-        "{:?}",
-        world.hosts[3].ready
-    );
+    world.until(LIMIT, |world| world.hosts[3].ready.is_ok());
     assert!(!world.node(3).local.removed().contains(&gone));
     world.cut(2, &[0, 1]);
     world.hosts[2].settings.seeds = vec![world.hosts[3].settings.broadcast_address];
@@ -424,7 +394,7 @@ fn a_new_host_learns_of_earlier_removals() {
         world.node(3).local.removed().contains(&gone)
             && !world.node(3).cluster.hosts().contains(&gone)
     };
-    assert!(world.run_until(LIMIT, knows_of_the_removal), "{}", report(&world));
+    world.until(LIMIT, knows_of_the_removal);
     world.run(Duration::from_secs(5));
     assert!(knows_of_the_removal(&world) && !world.node(3).cluster.is_up(gone));
     assert_eq!(world.hosts[2].ready, Err(LEFT.to_owned()));

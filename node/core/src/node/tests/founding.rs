@@ -3,7 +3,8 @@
 
 use super::{
     joining::{ends_with_four, three_and_a_fourth, three_final, two_in_synchronize},
-    proceed, report,
+    proceed,
+    steps::LIMIT,
     world::World,
 };
 use crate::{
@@ -14,8 +15,6 @@ use crate::{
     upgrade::UpgradeState,
 };
 use std::{collections::BTreeSet, time::Duration};
-
-const LIMIT: Duration = Duration::from_secs(30);
 
 /// The first configured seed has lost its data. It starts empty and learns of the existing ring.
 /// Then it restarts while all other hosts are down. It must not found a second ring, although no
@@ -80,7 +79,7 @@ fn the_first_seed_does_not_wait_forever_for_an_unresponsive_host() {
     world.start(3);
     world.run(Duration::from_millis(3_900));
     assert!(!world.node(3).boot.is_completed());
-    assert!(world.run_until(Duration::from_secs(1), |world| world.node(3).boot.is_completed()));
+    world.until(Duration::from_secs(1), |world| world.node(3).boot.is_completed());
 }
 
 /// The first configured seed starts in a new cluster. One host never answers, because it is powered
@@ -96,16 +95,8 @@ fn the_first_seed_founds_a_ring_without_a_host_that_never_answers() {
     }
     world.run(Duration::from_millis(4_900));
     assert!(!world.node(0).boot.is_completed());
-    assert!(
-        world.run_until(Duration::from_secs(2), |world| world.node(0).boot.is_completed()),
-        "{}",
-        report(&world)
-    );
-    assert!(
-        world.run_until(LIMIT, |world| world.node(1).boot.is_completed()),
-        "{}",
-        report(&world)
-    );
+    world.until(Duration::from_secs(2), |world| world.node(0).boot.is_completed());
+    world.until(LIMIT, |world| world.node(1).boot.is_completed());
 }
 
 #[test]
@@ -137,9 +128,7 @@ fn a_joining_host_with_the_smallest_id_founds_no_second_group() {
         world.start(3);
         assert!((0..2).all(|host| world.node(host).host > world.node(3).host));
         world.run(Duration::from_secs(3));
-        if world.hosts[2].node.is_none() {
-            world.start(2);
-        }
+        world.revive(&[2]);
         ends_with_four(&mut world, &[]);
         assert!(!world.hosts[3].points.contains(&Point::Founded));
     }
@@ -154,20 +143,18 @@ fn an_approved_host_waits_until_gossip_shows_another_host_in_the_ring() {
     world.hosts.iter_mut().for_each(|host| host.settings.flag = Some(true));
     world.hosts[0].settings.hold = true;
     (0..2).for_each(|host| world.start(host));
-    let have_met =
-        |world: &World| (0..2).all(|host| world.node(host).cluster.endpoints().len() == 2);
-    assert!(world.run_until(LIMIT, have_met));
+    world.until(LIMIT, |world| (0..2).all(|host| world.node(host).cluster.endpoints().len() == 2));
     world.run(Duration::from_millis(2_500));
     world.loses_gossip = true;
-    assert!(world.run_until(LIMIT, |world| world.node(0).boot.is_completed()));
+    world.until(LIMIT, |world| world.node(0).boot.is_completed());
     world.run(LIMIT);
     assert!(!world.node(1).boot.is_completed(), "it is in a ring of its own");
     world.loses_gossip = false;
-    assert!(world.run_until(LIMIT, |world| world.node(1).boot.is_completed()));
+    world.until(LIMIT, |world| world.node(1).boot.is_completed());
     proceed(&mut world);
     let is_final =
         |node: &Node| node.upgrade_state() == UpgradeState::PostRaft && node.ring().len() == 2;
-    assert!(world.run_until(LIMIT, |world| world.all(is_final)), "{}", report(&world));
+    world.until(LIMIT, |world| world.all(is_final));
     let groups: BTreeSet<_> = (0..2).map(|host| world.node(host).local.group().unwrap()).collect();
     assert_eq!(groups.len(), 1, "{groups:?}");
 }
@@ -186,6 +173,6 @@ fn the_first_gossip_message_after_a_restart_contains_the_ring_status() {
     let heard = |world: &World| {
         world.node(3).cluster.endpoints().get(&host).map(|endpoint| endpoint.status)
     };
-    assert!(world.run_until(LIMIT, |world| heard(world).is_some()));
+    world.until(LIMIT, |world| heard(world).is_some());
     assert_eq!(heard(&world), Some(RingStatus::Normal));
 }

@@ -2,55 +2,31 @@
 //! members, hosts of other clusters, late snapshots, or the loss of the founder.
 
 use super::{
-    KEYSPACE, agree, has_table, is_final, proceed, report, ring, roll, upgrade, upgraded,
+    KEYSPACE, agree, has_table, is_final, proceed, ring, roll,
+    steps::{LIMIT, create},
+    upgrade, upgraded,
     world::World,
 };
 use crate::{
     ids::{GroupId, HostId},
-    io::{
-        AdminReply, AdminRequest, CqlError, ExchangeReply, Message, PeerReply, PeerRequest, Point,
-        Refusal,
-    },
+    io::{CqlError, ExchangeReply, Message, PeerReply, PeerRequest, Point, Refusal},
     node::{calls::Purpose, departure::LEFT, local::key},
     upgrade::UpgradeState,
 };
 use std::time::Duration;
 
-const LIMIT: Duration = Duration::from_secs(30);
-
-fn create(name: &str) -> String {
-    format!("CREATE TABLE ks.{name} (a int PRIMARY KEY)")
-}
-
-fn host(world: &World, number: usize) -> HostId {
-    world.node(number).host
-}
-
-fn group(world: &World, number: usize) -> Option<GroupId> {
-    world.node(number).group0.joining.group()
-}
-
 #[test]
 fn a_schema_change_on_a_removed_host_fails_with_the_reason() {
     let mut world = upgraded(4);
-    let gone = host(&world, 3);
+    let gone = world.id(3);
     world.cut(3, &[0, 1, 2]);
-    assert!(world.run_until(LIMIT, |world| !world.node(0).cluster.is_up(gone)));
-    let removal =
-        world.admin(0, AdminRequest::RemoveNode { order: None, host: gone, ignore: vec![] });
-    assert!(world.run_until(LIMIT, |world| matches!(
-        world.admin_replies.get(&removal),
-        Some(AdminReply::Done)
-    )));
+    world.until(LIMIT, |world| !world.node(0).cluster.is_up(gone));
+    world.remove(0, gone, &[]).unwrap();
     let proposed = world.client(3, &create("in_vain"));
     world.run(Duration::from_secs(1));
     world.cuts.clear();
     assert!(world.outcome(proposed, LIMIT).is_err());
-    assert!(
-        world.run_until(LIMIT, |world| world.hosts[3].ready == Err(LEFT.to_owned())),
-        "{:?}",
-        world.hosts[3].ready
-    );
+    world.until(LIMIT, |world| world.hosts[3].ready == Err(LEFT.to_owned()));
     let again = world.client(3, &create("in_vain"));
     let Err(CqlError::Server(text)) = world.outcome(again, Duration::ZERO) else {
         panic!("not refused")
@@ -74,9 +50,9 @@ fn two_clusters_with_the_same_name_do_not_merge() {
         world.hosts[host].settings.flag = Some(true);
         world.start(host);
     }
-    assert!(world.run_until(LIMIT, is_final), "{}", report(&world));
+    world.until(LIMIT, is_final);
     world.execute(0, KEYSPACE);
-    let groups = [group(&world, 0), group(&world, 1)];
+    let groups = [world.group(0), world.group(1)];
     assert!(groups[0] != groups[1] && groups.iter().all(Option::is_some));
     world.crash(1);
     world.hosts[1].settings.seeds = vec![world.hosts[0].settings.broadcast_address];
@@ -84,22 +60,16 @@ fn two_clusters_with_the_same_name_do_not_merge() {
     world.run(Duration::from_secs(10));
     assert!(world.all(|node| node.cluster.live().count() == 1), "they have not met");
     world.execute(0, &create("ours"));
-    world.execute(
-        1,
-        "CREATE KEYSPACE theirs WITH replication = {'class': 'SimpleStrategy', \
-         'replication_factor': 1}",
-    );
+    world.execute(1, &KEYSPACE.replace("ks", "theirs"));
     world.run(Duration::from_secs(10));
-    assert_eq!([group(&world, 0), group(&world, 1)], groups);
-    assert!(
-        world.all(|node| node.group0.raft.as_ref().unwrap().1.configuration().members().len() == 1)
-    );
+    assert_eq!([world.group(0), world.group(1)], groups);
+    assert!((0..2).all(|host| world.raft(host).configuration().members().len() == 1));
     assert!(has_table(&world, 0, "ours") && !has_table(&world, 1, "ours"));
-    let header = world.header(1, host(&world, 0));
+    let header = world.header(1, world.id(0));
     let request = PeerRequest::Group0ModifyConfig {
         group: groups[1].unwrap(),
         add: vec![],
-        remove: vec![host(&world, 0)],
+        remove: vec![world.id(0)],
     };
     let id = world.ask(0, header, request);
     assert!(matches!(world.peer_replies[&id], Err(Refusal::OtherGroup { .. })));
@@ -108,13 +78,10 @@ fn two_clusters_with_the_same_name_do_not_merge() {
 #[test]
 fn a_node_without_a_group_refuses_requests_about_one() {
     let mut world = ring(2);
-    let header = world.header(1, host(&world, 0));
+    let header = world.header(1, world.id(0));
     let theirs = GroupId::of(5);
-    let members = PeerRequest::Group0ModifyConfig {
-        group: theirs,
-        add: vec![],
-        remove: vec![host(&world, 1)],
-    };
+    let members =
+        PeerRequest::Group0ModifyConfig { group: theirs, add: vec![], remove: vec![world.id(1)] };
     for request in
         [members, PeerRequest::MigrationRequest { snapshot_of: Some(theirs), known: None }]
     {
@@ -130,9 +97,9 @@ fn a_node_without_a_group_refuses_requests_about_one() {
             world.send_message(0, header.clone(), message);
         }
     }
-    assert_eq!((group(&world, 0), world.hosts[0].stored(key::GROUP_ID)), (None, None));
+    assert_eq!((world.group(0), world.hosts[0].stored(key::GROUP_ID)), (None, None));
     upgrade(&mut world);
-    assert!(world.run_until(LIMIT, is_final), "{}", report(&world));
+    world.until(LIMIT, is_final);
 }
 
 /// Returns three hosts, of which the last one is down. While it was down, the other two appended to
@@ -156,14 +123,14 @@ fn one_needs_a_snapshot() -> World {
 #[test]
 fn the_members_are_known_after_the_log_was_compacted() {
     let mut world = one_needs_a_snapshot();
-    let members = world.node(0).group0.raft.as_ref().unwrap().1.configuration().clone();
+    let members = world.raft(0).configuration().clone();
     for number in 0..2 {
-        assert_eq!(world.node(number).group0.raft.as_ref().unwrap().1.status().log_length, 0);
+        assert_eq!(world.raft(number).status().log_length, 0);
         world.crash(number);
     }
     (0..2).for_each(|number| world.start(number));
     for number in 0..2 {
-        assert_eq!(*world.node(number).group0.raft.as_ref().unwrap().1.configuration(), members);
+        assert_eq!(*world.raft(number).configuration(), members);
     }
     world.execute(0, &create("after"));
 }
@@ -176,7 +143,7 @@ fn a_snapshot_that_arrives_during_a_start_is_installed() {
         world.start(2);
         world.client(0, &create("meanwhile"));
         if crash.is_some() {
-            assert!(world.run_until(LIMIT, |world| world.hosts[2].node.is_none()), "no snapshot");
+            assert!(world.run_until(LIMIT, |world| world.is_down(2)), "no snapshot");
             world.start(2);
         }
         world.run(Duration::from_secs(5));
@@ -203,10 +170,10 @@ fn a_snapshot_can_arrive_twice() {
     for leader_dies in [false, true] {
         let mut world = one_needs_a_snapshot();
         world.start(2);
-        assert!(world.run_until(LIMIT, |world| announced(world, 2).is_some()));
+        world.until(LIMIT, |world| announced(world, 2).is_some());
         let (from, message) = announced(&world, 2).unwrap();
-        let leader = (0..2).find(|number| host(&world, *number) == from).unwrap();
-        let header = world.header(leader, host(&world, 2));
+        let leader = (0..2).find(|number| world.id(*number) == from).unwrap();
+        let header = world.header(leader, world.id(2));
         world.calls.clear();
         world.send_message(2, header.clone(), message.clone());
         assert!(
@@ -215,11 +182,7 @@ fn a_snapshot_can_arrive_twice() {
         );
         if leader_dies {
             world.crash(leader);
-            assert!(
-                world.run_until(LIMIT, |world| world.hosts[2].points.contains(&Point::Snapshot)),
-                "{}",
-                report(&world)
-            );
+            world.until(LIMIT, |world| world.hosts[2].points.contains(&Point::Snapshot));
             world.start(leader);
         }
         world.run(Duration::from_secs(5));
@@ -237,7 +200,7 @@ fn a_snapshot_can_arrive_twice() {
 fn no_second_group_forms_if_the_founder_goes_down_early() {
     let mut world = ring(4);
     roll(&mut world);
-    let founder = (0..4).min_by_key(|number| host(&world, *number)).unwrap();
+    let founder = (0..4).min_by_key(|number| world.id(*number)).unwrap();
     let others: Vec<_> = (0..4).filter(|number| *number != founder).collect();
     let (first, rest) = others.split_first().unwrap();
     for number in rest {
@@ -245,40 +208,30 @@ fn no_second_group_forms_if_the_founder_goes_down_early() {
     }
     proceed(&mut world);
     let adopted = |world: &World| world.hosts[*first].stored(key::GROUP_ID).is_some();
-    assert!(world.run_until(LIMIT, |world| adopted(world)
-        && rest.iter().all(|other| world.hosts[*other].node.is_none())));
-    let (lost, id) = (host(&world, founder), group(&world, *first));
+    world.until(LIMIT, |world| adopted(world) && rest.iter().all(|other| world.is_down(*other)));
+    let (lost, id) = (world.id(founder), world.group(*first));
     world.crash(founder);
     world.cut(*first, rest);
     for number in rest {
         world.start(*number);
     }
     assert!(
-        rest.iter().all(|number| group(&world, *number).is_none()),
+        rest.iter().all(|number| world.group(*number).is_none()),
         "the others have heard of it"
     );
     world.run(Duration::from_secs(20));
     world.cuts.clear();
     for number in &others {
-        let removal = world
-            .admin(*number, AdminRequest::RemoveNode { order: None, host: lost, ignore: vec![] });
-        assert!(world.run_until(LIMIT, |world| world.admin_replies.contains_key(&removal)));
-        let AdminReply::Refused(why) = &world.admin_replies[&removal] else {
-            panic!("removed by {number}")
-        };
+        let why = world.remove(*number, lost, &[]).unwrap_err();
         assert!(why.contains("start a recovery") || why.contains("alive"), "{why}");
     }
     world.run(Duration::from_secs(20));
-    assert!(
-        rest.iter().all(|number| group(&world, *number).is_none() || group(&world, *number) == id),
-        "a second group"
-    );
-    assert!(
-        others.iter().all(|number| world.node(*number).upgrade_state() == UpgradeState::PreRaft)
-    );
+    let is_ours = |number: &usize| [None, id].contains(&world.group(*number));
+    assert!(rest.iter().all(is_ours), "a second group");
+    assert!(world.are(&others, UpgradeState::PreRaft));
     world.start(founder);
-    assert!(world.run_until(LIMIT, is_final), "{}", report(&world));
-    assert!((0..4).all(|number| group(&world, number) == id));
+    world.until(LIMIT, is_final);
+    assert!((0..4).all(|number| world.group(number) == id));
 }
 
 /// A host receives a discovery request, which asks whether it knows a group 0. The host may yet
@@ -287,19 +240,19 @@ fn no_second_group_forms_if_the_founder_goes_down_early() {
 fn a_possible_founder_answers_discovery_only_once_the_group_exists() {
     let mut world = ring(2);
     roll(&mut world);
-    let founder = (0..2).min_by_key(|number| host(&world, *number)).unwrap();
+    let founder = (0..2).min_by_key(|number| world.id(*number)).unwrap();
     let other = 1 - founder;
-    let header = world.header(other, host(&world, founder));
+    let header = world.header(other, world.id(founder));
     let request = PeerRequest::Group0PeerExchange { peers: vec![], bootstrapped: true };
     let id = world.ask(founder, header, request);
     world.run(Duration::from_secs(1));
     assert!(!world.peer_replies.contains_key(&id), "{:?}", world.peer_replies[&id]);
     proceed(&mut world);
-    assert!(world.run_until(LIMIT, is_final), "{}", report(&world));
+    world.until(LIMIT, is_final);
     let Ok(PeerReply::Exchange { reply: ExchangeReply::Group { group: found, .. }, .. }) =
         &world.peer_replies[&id]
     else {
         panic!("{:?}", world.peer_replies.get(&id))
     };
-    assert_eq!(Some(*found), group(&world, other));
+    assert_eq!(Some(*found), world.group(other));
 }

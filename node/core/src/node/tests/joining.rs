@@ -4,9 +4,10 @@
 
 use super::{
     KEYSPACE, agree, has_table, is_final, proceed,
-    recovery::{ENTER, LEAVE, restart},
+    recovery::{ENTER, LEAVE},
     report,
     rules::foreign_rows,
+    steps::{LIMIT, create, voters},
     upgraded,
     world::{Host, World},
 };
@@ -24,12 +25,6 @@ use crate::{
 use std::time::Duration;
 use uuid::Uuid;
 
-const LIMIT: Duration = Duration::from_secs(30);
-
-pub(super) fn create(name: &str) -> String {
-    format!("CREATE TABLE ks.{name} (a int PRIMARY KEY)")
-}
-
 /// Returns three running hosts that have a table and are not upgraded, and a fourth host that has
 /// never run. The next start of each host turns `consistent_cluster_management` on.
 pub(super) fn three_and_a_fourth() -> World {
@@ -40,8 +35,9 @@ pub(super) fn three_and_a_fourth() -> World {
             .iter()
             .all(|host| host.node.as_ref().is_some_and(|node| node.cluster.live().count() == 2))
     };
-    assert!(world.run_until(LIMIT, |world| meet(world)
-        && world.hosts[..3].iter().all(|host| host.ready.is_ok())));
+    world.until(LIMIT, |world| {
+        meet(world) && world.hosts[..3].iter().all(|host| host.ready.is_ok())
+    });
     world.execute(0, KEYSPACE);
     world.execute(1, &create("before"));
     world.run(Duration::from_secs(1));
@@ -56,28 +52,15 @@ fn start_three(base: &World) -> World {
     world
 }
 
-fn are(world: &World, hosts: &[usize], upgrade_state: UpgradeState) -> bool {
-    hosts.iter().all(|host| {
-        world.hosts[*host].node.as_ref().is_some_and(|node| node.upgrade_state() == upgrade_state)
-    })
-}
-
 /// Returns a cluster in which two hosts wait in `synchronize` for the third one. The upgrade of the
 /// third host failed before `synchronize`, and the host is down.
 pub(super) fn two_in_synchronize(base: &World) -> World {
     let mut world = start_three(base);
-    assert!(
-        world.run_until(LIMIT, |world| world.node(2).upgrade.machine.step()
-            >= Some(UpgradeStep::PullSchema)),
-        "{}",
-        report(&world)
-    );
+    world.until(LIMIT, |world| {
+        world.node(2).upgrade.machine.step() >= Some(UpgradeStep::PullSchema)
+    });
     world.hosts[2].node.as_mut().unwrap().upgrade_event(Event::Fatal("out of luck".into()));
-    assert!(
-        world.run_until(LIMIT, |world| are(world, &[0, 1], UpgradeState::Synchronize)),
-        "{}",
-        report(&world)
-    );
+    world.until(LIMIT, |world| world.are(&[0, 1], UpgradeState::Synchronize));
     world.crash(2);
     world
 }
@@ -85,11 +68,7 @@ pub(super) fn two_in_synchronize(base: &World) -> World {
 /// Starts the three hosts, and waits until they have completed the upgrade.
 pub(super) fn three_final(base: &World) -> World {
     let mut world = start_three(base);
-    assert!(
-        world.run_until(LIMIT, |world| are(world, &[0, 1, 2], UpgradeState::PostRaft)),
-        "{}",
-        report(&world)
-    );
+    world.until(LIMIT, |world| world.are_final(&[0, 1, 2]));
     world
 }
 
@@ -101,30 +80,11 @@ pub(super) fn ends_with_four(world: &mut World, tables: &[&str]) {
             && node.upgrade_state() == UpgradeState::PostRaft
             && voters(node) == 4
     };
-    assert!(
-        world.run_until(LIMIT, |world| world.all(is_in)),
-        "{:?}\n{}",
-        world.hosts[3].ready,
-        report(world)
-    );
+    world.until(LIMIT, |world| world.all(is_in));
     world.execute(3, &create("after"));
     agree(world);
     assert!(tables.iter().chain(&["before", "after"]).all(|table| has_table(world, 3, table)));
-    assert!(world.all(|node| node.group0.joining.group() == world.node(0).group0.joining.group()));
-}
-
-pub(super) fn voters(node: &Node) -> usize {
-    node.group0.raft.as_ref().map_or(0, |(_, group)| group.configuration().voters.len())
-}
-
-pub(super) fn remove(world: &mut World, by: usize, gone: HostId) -> Result<(), String> {
-    let id = world.admin(by, AdminRequest::RemoveNode { order: None, host: gone, ignore: vec![] });
-    assert!(world.run_until(LIMIT, |world| world.admin_replies.contains_key(&id)), "no answer");
-    match &world.admin_replies[&id] {
-        AdminReply::Done => Ok(()),
-        AdminReply::Refused(why) => Err(why.clone()),
-        other => panic!("{other:?}"),
-    }
+    assert!(world.all(|node| node.group0.joining.group() == world.group(0)));
 }
 
 #[test]
@@ -152,7 +112,7 @@ fn a_host_that_joins_during_synchronize_waits_and_gets_the_whole_schema() {
     for host in [0, 1] {
         assert!(
             !world.node(host).cluster.hosts().contains(&joining_host)
-                && are(&world, &[host], UpgradeState::Synchronize)
+                && world.are(&[host], UpgradeState::Synchronize)
         );
         assert_eq!(world.node(host).cluster.endpoints()[&joining_host].status, RingStatus::Waiting);
     }
@@ -175,11 +135,7 @@ fn a_waiting_host_does_not_become_a_member_by_a_shutdown() {
         [0, 1].into_iter().all(|host| !world.node(host).cluster.hosts().contains(&joining_host))
     );
     world.start(2);
-    assert!(
-        world.run_until(LIMIT, |world| are(world, &[0, 1, 2], UpgradeState::PostRaft)),
-        "{}",
-        report(&world)
-    );
+    world.until(LIMIT, |world| world.are_final(&[0, 1, 2]));
     world.start(3);
     ends_with_four(&mut world, &[]);
 }
@@ -206,8 +162,7 @@ fn a_joining_host_ignores_schema_rows_that_others_push() {
         world.start(2);
         ends_with_four(&mut world, &[]);
         assert!(!has_table(&world, 3, "foreign"));
-        world.crash(3);
-        world.start(3);
+        world.restart(3);
         assert!(!has_table(&world, 3, "foreign"), "nor on its disk");
     }
 }
@@ -217,19 +172,11 @@ fn a_joining_host_ignores_schema_rows_that_others_push() {
 #[test]
 fn a_host_with_a_long_round_trip_can_join() {
     for mut world in [World::after(&three_and_a_fourth()), three_final(&three_and_a_fourth())] {
-        (0..3)
-            .filter(|host| world.hosts[*host].node.is_none())
-            .collect::<Vec<_>>()
-            .into_iter()
-            .for_each(|host| world.start(host));
+        world.revive(&[0, 1, 2]);
         world.run(Duration::from_secs(2));
         world.delay = Duration::from_millis(350);
         world.start(3);
-        assert!(
-            world.run_until(LIMIT, |world| world.node(3).boot.is_completed()),
-            "{}",
-            report(&world)
-        );
+        world.until(LIMIT, |world| world.node(3).boot.is_completed());
     }
 }
 
@@ -243,11 +190,7 @@ fn a_joining_host_asks_another_member_if_one_cannot_add_it() {
         world.cut(cut, &others);
         world.run(Duration::from_secs(5));
         world.start(3);
-        assert!(
-            world.run_until(LIMIT, |world| world.node(3).boot.is_completed()),
-            "{}",
-            report(&world)
-        );
+        world.until(LIMIT, |world| world.node(3).boot.is_completed());
     }
 }
 
@@ -280,11 +223,10 @@ fn a_joining_host_refuses_a_group_that_is_not_newer() {
     world.start(3);
     let is_sent =
         |world: &World| matches!(world.node(3).boot, Boot::JoiningGroup0(_, JoinStep::Learner, _));
-    assert!(world.run_until(LIMIT, is_sent), "{}", report(&world));
+    world.until(LIMIT, is_sent);
     world.cut(3, &[0, 1, 2]);
-    restart(&mut world, 3);
-    let (ours, other) =
-        (world.node(3).group0.joining.group().unwrap(), GroupId(Uuid::from_u128(7)));
+    world.restart(3);
+    let (ours, other) = (world.group(3).unwrap(), GroupId(Uuid::from_u128(7)));
     let address = world.hosts[0].settings.broadcast_address;
     let node = world.hosts[3].node.as_mut().unwrap();
     let reply = JoinReply::Final { group: other, incarnation: node.local.incarnation() };
@@ -299,7 +241,7 @@ fn a_joining_host_refuses_a_group_that_is_not_newer() {
         "{:?}",
         world.hosts[3].ready
     );
-    assert_eq!(world.node(3).group0.joining.group(), Some(ours));
+    assert_eq!(world.group(3), Some(ours));
     world.cuts.clear();
     ends_with_four(&mut world, &[]);
 }
@@ -311,18 +253,14 @@ fn leader_is_not_final(base: &World) -> (World, usize) {
     let leads =
         |world: &World, host: usize| world.hosts[host].node.as_ref().unwrap().group0.is_leader();
     let synchronizes = |world: &World| {
-        (0..3).find(|host| leads(world, *host) && are(world, &[*host], UpgradeState::Synchronize))
+        (0..3).find(|host| leads(world, *host) && world.are(&[*host], UpgradeState::Synchronize))
     };
-    assert!(world.run_until(LIMIT, |world| synchronizes(world).is_some()), "{}", report(&world));
+    world.until(LIMIT, |world| synchronizes(world).is_some());
     let leader = synchronizes(&world).unwrap();
     world.hosts[leader].node.as_mut().unwrap().upgrade_event(Event::Fatal("out of luck".into()));
     let others: Vec<_> = (0..3).filter(|host| *host != leader).collect();
-    assert!(
-        world.run_until(LIMIT, |world| are(world, &others, UpgradeState::PostRaft)),
-        "{}",
-        report(&world)
-    );
-    assert!(leads(&world, leader) && are(&world, &[leader], UpgradeState::Synchronize));
+    world.until(LIMIT, |world| world.are_final(&others));
+    assert!(leads(&world, leader) && world.are(&[leader], UpgradeState::Synchronize));
     (world, leader)
 }
 
@@ -349,9 +287,9 @@ fn a_host_that_never_joined_can_be_removed() {
     world.hosts[3].crash_at = Some((Point::FeatureEnabled, false));
     world.start(3);
     let lost = world.node(3).host;
-    assert!(world.run_until(LIMIT, |world| world.hosts[3].node.is_none()));
+    world.until(LIMIT, |world| world.is_down(3));
     world.run(Duration::from_secs(10));
-    remove(&mut world, 0, lost).unwrap();
+    world.remove(0, lost, &[]).unwrap();
     assert!((0..3).all(|host| world.node(host).local.removed().contains(&lost)));
 
     let mut world = two_in_synchronize(&base);
@@ -359,11 +297,8 @@ fn a_host_that_never_joined_can_be_removed() {
     world.run(Duration::from_secs(5));
     let (lost, away) = (world.node(3).host, base.node(2).host);
     world.crash(3);
-    assert!(world.run_until(LIMIT, |world| !world.node(0).cluster.is_up(lost)));
-    let id =
-        world.admin(0, AdminRequest::RemoveNode { order: None, host: lost, ignore: vec![away] });
-    assert!(world.run_until(LIMIT, |world| world.admin_replies.contains_key(&id)), "no answer");
-    assert!(matches!(world.admin_replies[&id], AdminReply::Done), "{:?}", world.admin_replies[&id]);
+    world.until(LIMIT, |world| !world.node(0).cluster.is_up(lost));
+    world.remove(0, lost, &[away]).unwrap();
     assert!((0..2).all(|host| world.node(host).local.removed().contains(&lost)));
 }
 
@@ -379,10 +314,9 @@ fn a_joining_host_completes_its_join_after_a_recovery() {
         let mut world = three_final(&base);
         world.hosts[3].crash_at = Some((point, after));
         world.start(3);
-        assert!(world.run_until(LIMIT, |world| world.hosts[3].node.is_none()), "{point:?}");
+        assert!(world.run_until(LIMIT, |world| world.is_down(3)), "{point:?}");
         world.start(3);
-        world.execute(3, ENTER);
-        restart(&mut world, 3);
+        world.restart_after(3, ENTER);
         let raft = |world: &World| {
             let rows = world.hosts[3]
                 .store
@@ -404,8 +338,7 @@ fn a_joining_host_completes_its_join_after_a_recovery() {
             world.hosts[3].ready
         );
         refuses_a_plan(&mut world);
-        world.execute(3, LEAVE);
-        restart(&mut world, 3);
+        world.restart_after(3, LEAVE);
         ends_with_four(&mut world, &[]);
     }
 }
@@ -432,7 +365,7 @@ fn no_step_of_a_join_overwrites_the_stored_recovery_state() {
         let mut world = three_final(&base);
         world.start(3);
         let is_there = |world: &World| matches!(&world.node(3).boot, Boot::JoiningGroup0(_, through, _) if *through == at);
-        assert!(world.run_until(LIMIT, is_there), "{:?}", world.hosts[3].ready);
+        world.until(LIMIT, is_there);
         world.execute(3, ENTER);
         world.run(Duration::from_secs(10));
         assert_eq!(
@@ -440,9 +373,8 @@ fn no_step_of_a_join_overwrites_the_stored_recovery_state() {
             Some(UpgradeState::Recovery.name()),
             "{at:?}"
         );
-        restart(&mut world, 3);
-        world.execute(3, LEAVE);
-        restart(&mut world, 3);
+        world.restart(3);
+        world.restart_after(3, LEAVE);
         ends_with_four(&mut world, &[]);
     }
 }
@@ -458,7 +390,7 @@ fn dies_while_joining(base: &World) -> (World, HostId) {
     world.hosts[3].crash_at = Some((Point::Bootstrapped, false));
     world.start(3);
     let dead = world.node(3).host;
-    assert!(world.run_until(LIMIT, |world| world.hosts[3].node.is_none()));
+    world.until(LIMIT, |world| world.is_down(3));
     let knows = |host: &Host| {
         host.node.as_ref().unwrap().cluster.peers.rows().get(&dead).map(|row| row.status)
     };
@@ -483,7 +415,7 @@ fn the_upgrade_waits_for_a_host_that_died_while_joining_and_names_it() {
     proceed(&mut world);
     world.run(Duration::from_secs(20));
     assert!(
-        waits_for(&world, dead) && are(&world, &[0, 1, 2], UpgradeState::PreRaft),
+        waits_for(&world, dead) && world.are(&[0, 1, 2], UpgradeState::PreRaft),
         "{}",
         report(&world)
     );
@@ -509,7 +441,7 @@ fn a_host_without_the_raft_feature_cannot_complete_its_join_once_it_is_enabled()
             world.admin(3, AdminRequest::Proceed(Order::default()));
         } else {
             world.hosts[3].settings.flag = Some(true);
-            restart(&mut world, 3);
+            world.restart(3);
         }
         ends_with_four(&mut world, &[]);
     }
@@ -521,12 +453,8 @@ fn a_host_that_died_while_joining_can_be_removed_during_the_upgrade() {
     proceed(&mut world);
     world.run(Duration::from_secs(20));
     assert!(waits_for(&world, dead), "{}", report(&world));
-    remove(&mut world, 0, dead).unwrap();
-    assert!(
-        world.run_until(LIMIT, |world| are(world, &[0, 1, 2], UpgradeState::PostRaft)),
-        "{}",
-        report(&world)
-    );
+    world.remove(0, dead, &[]).unwrap();
+    world.until(LIMIT, |world| world.are_final(&[0, 1, 2]));
     agree(&mut world);
 }
 
@@ -535,15 +463,11 @@ fn a_host_can_join_at_the_address_of_one_that_died_while_joining() {
     let (mut world, dead) = dies_while_joining(&three_and_a_fourth());
     world.hosts[3].store.clear();
     world.start(3);
-    assert!(
-        world.run_until(LIMIT, |world| world.node(3).boot.is_completed()),
-        "{:?}",
-        world.hosts[3].ready
-    );
+    world.until(LIMIT, |world| world.node(3).boot.is_completed());
     let joining_host = world.node(3).host;
     assert_ne!(joining_host, dead);
-    assert!(world.run_until(LIMIT, |world| world.node(0).cluster.is_up(joining_host)));
-    remove(&mut world, 0, dead).unwrap();
+    world.until(LIMIT, |world| world.node(0).cluster.is_up(joining_host));
+    world.remove(0, dead, &[]).unwrap();
     proceed(&mut world);
     ends_with_four(&mut world, &[]);
 }
@@ -562,7 +486,7 @@ fn clients_are_notified_once_of_a_new_host() {
     let base = three_and_a_fourth();
     for mut world in [three_held(&base), three_final(&base)] {
         world.start(3);
-        assert!(world.run_until(LIMIT, |world| world.hosts[3].ready.is_ok()));
+        world.until(LIMIT, |world| world.hosts[3].ready.is_ok());
         world.run(Duration::from_secs(5));
         world.shut_down(3);
         world.run(Duration::from_secs(5));
@@ -583,7 +507,7 @@ fn a_host_that_has_joined_is_up_for_all_others() {
     for mut world in [three_held(&base), three_final(&base)] {
         world.start(3);
         let joining_host = world.node(3).host;
-        assert!(world.run_until(LIMIT, |world| world.hosts[3].ready.is_ok()));
+        world.until(LIMIT, |world| world.hosts[3].ready.is_ok());
         let is_up = |host: usize| world.node(host).cluster.is_up(joining_host);
         assert!((0..3).all(is_up), "{:?}", (0..3).map(is_up).collect::<Vec<_>>());
     }
@@ -595,8 +519,7 @@ fn a_member_can_restart_while_another_host_joins() {
     for restarts in 0..3 {
         let mut world = three_final(&base);
         world.start(3);
-        let joins = |world: &World| world.node(3).group0.raft.is_some();
-        assert!(world.run_until(LIMIT, joins));
+        world.until(LIMIT, |world| world.node(3).group0.raft.is_some());
         world.crash(restarts);
         world.run(Duration::from_millis(200));
         world.start(restarts);
@@ -610,26 +533,12 @@ fn a_member_can_restart_while_another_host_joins() {
 fn a_joining_host_names_the_voters_that_are_down_without_quorum() {
     let mut world = upgraded(2);
     world.crash(1);
-    let dead = world
-        .node(0)
-        .group0
-        .raft
-        .as_ref()
-        .unwrap()
-        .1
-        .configuration()
-        .voters
-        .iter()
-        .copied()
-        .find(|host| *host != world.node(0).host);
+    let dead = world.id(1);
     world.hosts.push(Host::new(3));
     world.start(2);
     world.run(Duration::from_secs(30));
     let waits = world.hosts[2].ready.clone().unwrap_err();
-    assert!(
-        waits.contains("2 voters, 1 up") && waits.contains(&dead.unwrap().to_string()),
-        "{waits}"
-    );
+    assert!(waits.contains("2 voters, 1 up") && waits.contains(&dead.to_string()), "{waits}");
 }
 
 /// A joining host and the cluster's only member must both complete the upgrade, and not wait for
@@ -643,25 +552,19 @@ fn a_join_completes_although_the_only_upgraded_member_was_in_recovery() {
         world.hosts.push(Host::new(2));
         world.hosts[1].crash_at = Some((Point::Synchronize, true));
         world.start(1);
-        assert!(world.run_until(LIMIT, |world| world.hosts[1].node.is_none()));
-        world.execute(0, ENTER);
-        restart(&mut world, 0);
+        world.until(LIMIT, |world| world.is_down(1));
+        world.restart_after(0, ENTER);
         if after {
             world.start(1);
             world.run(Duration::from_secs(5));
         }
         world.execute(0, &create("alone"));
-        world.execute(0, LEAVE);
-        restart(&mut world, 0);
+        world.restart_after(0, LEAVE);
         assert_eq!(world.node(0).upgrade_state(), UpgradeState::Synchronize);
         if !after {
             world.start(1);
         }
-        assert!(
-            world.run_until(LIMIT, |world| is_final(world) && world.node(1).boot.is_completed()),
-            "{}",
-            report(&world)
-        );
+        world.until(LIMIT, |world| is_final(world) && world.node(1).boot.is_completed());
         agree(&mut world);
         assert!(has_table(&world, 1, "alone"));
     }

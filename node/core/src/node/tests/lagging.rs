@@ -30,7 +30,7 @@ fn a_member_that_cannot_copy_a_snapshot_says_that_it_is_behind() {
     world.crash(2);
     world.execute(0, TABLE);
     for host in [0, 1] {
-        let group = world.node(host).group0.joining.group().unwrap();
+        let group = world.group(host).unwrap();
         world.admin(host, AdminRequest::TriggerSnapshot(group));
     }
     assert_eq!(returns_in_vain(&mut world, Duration::from_secs(8)), [None; 3], "too early");

@@ -3,10 +3,10 @@
 
 use super::{
     agree, has_table, is_final,
-    joining::{
-        create, ends_with_four, remove, three_and_a_fourth, three_final, three_held, voters,
-    },
-    proceed, recovery, report, upgrade, with_keyspace,
+    joining::{ends_with_four, three_and_a_fourth, three_final, three_held},
+    proceed, report,
+    steps::{LIMIT, create, voters},
+    upgrade, with_keyspace,
     world::{Host, World},
 };
 use crate::{
@@ -17,8 +17,6 @@ use crate::{
     upgrade::{UpgradeState, UpgradeStep},
 };
 use std::{collections::BTreeSet, time::Duration};
-
-const LIMIT: Duration = Duration::from_secs(30);
 
 /// A new host joins a cluster that has completed the upgrade. The new host goes through the same
 /// upgrade states as the other hosts did, including `synchronize`. It must refuse schema changes
@@ -91,12 +89,7 @@ fn the_status_says_that_a_schema_does_not_arrive() {
         );
     }
     world.loses.clear();
-    assert!(
-        world.run_until(LIMIT, |world| (0..3)
-            .all(|host| world.node(host).upgrade_state() == UpgradeState::PostRaft)),
-        "{}",
-        report(&world)
-    );
+    world.until(LIMIT, |world| world.are_final(&[0, 1, 2]));
 
     let mut world = three_held(&three_and_a_fourth());
     world.loses.insert("MigrationRequest");
@@ -107,10 +100,10 @@ fn the_status_says_that_a_schema_does_not_arrive() {
             .as_ref()
             .is_err_and(|why| why.contains("copying the schema of a member failed"))
     };
-    assert!(world.run_until(LIMIT, says), "{:?}", world.hosts[3].ready);
+    world.until(LIMIT, says);
     world.run(LIMIT);
     world.loses.clear();
-    assert!(world.run_until(LIMIT, |world| world.hosts[3].ready.is_ok()), "{}", report(&world));
+    world.until(LIMIT, |world| world.hosts[3].ready.is_ok());
 }
 
 /// A joining host must receive a schema change that was made after it got its snapshot of group 0.
@@ -126,7 +119,7 @@ fn a_joining_host_gets_changes_made_in_recovery_after_its_snapshot() {
     for upgrade_state in [UpgradeState::PreRaft, UpgradeState::Synchronize] {
         let mut world = with_keyspace(1);
         upgrade(&mut world);
-        assert!(world.run_until(LIMIT, is_final), "{}", report(&world));
+        world.until(LIMIT, is_final);
         world.hosts.push(Host::new(2));
         world.hosts[1].settings.flag = Some(true);
         world.loses.insert("MigrationRequest");
@@ -135,32 +128,27 @@ fn a_joining_host_gets_changes_made_in_recovery_after_its_snapshot() {
         let is_added = |world: &World| {
             world.node(0).consensus().unwrap().1.configuration.contains(&joining_host)
         };
-        assert!(world.run_until(LIMIT, is_added));
+        world.until(LIMIT, is_added);
         if upgrade_state == UpgradeState::PreRaft {
             world.crash(1);
             world.loses = ["JoinRing"].into();
             world.start(1);
-            assert!(
-                world.run_until(LIMIT, |world| world.hosts[1].points.contains(&Point::Snapshot))
-            );
+            world.until(LIMIT, |world| world.hosts[1].points.contains(&Point::Snapshot));
         } else {
             world.hosts[1].crash_at = Some((Point::Synchronize, true));
             world.loses.clear();
-            assert!(world.run_until(LIMIT, |world| world.hosts[1].node.is_none()));
+            world.until(LIMIT, |world| world.is_down(1));
         }
-        world.execute(0, recovery::ENTER);
-        recovery::restart(&mut world, 0);
+        world.restart_after(0, super::recovery::ENTER);
         world.execute(0, &create("in_recovery"));
         if upgrade_state == UpgradeState::Synchronize {
             world.start(1);
             world.run(Duration::from_secs(2));
         }
         assert_eq!(world.node(1).upgrade_state(), upgrade_state);
-        world.execute(0, recovery::LEAVE);
-        recovery::restart(&mut world, 0);
+        world.restart_after(0, super::recovery::LEAVE);
         world.loses.clear();
-        let are_in = |world: &World| is_final(world) && world.all(|node| node.boot.is_completed());
-        assert!(world.run_until(LIMIT, are_in), "{}", report(&world));
+        world.until(LIMIT, |world| is_final(world) && world.all(|node| node.boot.is_completed()));
         agree(&mut world);
         assert!(has_table(&world, 1, "in_recovery"));
     }
@@ -213,7 +201,7 @@ fn is_lost(world: &mut World, by: usize, at: &str) -> Known {
     // messages, so this takes some seconds.
     world.run(Duration::from_secs(8));
     let known = (0..3).map(|host| known_to(world.node(host), lost)).max().unwrap();
-    match remove(world, by, lost) {
+    match world.remove(by, lost, &[]) {
         Ok(()) => assert_ne!(known, Known::Unknown, "{at}"),
         Err(why) => assert!(
             known == Known::Unknown && why.contains("is not in this cluster"),
@@ -238,8 +226,7 @@ fn the_others_go_on(world: &mut World, at: &str) {
 fn started(base: &World) -> World {
     let mut world = World::after(base);
     (0..3).for_each(|host| world.start(host));
-    let have_met = |world: &World| (0..3).all(|host| world.node(host).cluster.live().count() == 2);
-    assert!(world.run_until(LIMIT, have_met));
+    world.until(LIMIT, |world| (0..3).all(|host| world.node(host).cluster.live().count() == 2));
     world.run(Duration::from_secs(1));
     world
 }
@@ -264,7 +251,7 @@ fn is_lost_at_each_moment(
         let is_over = |world: &World| {
             world.hosts[3].node.as_ref().is_none_or(|node| node.boot.is_completed())
         };
-        assert!(world.run_until(LIMIT, is_over), "{}", report(&world));
+        world.until(LIMIT, is_over);
         if world.hosts[3].node.is_some() {
             break;
         }
@@ -275,9 +262,9 @@ fn is_lost_at_each_moment(
     for steps in 1.. {
         let mut world = started(base);
         world.start(3);
-        let is_over =
-            |world: &World| world.hosts[3].steps >= steps || world.node(3).boot.is_completed();
-        assert!(world.run_until(LIMIT, is_over), "{}", report(&world));
+        world.until(LIMIT, |world| {
+            world.hosts[3].steps >= steps || world.node(3).boot.is_completed()
+        });
         if world.node(3).boot.is_completed() {
             break;
         }
@@ -308,9 +295,7 @@ fn a_host_lost_while_joining_does_not_block_the_upgrade() {
     base.hosts.iter_mut().for_each(|host| host.settings.hold = true);
     let known = is_lost_at_each_moment(&base, |world, at| {
         proceed(world);
-        let are_final = |world: &World| {
-            (0..3).all(|host| world.node(host).upgrade_state() == UpgradeState::PostRaft)
-        };
+        let are_final = |world: &World| world.are_final(&[0, 1, 2]);
         assert!(world.run_until(LIMIT, are_final), "{at}\n{}", report(world));
         the_others_go_on(world, at);
     });

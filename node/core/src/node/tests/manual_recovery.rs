@@ -3,54 +3,32 @@
 
 use super::{
     KEYSPACE, agree, has_table,
-    recovery::{ENTER, LEAVE, refusal, restart},
+    recovery::{ENTER, LEAVE},
     recovery_plans::with_an_entry_that_nobody_left_knows_to_be_committed,
-    report, upgrade, upgraded, with_keyspace,
+    report,
+    steps::{LIMIT, voters},
+    upgrade, upgraded, with_keyspace,
     world::World,
 };
 use crate::{
     ids::{HostId, Incarnation},
-    io::{AdminReply, AdminRequest, ClientReply, CqlError, DiscoveryPeer, Point, Table},
+    io::{ClientReply, DiscoveryPeer, Point, Table},
     upgrade::UpgradeState,
     value::Value,
 };
 use std::time::Duration;
 
-const LIMIT: Duration = Duration::from_secs(30);
 pub(super) const FORGET_DISCOVERY: &str = "TRUNCATE system.discovery";
 const FORGET_HISTORY: &str = "TRUNCATE system.group0_history";
 pub(super) const FORGET_GROUP: &str =
     "DELETE value FROM system.scylla_local WHERE key = 'raft_group0_id'";
 
-fn host(world: &World, number: usize) -> HostId {
-    world.hosts[number].stored(crate::node::local::key::HOST_ID).unwrap().parse().unwrap()
-}
-
-fn destroy(world: &mut World, lost: &[usize]) {
-    for number in lost {
-        world.crash(*number);
-    }
-    world.run(Duration::from_secs(4));
-}
-
 /// Asks one survivor to remove each of the lost hosts. Each request names all lost hosts in
 /// `ignore`, because none of them can agree to the removal of another one.
 fn remove(world: &mut World, by: usize, lost: &[usize]) {
-    let hosts: Vec<_> = lost.iter().map(|number| host(world, *number)).collect();
+    let hosts: Vec<_> = lost.iter().map(|number| world.id(*number)).collect();
     for lost in &hosts {
-        let id = world.admin(
-            by,
-            AdminRequest::RemoveNode { order: None, host: *lost, ignore: hosts.clone() },
-        );
-        assert!(
-            world.run_until(LIMIT, |world| world.admin_replies.contains_key(&id)),
-            "{lost}: no answer"
-        );
-        assert!(
-            matches!(&world.admin_replies[&id], AdminReply::Done),
-            "{:?}",
-            world.admin_replies[&id]
-        );
+        world.remove(by, *lost, &hosts).unwrap();
     }
 }
 
@@ -62,28 +40,13 @@ fn on_each(world: &mut World, live: &[usize], statements: &[&str]) {
     }
 }
 
-fn restart_each(world: &mut World, live: &[usize]) {
-    for number in live {
-        restart(world, *number);
-        world.run(Duration::from_secs(3));
-    }
-}
-
 fn recover_manually(world: &mut World, live: &[usize], lost: &[usize]) {
     on_each(world, live, &[ENTER]);
-    restart_each(world, live);
+    world.restart_each(live);
     remove(world, live[0], lost);
     on_each(world, live, &[FORGET_DISCOVERY, FORGET_HISTORY, FORGET_GROUP]);
     on_each(world, live, &[LEAVE]);
-    restart_each(world, live);
-}
-
-fn incarnations(world: &World, live: &[usize]) -> Vec<Incarnation> {
-    live.iter().map(|number| world.node(*number).local.incarnation()).collect()
-}
-
-fn are_final(world: &World, live: &[usize]) -> bool {
-    live.iter().all(|number| world.node(*number).upgrade_state() == UpgradeState::PostRaft)
+    world.restart_each(live);
 }
 
 /// One host is lost during the upgrade, and a person recovers the survivors with CQL statements.
@@ -92,13 +55,11 @@ fn are_final(world: &World, live: &[usize]) -> bool {
 #[test]
 fn a_stalled_upgrade_completes_after_a_manual_recovery() {
     let mut world = with_keyspace(3);
-    world.hosts[2].crash_at = Some((Point::Synchronize, false));
-    upgrade(&mut world);
-    assert!(world.run_until(LIMIT, |world| world.hosts[2].node.is_none()), "{}", report(&world));
+    world.upgrade_until_crash(2, Point::Synchronize, false);
     world.run(Duration::from_secs(4));
     recover_manually(&mut world, &[0, 1], &[2]);
-    assert!(world.run_until(LIMIT, |world| are_final(world, &[0, 1])), "{}", report(&world));
-    assert_eq!(incarnations(&world, &[0, 1]), [Incarnation(2); 2]);
+    world.until(LIMIT, |world| world.are_final(&[0, 1]));
+    assert_eq!(world.incarnations(&[0, 1]), [Incarnation(2); 2]);
     world.execute(0, "CREATE TABLE ks.after (a int PRIMARY KEY)");
     agree(&mut world);
 
@@ -106,7 +67,7 @@ fn a_stalled_upgrade_completes_after_a_manual_recovery() {
     world.start(2);
     world.run(Duration::from_secs(10));
     assert!(
-        !are_final(&world, &[2]) && !has_table(&world, 2, "after"),
+        !world.are_final(&[2]) && !has_table(&world, 2, "after"),
         "a removed host is heard by nobody"
     );
     assert!(world.node(0).cluster.hosts().len() == 1);
@@ -120,9 +81,9 @@ fn two_of_five_hosts_form_a_new_group_after_a_manual_recovery() {
     let mut world = upgraded(5);
     world.execute(4, "CREATE TABLE ks.before (a int PRIMARY KEY)");
     world.run(Duration::from_secs(1));
-    destroy(&mut world, &[0, 3, 4]);
+    world.lose(&[0, 3, 4]);
     recover_manually(&mut world, &[1, 2], &[0, 3, 4]);
-    assert!(world.run_until(LIMIT, |world| are_final(world, &[1, 2])), "{}", report(&world));
+    world.until(LIMIT, |world| world.are_final(&[1, 2]));
     world.execute(1, "CREATE TABLE ks.after (a int PRIMARY KEY)");
     agree(&mut world);
     assert!(["before", "after"].iter().all(|table| has_table(&world, 2, table)));
@@ -140,65 +101,43 @@ fn the_recovery_leader_founds_a_group_and_the_others_join_it() {
     world.cut(behind, &others);
     world.run(Duration::from_secs(4));
     world.execute(leader, "CREATE TABLE ks.ahead (a int PRIMARY KEY)");
-    destroy(&mut world, &[0, 3, 4]);
+    world.lose(&[0, 3, 4]);
     world.cuts.clear();
     world.run(Duration::from_secs(4));
     assert!(has_table(&world, leader, "ahead") && !has_table(&world, behind, "ahead"));
     let live = [leader, behind];
     on_each(&mut world, &live, &[FORGET_DISCOVERY, FORGET_GROUP]);
     for number in live {
-        world.hosts[number].settings.recovery_leader = Some(host(&world, leader));
-        restart(&mut world, number);
+        world.hosts[number].settings.recovery_leader = Some(world.id(leader));
+        world.restart(number);
         world.run(Duration::from_secs(10));
-        let voters = |number: usize| {
-            world
-                .node(number)
-                .group0
-                .raft
-                .as_ref()
-                .map(|(_, group)| group.configuration().voters.len())
-        };
         if number == leader {
             assert_eq!(
-                (voters(leader), voters(behind)),
-                (Some(1), Some(5)),
+                live.map(|number| voters(world.node(number))),
+                [1, 5],
                 "the two groups have nothing to do with each other"
             );
         }
     }
-    let are_together = |world: &World| {
-        live.iter().all(|number| {
-            let group = world.node(*number).group0.raft.as_ref();
-            group.is_some_and(|(_, group)| group.configuration().voters.len() == 2)
-        })
-    };
-    assert!(world.run_until(LIMIT, are_together), "{}", report(&world));
+    world.until(LIMIT, |world| live.iter().all(|number| voters(world.node(*number)) == 2));
     world.run(Duration::from_secs(1));
     assert!(has_table(&world, behind, "ahead"), "it rolls forward to what the leader has");
     remove(&mut world, leader, &[0, 3, 4]);
     world.execute(behind, "CREATE TABLE ks.after (a int PRIMARY KEY)");
     agree(&mut world);
-    assert_eq!(incarnations(&world, &live), [Incarnation(2); 2]);
+    assert_eq!(world.incarnations(&live), [Incarnation(2); 2]);
     assert!(live.iter().all(|number| world.node(*number).cluster.hosts().len() == 1));
 }
 
 #[test]
 fn the_id_of_a_group_with_quorum_cannot_be_deleted() {
     let mut world = upgraded(3);
-    let CqlError::Invalid(why) = refusal(&mut world, 0, FORGET_GROUP) else {
-        panic!("it is deleted")
-    };
+    let why = world.invalid(0, FORGET_GROUP);
     assert!(why.contains("group 0 has a quorum: 3 of its 3 voters are up"), "{why}");
-    let CqlError::Invalid(why) = refusal(&mut world, 0, FORGET_HISTORY) else {
-        panic!("it is deleted")
-    };
+    let why = world.invalid(0, FORGET_HISTORY);
     assert!(why.contains("takes part in group 0"), "{why}");
-    let id = world.node(0).group0.joining.group().unwrap();
-    let CqlError::Invalid(why) =
-        refusal(&mut world, 0, &format!("DELETE FROM system.raft WHERE group_id = {id}"))
-    else {
-        panic!("it is deleted")
-    };
+    let id = world.group(0).unwrap();
+    let why = world.invalid(0, &format!("DELETE FROM system.raft WHERE group_id = {id}"));
     assert!(why.contains("must not forget its vote"), "{why}");
     world.execute(0, "CREATE TABLE ks.t (a int PRIMARY KEY)");
 }
@@ -209,19 +148,17 @@ fn the_id_of_a_group_with_quorum_cannot_be_deleted() {
 #[test]
 fn a_host_whose_group_id_was_deleted_does_not_rejoin_that_group() {
     let mut world = upgraded(3);
-    destroy(&mut world, &[1, 2]);
+    world.lose(&[1, 2]);
     world.execute(0, FORGET_GROUP);
-    for number in [1, 2] {
-        world.start(number);
-    }
-    restart(&mut world, 0);
+    world.revive(&[1, 2]);
+    world.restart(0);
     world.run(Duration::from_secs(10));
     assert!(
         world.node(0).group0.raft.is_none()
             && world.node(0).status().recovery.unwrap().contains("recovery_leader")
     );
-    world.hosts[0].settings.recovery_leader = Some(host(&world, 1));
-    restart(&mut world, 0);
+    world.hosts[0].settings.recovery_leader = Some(world.id(1));
+    world.restart(0);
     world.run(Duration::from_secs(10));
     assert!(world.node(0).group0.raft.is_none(), "host 1 is in the former group still");
 }
@@ -231,26 +168,19 @@ fn a_host_whose_group_id_was_deleted_does_not_rejoin_that_group() {
 #[test]
 fn a_host_rejoins_neither_of_two_groups_that_it_has_forgotten() {
     let mut world = upgraded(3);
-    let former = world.node(1).group0.joining.group();
-    destroy(&mut world, &[1, 2]);
-    world.hosts[0].settings.recovery_leader = Some(host(&world, 0));
+    let former = world.group(1);
+    world.lose(&[1, 2]);
+    world.hosts[0].settings.recovery_leader = Some(world.id(0));
     world.execute(0, FORGET_GROUP);
-    restart(&mut world, 0);
-    let leads = |world: &World| world.node(0).group0.is_leader();
-    assert!(world.run_until(LIMIT, leads), "{}", report(&world));
+    world.restart(0);
+    world.until(LIMIT, |world| world.node(0).group0.is_leader());
     world.execute(0, FORGET_GROUP);
-    for number in [1, 2] {
-        world.start(number);
-    }
-    world.hosts[0].settings.recovery_leader = Some(host(&world, 1));
-    restart(&mut world, 0);
+    world.revive(&[1, 2]);
+    world.hosts[0].settings.recovery_leader = Some(world.id(1));
+    world.restart(0);
     world.run(Duration::from_secs(10));
-    assert!(
-        world.node(1).group0.joining.group() == former && world.node(0).group0.raft.is_none(),
-        "{}",
-        report(&world)
-    );
-    assert_eq!(incarnations(&world, &[0]), [Incarnation(2)]);
+    assert!(world.group(1) == former && world.node(0).group0.raft.is_none(), "{}", report(&world));
+    assert_eq!(world.incarnations(&[0]), [Incarnation(2)]);
 }
 
 /// A host has founded a new group 0 as `recovery_leader` and has completed the upgrade. Later it
@@ -259,19 +189,17 @@ fn a_host_rejoins_neither_of_two_groups_that_it_has_forgotten() {
 #[test]
 fn the_recovery_leader_keeps_its_upgrade_state_over_a_later_recovery() {
     let mut world = upgraded(5);
-    destroy(&mut world, &[2, 3, 4]);
+    world.lose(&[2, 3, 4]);
     led_by_the_first(&mut world, [0, 1]);
     for statement in [ENTER, LEAVE] {
         world.execute(0, statement);
-        restart(&mut world, 0);
+        world.restart(0);
         world.run(Duration::from_secs(3));
     }
-    assert!(world.run_until(LIMIT, |world| are_final(world, &[0, 1])), "{}", report(&world));
-    world.execute(0, ENTER);
-    restart(&mut world, 0);
+    world.until(LIMIT, |world| world.are_final(&[0, 1]));
+    world.restart_after(0, ENTER);
     world.crash(1);
-    world.execute(0, LEAVE);
-    restart(&mut world, 0);
+    world.restart_after(0, LEAVE);
     world.run(Duration::from_secs(3));
     assert_eq!(world.node(0).upgrade_state(), UpgradeState::Synchronize);
 }
@@ -282,18 +210,14 @@ fn the_recovery_leader_keeps_its_upgrade_state_over_a_later_recovery() {
 #[test]
 fn a_host_in_recovery_cannot_delete_the_id_of_a_group_that_others_use() {
     let mut world = upgraded(3);
-    world.execute(0, ENTER);
-    restart(&mut world, 0);
+    world.restart_after(0, ENTER);
     world.run(Duration::from_secs(3));
     for statement in [FORGET_HISTORY, FORGET_GROUP] {
-        let CqlError::Invalid(why) = refusal(&mut world, 0, statement) else {
-            panic!("it is deleted")
-        };
+        let why = world.invalid(0, statement);
         assert!(why.contains("still takes part in group 0"), "{why}");
     }
-    world.execute(0, LEAVE);
-    restart(&mut world, 0);
-    assert!(world.run_until(LIMIT, |world| are_final(world, &[0, 1, 2])), "{}", report(&world));
+    world.restart_after(0, LEAVE);
+    world.until(LIMIT, |world| world.are_final(&[0, 1, 2]));
     agree(&mut world);
 }
 
@@ -305,21 +229,19 @@ fn a_host_with_a_truncated_history_does_not_return_to_its_group() {
     let mut world = upgraded(3);
     let all = [0, 1, 2];
     on_each(&mut world, &all, &[ENTER]);
-    restart_each(&mut world, &all);
+    world.restart_each(&all);
     on_each(&mut world, &all, &[FORGET_DISCOVERY, FORGET_HISTORY]);
     for number in all {
-        let CqlError::Invalid(why) = refusal(&mut world, number, LEAVE) else {
-            panic!("it goes on in its group")
-        };
+        let why = world.invalid(number, LEAVE);
         assert!(
             why.contains("group0_history was truncated") && why.contains("raft_group0_id"),
             "{why}"
         );
     }
     on_each(&mut world, &all, &[FORGET_GROUP, LEAVE]);
-    restart_each(&mut world, &all);
-    assert!(world.run_until(LIMIT, |world| are_final(world, &all)), "{}", report(&world));
-    assert_eq!(incarnations(&world, &all), [Incarnation(2); 3]);
+    world.restart_each(&all);
+    world.until(LIMIT, |world| world.are_final(&all));
+    assert_eq!(world.incarnations(&all), [Incarnation(2); 3]);
     agree(&mut world);
 }
 
@@ -329,15 +251,10 @@ fn a_host_with_a_truncated_history_does_not_return_to_its_group() {
 #[test]
 fn a_refused_removal_names_the_member_that_can_carry_it_out() {
     let mut world = upgraded(4);
-    world.execute(0, ENTER);
-    restart(&mut world, 0);
-    let gone = host(&world, 3);
-    destroy(&mut world, &[3]);
-    let id = world.admin(0, AdminRequest::RemoveNode { order: None, host: gone, ignore: vec![] });
-    assert!(world.run_until(LIMIT, |world| world.admin_replies.contains_key(&id)));
-    let AdminReply::Refused(why) = &world.admin_replies[&id] else {
-        panic!("{:?}", world.admin_replies[&id])
-    };
+    world.restart_after(0, ENTER);
+    let gone = world.id(3);
+    world.lose(&[3]);
+    let why = world.remove(0, gone, &[]).unwrap_err();
     let names_the_host = |number: usize| {
         why.contains(&format!("Send the removal request to host {}", world.node(number).host))
     };
@@ -355,15 +272,13 @@ fn a_host_that_removed_half_of_its_group_does_not_return_to_it() {
     }
     world.run(Duration::from_secs(5));
     on_each(&mut world, &ours, &[ENTER]);
-    restart_each(&mut world, &ours);
-    let removed: Vec<_> = theirs.iter().map(|number| host(&world, *number)).collect();
+    world.restart_each(&ours);
+    let removed: Vec<_> = theirs.iter().map(|number| world.id(*number)).collect();
     remove(&mut world, 0, &theirs);
     world.cuts.clear();
     world.run(Duration::from_secs(5));
     for number in ours {
-        let CqlError::Invalid(why) = refusal(&mut world, number, LEAVE) else {
-            panic!("it goes on in its group")
-        };
+        let why = world.invalid(number, LEAVE);
         assert!(
             why.contains("has no majority")
                 && removed.iter().all(|host| why.contains(&host.to_string())),
@@ -371,8 +286,8 @@ fn a_host_that_removed_half_of_its_group_does_not_return_to_it() {
         );
     }
     on_each(&mut world, &ours, &[FORGET_DISCOVERY, FORGET_HISTORY, FORGET_GROUP, LEAVE]);
-    restart_each(&mut world, &ours);
-    assert!(world.run_until(LIMIT, |world| are_final(world, &ours)), "{}", report(&world));
+    world.restart_each(&ours);
+    world.until(LIMIT, |world| world.are_final(&ours));
 }
 
 /// A person deletes the stored group id of a host that has not completed the upgrade. The host must
@@ -382,34 +297,15 @@ fn a_host_that_forgot_its_group_during_the_upgrade_does_not_rejoin_it() {
     let mut world = with_keyspace(4);
     world.hosts[3].crash_at = Some((Point::Joining, false));
     upgrade(&mut world);
-    let is_formed = |world: &World| {
-        (0..3).all(|number| {
-            world
-                .node(number)
-                .group0
-                .raft
-                .as_ref()
-                .is_some_and(|(_, group)| group.configuration().voters.len() == 3)
-        })
-    };
-    assert!(world.run_until(LIMIT, is_formed), "{}", report(&world));
-    let group = world.node(2).group0.joining.group();
-    destroy(&mut world, &[0, 1]);
+    world.until(LIMIT, |world| (0..3).all(|number| voters(world.node(number)) == 3));
+    let group = world.group(2);
+    world.lose(&[0, 1]);
     world.execute(2, FORGET_GROUP);
     world.hosts[3].crash_at = None;
-    for number in [0, 1, 3] {
-        if world.hosts[number].node.is_none() {
-            world.start(number);
-        }
-    }
-    restart(&mut world, 2);
+    world.revive(&[0, 1, 3]);
+    world.restart(2);
     world.run(Duration::from_secs(10));
-    assert!(
-        world.node(0).group0.joining.group() == group
-            && world.node(2).group0.joining.group() != group,
-        "{}",
-        report(&world)
-    );
+    assert!(world.group(0) == group && world.group(2) != group, "{}", report(&world));
 }
 
 /// Each new group 0 gets a number, its incarnation. This number must be higher than every earlier
@@ -420,7 +316,7 @@ fn the_incarnation_grows_although_the_founder_was_in_no_group() {
     let mut world = super::ring(3);
     world.execute(0, KEYSPACE);
     let mut numbers: Vec<usize> = vec![0, 1, 2];
-    numbers.sort_by_key(|number| host(&world, *number));
+    numbers.sort_by_key(|number| world.id(*number));
     // The host named `outside` never joins the first group. It later founds the new group, because
     // it has the smallest id of the surviving hosts.
     let (founder, outside, member) = (numbers[0], numbers[1], numbers[2]);
@@ -433,19 +329,14 @@ fn the_incarnation_grows_although_the_founder_was_in_no_group() {
     world.run_until(LIMIT, all_down);
     for number in [member, outside] {
         world.hosts[number].crash_at = None;
-        if world.hosts[number].node.is_none() {
-            world.start(number);
-        }
+        world.revive(&[number]);
     }
-    destroy(&mut world, &[founder]);
+    world.lose(&[founder]);
     recover_manually(&mut world, &[member, outside], &[founder]);
+    world.until(LIMIT, |world| world.are_final(&[member, outside]));
     assert!(
-        world.run_until(LIMIT, |world| are_final(world, &[member, outside])),
-        "{}",
-        report(&world)
-    );
-    assert!(
-        incarnations(&world, &[member, outside])
+        world
+            .incarnations(&[member, outside])
             .iter()
             .all(|incarnation| *incarnation >= Incarnation(2))
     );
@@ -454,14 +345,12 @@ fn the_incarnation_grows_although_the_founder_was_in_no_group() {
 #[test]
 fn discovery_continues_after_its_table_was_truncated() {
     let mut world = with_keyspace(3);
-    world.hosts[2].crash_at = Some((Point::DiscoveryPeers, false));
-    upgrade(&mut world);
-    assert!(world.run_until(LIMIT, |world| world.hosts[2].node.is_none()), "{}", report(&world));
+    world.upgrade_until_crash(2, Point::DiscoveryPeers, false);
     world.run(Duration::from_secs(1));
     assert!([0, 1].iter().all(|number| world.node(*number).group0.joining.is_active()));
     on_each(&mut world, &[0, 1], &[FORGET_DISCOVERY]);
     world.start(2);
-    assert!(world.run_until(LIMIT, super::is_final), "{}", report(&world));
+    world.until(LIMIT, super::is_final);
 }
 
 /// After a manual recovery, the survivors must form a new group 0 without waiting for a host that
@@ -477,22 +366,22 @@ fn a_lost_host_that_discovery_remembers_does_not_block_a_new_group() {
         let live: Vec<_> = (0..3).filter(|number| *number != lost).collect();
         world.hosts[lost].crash_at = Some((point, false));
         upgrade(&mut world);
-        if !world.run_until(LIMIT, |world| world.hosts[lost].node.is_none()) {
+        if !world.run_until(LIMIT, |world| world.is_down(lost)) {
             world.crash(lost); // it is the founder, and never joins
         }
         world.run(Duration::from_secs(4));
-        let gone = host(&world, lost);
+        let gone = world.id(lost);
         assert!(
             live.iter().all(|number| discovery_remembers(&world, *number, gone)),
             "{lost} at {point:?}"
         );
         on_each(&mut world, &live, &[ENTER]);
-        restart_each(&mut world, &live);
+        world.restart_each(&live);
         remove(&mut world, live[0], &[lost]);
         on_each(&mut world, &live, &[FORGET_HISTORY, FORGET_GROUP, LEAVE]);
-        restart_each(&mut world, &live);
+        world.restart_each(&live);
         assert!(
-            world.run_until(LIMIT, |world| are_final(world, &live)),
+            world.run_until(LIMIT, |world| world.are_final(&live)),
             "{lost} at {point:?}: {}",
             report(&world)
         );
@@ -515,20 +404,14 @@ fn discovery_remembers(world: &World, number: usize, host: HostId) -> bool {
 #[test]
 fn system_raft_shows_the_term_of_the_last_entry() {
     let mut world = upgraded(3);
-    let leads = |number: &usize| world.node(*number).group0.is_leader();
-    let leader = (0..3).find(leads).unwrap();
+    let leader = world.leader().unwrap();
     let follower = (leader + 1) % 3;
     let terms = |world: &World| {
-        let group =
-            world.node(follower).group0.raft.as_ref().map(|(_, group)| group.status()).unwrap();
+        let group = world.raft(follower).status();
         [group.term, group.last_term]
     };
     world.crash(leader);
-    assert!(
-        world.run_until(LIMIT, |world| terms(world)[0] > terms(world)[1]),
-        "{}",
-        report(&world)
-    );
+    world.until(LIMIT, |world| terms(world)[0] > terms(world)[1]);
     let has_voted = terms(&world);
     let id = world.client(follower, "SELECT vote_term, term FROM system.raft");
     assert!(world.outcome(id, LIMIT).is_ok());
@@ -570,25 +453,13 @@ fn a_conditional_write_applies_only_to_the_expected_value() {
 fn led_by_the_first(world: &mut World, live: [usize; 2]) {
     on_each(world, &live, &[FORGET_DISCOVERY, FORGET_GROUP]);
     for number in live {
-        world.hosts[number].settings.recovery_leader = Some(host(world, live[0]));
-        restart(world, number);
+        world.hosts[number].settings.recovery_leader = Some(world.id(live[0]));
+        world.restart(number);
         world.run(Duration::from_secs(10));
-        if world.hosts[number].node.is_none() {
-            world.start(number);
-        }
+        world.revive(&[number]);
     }
-    let are_together = |world: &World| {
-        let voters = |number: &usize| {
-            world
-                .node(*number)
-                .group0
-                .raft
-                .as_ref()
-                .map_or(0, |(_, group)| group.configuration().voters.len())
-        };
-        are_final(world, &live) && live.iter().all(|number| voters(number) == 2)
-    };
-    assert!(world.run_until(LIMIT, are_together), "{}", report(world));
+    let is_joined = |world: &World| live.iter().all(|number| voters(world.node(*number)) == 2);
+    world.until(LIMIT, |world| world.are_final(&live) && is_joined(world));
 }
 
 /// A person chooses the host with the older schema as `recovery_leader`, and this host founds the
@@ -607,7 +478,7 @@ fn applied_changes_are_kept_although_the_recovery_leader_lacks_them() {
         world.cut(behind, &[0, 1, 3, 4]);
         world.run(Duration::from_secs(4));
         world.execute(ahead, "CREATE TABLE ks.ahead (a int PRIMARY KEY)");
-        destroy(&mut world, &[0, 3, 4]);
+        world.lose(&[0, 3, 4]);
         world.cuts.clear();
         world.run(Duration::from_secs(4));
         assert!(has_table(&world, ahead, "ahead") && !has_table(&world, behind, "ahead"));
@@ -618,7 +489,7 @@ fn applied_changes_are_kept_although_the_recovery_leader_lacks_them() {
         remove(&mut world, behind, &[0, 3, 4]);
         world.execute(ahead, "CREATE TABLE ks.after (a int PRIMARY KEY)");
         agree(&mut world);
-        assert_eq!(incarnations(&world, &[ahead, behind]), [Incarnation(2); 2]);
+        assert_eq!(world.incarnations(&[ahead, behind]), [Incarnation(2); 2]);
     }
 }
 
@@ -654,18 +525,18 @@ fn the_recovery_leader_applies_its_log_to_the_end() {
 #[test]
 fn a_second_recovery_does_not_reuse_the_incarnation_of_a_lost_founder() {
     let mut world = upgraded(4);
-    destroy(&mut world, &[3]);
+    world.lose(&[3]);
     for host in &mut world.hosts {
         host.crash_at = Some((Point::Founded, true));
     }
     recover_manually(&mut world, &[0, 1, 2], &[3]);
     world.run(LIMIT);
-    let (lost, live): (Vec<_>, Vec<_>) = (0..3).partition(|it| world.hosts[*it].node.is_none());
+    let (lost, live): (Vec<_>, Vec<_>) = (0..3).partition(|it| world.is_down(*it));
     assert_eq!(world.hosts[lost[0]].stored("group0_incarnation").unwrap(), "2");
     for host in &mut world.hosts {
         host.crash_at = None;
     }
     recover_manually(&mut world, &live, &lost);
-    assert!(world.run_until(LIMIT, |world| are_final(world, &live)), "{}", report(&world));
-    assert_eq!(incarnations(&world, &live), [Incarnation(3); 2]);
+    world.until(LIMIT, |world| world.are_final(&live));
+    assert_eq!(world.incarnations(&live), [Incarnation(3); 2]);
 }

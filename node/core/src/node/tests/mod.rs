@@ -33,6 +33,7 @@ mod rollback;
 mod rules;
 mod scale;
 mod schema;
+mod steps;
 mod visibility;
 mod world;
 
@@ -52,7 +53,7 @@ fn ring(hosts: u8) -> World {
     for host in 0..usize::from(hosts) {
         world.start(host);
     }
-    let booted = world.run_until(Duration::from_secs(20), |world| {
+    world.until(Duration::from_secs(20), |world| {
         let expected = world.hosts.len() - 1;
         world.all(|node| {
             node.boot.is_completed()
@@ -60,7 +61,6 @@ fn ring(hosts: u8) -> World {
                 && node.cluster.live().count() == expected
         })
     });
-    assert!(booted, "{:?}", world.hosts.iter().map(|host| &host.ready).collect::<Vec<_>>());
     world
 }
 
@@ -70,8 +70,7 @@ fn roll(world: &mut World) {
     for host in 0..world.hosts.len() {
         world.hosts[host].settings.flag = Some(true);
         world.hosts[host].settings.hold = true;
-        world.crash(host);
-        world.start(host);
+        world.restart(host);
         world.run(Duration::from_secs(4));
     }
 }
@@ -104,7 +103,7 @@ fn with_keyspace(hosts: u8) -> World {
 fn upgraded(hosts: u8) -> World {
     let mut world = with_keyspace(hosts);
     upgrade(&mut world);
-    assert!(world.run_until(Duration::from_secs(30), is_final), "{}", report(&world));
+    world.until(Duration::from_secs(30), is_final);
     world.run(Duration::from_secs(1));
     world
 }
@@ -124,7 +123,8 @@ fn agree(world: &mut World) {
 fn report(world: &World) -> String {
     let one = |host: &world::Host| {
         host.node.as_ref().map(|node| {
-            (node.upgrade_state(), node.upgrade.machine.clone(), node.procedure_waits_on())
+            let machine = node.upgrade.machine.clone();
+            (host.ready.clone(), node.upgrade_state(), machine, node.procedure_waits_on())
         })
     };
     format!("{:#?}", world.hosts.iter().map(one).collect::<Vec<_>>())
@@ -140,33 +140,25 @@ fn nodes_with_new_addresses_find_each_other_by_the_name_of_a_seed() {
         world.hosts[host].settings.broadcast_address = ([127, 0, 0, last], 7000).into();
         world.start(host);
     }
-    let found = world.run_until(Duration::from_secs(20), |world| {
-        world.all(|node| node.cluster.live().count() == 1)
-    });
-    assert!(found, "nobody has found anybody");
+    world
+        .until(Duration::from_secs(20), |world| world.all(|node| node.cluster.live().count() == 1));
 }
 
 #[test]
 fn three_nodes_upgrade_and_accept_schema_changes() {
     let mut world = ring(3);
-    world.execute(
-        0,
-        "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': \
-         1}",
-    );
+    world.execute(0, KEYSPACE);
     world.execute(1, "CREATE TABLE ks.before (a int PRIMARY KEY)");
     upgrade(&mut world);
     let begun = world.now;
-    assert!(world.run_until(Duration::from_secs(30), is_final), "{}", report(&world));
+    world.until(Duration::from_secs(30), is_final);
     println!("upgrade took {:?} of virtual time", world.now.saturating_sub(begun));
     for host in 0..3 {
         println!("{:?}", world.node(host).figures);
         world.execute(host, &format!("CREATE TABLE ks.after{host} (a int PRIMARY KEY)"));
     }
     world.run(Duration::from_secs(2));
-    let rows = world.node(0).schema.rows().clone();
-    assert!(world.all(|node| *node.schema.rows() == rows
-        && node.group0.joining.group() == world.node(0).group0.joining.group()));
+    assert!(world.has_one_schema() && (0..3).all(|host| world.group(host) == world.group(0)));
     assert_eq!(world.node(0).history.rows().count(), 3);
 }
 
@@ -176,11 +168,7 @@ fn a_cluster_of_one_or_two_nodes_upgrades() {
         let mut world = ring(hosts);
         upgrade(&mut world);
         assert!(world.run_until(Duration::from_secs(30), is_final), "{hosts}: {}", report(&world));
-        world.execute(
-            0,
-            "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', \
-             'replication_factor': 1}",
-        );
+        world.execute(0, KEYSPACE);
     }
 }
 
@@ -204,6 +192,18 @@ fn the_founder_answers_earlier_discovery_requests_at_once() {
     }
 }
 
+fn upgrades_after_a_crash(world: &mut World, victim: usize, at: (Point, bool), limit: Duration) {
+    world.hosts[victim].crash_at = Some(at);
+    upgrade(world);
+    world.run(Duration::from_secs(5));
+    if world.is_down(victim) {
+        world.start(victim);
+        world.run(Duration::from_secs(2));
+        world.admin(victim, AdminRequest::Proceed(Order::default()));
+    }
+    assert!(world.run_until(limit, is_final), "crash of {victim} at {at:?}\n{}", report(world));
+}
+
 #[test]
 fn a_single_node_survives_a_crash_at_each_persisted_step() {
     for (point, after) in Point::ALL
@@ -211,20 +211,7 @@ fn a_single_node_survives_a_crash_at_each_persisted_step() {
         .filter(|point| point.is_of_upgrade())
         .flat_map(|point| [(*point, false), (*point, true)])
     {
-        let mut world = ring(1);
-        world.hosts[0].crash_at = Some((point, after));
-        upgrade(&mut world);
-        world.run(Duration::from_secs(5));
-        if world.hosts[0].node.is_none() {
-            world.start(0);
-            world.run(Duration::from_secs(2));
-            world.admin(0, AdminRequest::Proceed(Order::default()));
-        }
-        assert!(
-            world.run_until(Duration::from_mins(1), is_final),
-            "crash at {point:?}, after: {after}\n{}",
-            report(&world)
-        );
+        upgrades_after_a_crash(&mut ring(1), 0, (point, after), Duration::from_mins(1));
     }
 }
 
@@ -236,32 +223,17 @@ fn a_crash_at_each_persisted_step_is_survived() {
     for (point, after) in points.flat_map(|point| [(*point, false), (*point, true)]) {
         let mut reached = 0;
         for victim in 0..3 {
-            let mut world = ring(3);
-            world.execute(
-                0,
-                "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', \
-                 'replication_factor': 1}",
-            );
-            world.hosts[victim].crash_at = Some((point, after));
-            upgrade(&mut world);
-            world.run(Duration::from_secs(5));
-            if world.hosts[victim].node.is_none() {
-                world.start(victim);
-                world.run(Duration::from_secs(2));
-                world.admin(victim, AdminRequest::Proceed(Order::default()));
-            }
-            let finished = world.run_until(Duration::from_mins(2), is_final);
-            assert!(finished, "crash of {victim} at {point:?}, after: {after}\n{}", report(&world));
+            let mut world = with_keyspace(3);
+            upgrades_after_a_crash(&mut world, victim, (point, after), Duration::from_mins(2));
             world.client(victim, "CREATE TABLE ks.t (a int PRIMARY KEY)");
             world.run(Duration::from_secs(2));
-            if world.hosts[victim].node.is_none() {
+            if world.is_down(victim) {
                 world.start(victim);
                 world.run(Duration::from_secs(2));
             }
             world.execute(victim, "CREATE TABLE IF NOT EXISTS ks.t (a int PRIMARY KEY)");
             world.run(Duration::from_secs(2));
-            let rows = world.node(0).schema.rows().clone();
-            assert!(world.all(|node| *node.schema.rows() == rows));
+            assert!(world.has_one_schema());
             reached += usize::from(world.hosts[victim].crash_at.is_none());
         }
         assert!(reached > 0, "{point:?} was never persisted");
@@ -275,27 +247,15 @@ fn a_new_node_joins_through_an_upgraded_member() {
         world.start(host);
     }
     world.run(Duration::from_secs(5));
-    world.execute(
-        0,
-        "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': \
-         1}",
-    );
+    world.execute(0, KEYSPACE);
     for host in 0..3 {
         world.hosts[host].settings.flag = Some(true);
-        world.crash(host);
-        world.start(host);
+        world.restart(host);
         world.run(Duration::from_secs(4));
     }
-    let three = |world: &World| {
-        world.hosts[..3].iter().all(|host| {
-            host.node.as_ref().is_some_and(|node| node.upgrade_state() == UpgradeState::PostRaft)
-        })
-    };
-    assert!(world.run_until(Duration::from_secs(30), three), "{}", report(&world));
+    world.until(Duration::from_secs(30), |world| world.are_final(&[0, 1, 2]));
     world.start(3);
-    let joined = world
-        .run_until(Duration::from_secs(30), |world| world.all(|node| node.boot.is_completed()));
-    assert!(joined, "{:?} {}", world.hosts[3].ready, report(&world));
+    world.until(Duration::from_secs(30), |world| world.all(|node| node.boot.is_completed()));
     assert_eq!(world.node(3).upgrade_state(), UpgradeState::PostRaft);
     let incarnation = world.node(0).local.incarnation();
     assert!(
@@ -304,26 +264,16 @@ fn a_new_node_joins_through_an_upgraded_member() {
     );
     world.execute(3, "CREATE TABLE ks.t (a int PRIMARY KEY)");
     world.run(Duration::from_secs(2));
-    let rows = world.node(0).schema.rows().clone();
-    assert!(world.all(|node| *node.schema.rows() == rows
-        && node.group0.raft.as_ref().unwrap().1.configuration().voters.len() == 4));
+    assert!(world.has_one_schema() && world.all(|node| steps::voters(node) == 4));
 }
 
 #[test]
 fn schema_changes_in_synchronize_are_refused_with_the_reason() {
     let mut world = ring(3);
     upgrade(&mut world);
-    assert!(world.run_until(Duration::from_secs(10), |world| {
-        world
-            .hosts
-            .iter()
-            .any(|h| h.node.as_ref().unwrap().upgrade_state() == UpgradeState::Synchronize)
-    }));
-    let host = world
-        .hosts
-        .iter()
-        .position(|host| host.node.as_ref().unwrap().upgrade_state() == UpgradeState::Synchronize)
-        .unwrap();
+    let found = |world: &World| (0..3).find(|host| world.are(&[*host], UpgradeState::Synchronize));
+    world.until(Duration::from_secs(10), |world| found(world).is_some());
+    let host = found(&world).unwrap();
     let id = world.client(host, "DROP KEYSPACE IF EXISTS nosuchkeyspace");
     assert!(
         matches!(&world.replies[&id], ClientReply::Error(CqlError::Server(text)) if text.starts_with("Cannot perform schema"))

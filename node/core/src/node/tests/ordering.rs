@@ -1,15 +1,11 @@
 //! Tests that the leader puts concurrent schema changes in order, and that each takes effect once.
 
-use super::{agree, has_table, upgraded, world::World};
+use super::{agree, has_table, upgraded};
 use crate::io::{CqlError, Message};
 use std::time::Duration;
 
 const LIMIT: Duration = Duration::from_secs(10);
 const CREATE: &str = "CREATE TABLE ks.t (k int PRIMARY KEY)";
-
-fn leader(world: &World) -> usize {
-    (0..3).find(|host| world.node(*host).group0.is_leader()).unwrap()
-}
 
 #[test]
 fn changes_of_one_table_from_all_nodes_take_a_few_round_trips() {
@@ -52,7 +48,7 @@ fn a_late_copy_of_a_proposal_has_no_effect() {
     let rivals = ["CREATE TABLE ks.other (k int PRIMARY KEY)", CREATE];
     for (rival, restarts) in rivals.into_iter().flat_map(|it| [(it, false), (it, true)]) {
         let mut world = upgraded(3);
-        let first = leader(&world);
+        let first = world.leader().unwrap();
         let follower = (first + 1) % 3;
         world.client(first, rival);
         world.overheard = Some(vec![]);
@@ -64,11 +60,10 @@ fn a_late_copy_of_a_proposal_has_no_effect() {
         assert_eq!(world.outcome(id, LIMIT).is_ok(), rival != CREATE);
         world.execute(first, "DROP TABLE ks.t");
         for host in (0..3).filter(|_| restarts) {
-            world.crash(host);
-            world.start(host);
+            world.restart(host);
         }
         world.run(LIMIT);
-        let to = leader(&world);
+        let to = world.leader().unwrap();
         let (from, applied) = ((to + 1) % 3, world.node(to).group0.applied());
         (copy.from, copy.to) = (world.node(from).host, world.node(to).host);
         world.send_message(to, world.header(from, copy.to), Message::Raft(group, copy));

@@ -3,8 +3,8 @@
 //! upgrade must not silently lose them.
 
 use super::{
-    agree, finish::rows_of_elsewhere, has_table, is_final, recovery, report, upgrade, upgraded,
-    with_keyspace, world::World,
+    agree, finish::rows_of_elsewhere, has_table, is_final, steps::LIMIT, upgraded, with_keyspace,
+    world::World,
 };
 use crate::{
     ids::Micros,
@@ -15,7 +15,6 @@ use crate::{
 };
 use std::time::Duration;
 
-const LIMIT: Duration = Duration::from_secs(30);
 const TOO_LARGE: usize = 1_200_000;
 
 fn giant_table(comment: usize) -> String {
@@ -40,18 +39,14 @@ fn push(world: &mut World, from: usize, to: usize, rows: &Rows) {
 #[test]
 fn a_change_too_large_for_group_0_is_refused_before_the_upgrade() {
     let mut world = upgraded(3);
-    world.execute(1, recovery::ENTER);
-    recovery::restart(&mut world, 1);
+    world.restart_after(1, super::recovery::ENTER);
     world.run(Duration::from_secs(2));
-    let CqlError::Invalid(why) = recovery::refusal(&mut world, 1, &giant_table(TOO_LARGE)) else {
-        panic!("another error")
-    };
+    let why = world.invalid(1, &giant_table(TOO_LARGE));
     assert!(why.contains("column comment of system_schema.tables, row ks.giant"), "{why}");
     assert!(!has_table(&world, 1, "giant"));
     world.execute(1, &giant_table(400_000));
-    world.execute(1, recovery::LEAVE);
-    recovery::restart(&mut world, 1);
-    assert!(world.run_until(LIMIT, is_final), "{}", report(&world));
+    world.restart_after(1, super::recovery::LEAVE);
+    world.until(LIMIT, is_final);
     agree(&mut world);
     assert!(has_table(&world, 0, "giant"));
 }
@@ -65,13 +60,7 @@ fn a_change_too_large_for_group_0_is_refused_before_the_upgrade() {
 fn a_row_too_large_for_group_0_stops_the_upgrade_with_the_reason() {
     for others in [&["a", "b", "z"][..], &[]] {
         let mut world = with_keyspace(3);
-        world.hosts[2].crash_at = Some((Point::Final, false));
-        upgrade(&mut world);
-        assert!(
-            world.run_until(LIMIT, |world| world.hosts[2].node.is_none()),
-            "{}",
-            report(&world)
-        );
+        world.upgrade_until_crash(2, Point::Final, false);
         world.start(2);
         push(&mut world, 0, 2, &giant_rows(others));
         world.run(LIMIT);
@@ -80,12 +69,10 @@ fn a_row_too_large_for_group_0_stops_the_upgrade_with_the_reason() {
         assert!(waits.iter().any(|it| it.to_string().contains("row ks.giant")), "{waits:?}");
         assert!(others.iter().all(|table| has_table(&world, 0, table)), "the rest goes through");
 
-        world.execute(2, recovery::ENTER);
-        recovery::restart(&mut world, 2);
+        world.restart_after(2, super::recovery::ENTER);
         world.execute(2, "ALTER TABLE ks.giant WITH comment = 'short'");
-        world.execute(2, recovery::LEAVE);
-        recovery::restart(&mut world, 2);
-        assert!(world.run_until(LIMIT, is_final), "{}", report(&world));
+        world.restart_after(2, super::recovery::LEAVE);
+        world.until(LIMIT, is_final);
         agree(&mut world);
         assert!(has_table(&world, 0, "giant"));
     }

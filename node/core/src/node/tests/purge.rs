@@ -81,9 +81,8 @@ fn a_table_can_be_created_again_after_a_drop_by_a_fast_clock() {
     let mut world = upgraded(3);
     world.hosts[0].fast = Duration::from_hours(1);
     cycles(&mut world, 1);
-    assert!(world.run_until(WAIT, |world| world.node(1).schema.rows().deletions.is_empty()));
-    world.crash(1);
-    world.start(1);
+    world.until(WAIT, |world| world.node(1).schema.rows().deletions.is_empty());
+    world.restart(1);
     world.execute(1, "CREATE TABLE ks.t0 (k int PRIMARY KEY)");
     world.run(Duration::from_secs(2));
     assert!((0..3).all(|host| has_table(&world, host, "t0")));

@@ -3,10 +3,7 @@
 //! how soon a shutdown ends them.
 
 use super::{
-    has_table, is_final,
-    recovery::{ENTER, restart},
-    report, ring, upgrade, upgraded,
-    world::World,
+    has_table, is_final, recovery::ENTER, ring, steps::LIMIT, upgrade, upgraded, world::World,
 };
 use crate::{
     cql::parse::parse,
@@ -18,14 +15,10 @@ use crate::{
 };
 use std::{collections::BTreeSet, time::Duration};
 
-const LIMIT: Duration = Duration::from_secs(30);
-
 /// The last of three hosts went down before the upgrade could begin.
 fn one_is_missing() -> World {
     let mut world = ring(3);
-    world.hosts[2].crash_at = Some((Point::FeatureEnabled, false));
-    upgrade(&mut world);
-    assert!(world.run_until(LIMIT, |world| world.hosts[2].node.is_none()));
+    world.upgrade_until_crash(2, Point::FeatureEnabled, false);
     world
 }
 
@@ -34,17 +27,8 @@ fn quorum_is_lost() -> World {
     let mut world = upgraded(3);
     world.crash(1);
     world.crash(2);
-    assert!(world.run_until(LIMIT, |world| world.node(0).cluster.live().count() == 0));
+    world.until(LIMIT, |world| world.node(0).cluster.live().count() == 0);
     world
-}
-
-fn leader(world: &World) -> Option<usize> {
-    let leads = |host: &usize| {
-        let node = world.hosts[*host].node.as_ref();
-        node.and_then(|node| node.group0.raft.as_ref())
-            .is_some_and(|(_, group)| group.status().is_leader)
-    };
-    (0..world.hosts.len()).find(leads)
 }
 
 #[test]
@@ -74,7 +58,7 @@ fn without_quorum_changes_fail_in_time_and_reads_work() {
         panic!("{:?}", world.replies[&id])
     };
     assert!(message.contains("3 voters, 1 up"), "{message}");
-    let members = world.node(0).group0.raft.as_ref().unwrap().1.configuration().members();
+    let members = world.raft(0).configuration().members();
     let dead: Vec<_> = members.into_iter().filter(|host| *host != world.node(0).host).collect();
     assert!(dead.iter().all(|host| message.contains(&host.to_string())), "{message}");
     world.start(1);
@@ -86,8 +70,7 @@ fn without_quorum_changes_fail_in_time_and_reads_work() {
 fn the_quorum_error_names_live_voters_that_do_not_take_part() {
     let mut world = upgraded(3);
     for host in [1, 2] {
-        world.execute(host, ENTER);
-        restart(&mut world, host);
+        world.restart_after(host, ENTER);
     }
     world.run(Duration::from_secs(3));
     let limit = world.hosts[0].settings.raft_operation_timeout;
@@ -101,12 +84,12 @@ fn the_quorum_error_names_live_voters_that_do_not_take_part() {
 #[test]
 fn a_leader_transfers_leadership_when_it_shuts_down() {
     let mut world = upgraded(3);
-    let ends = leader(&world).unwrap();
+    let ends = world.leader().unwrap();
     assert!(world.shut_down(ends));
     let other = (ends + 1) % 3;
     let id = world.client(other, "CREATE TABLE ks.t (a int PRIMARY KEY)");
     world.outcome(id, Duration::from_millis(700)).unwrap();
-    assert!(leader(&world).is_some() && has_table(&world, other, "t"));
+    assert!(world.leader().is_some() && has_table(&world, other, "t"));
 }
 
 /// The leader of group 0 is shut down before its last log entry has reached the other members. The
@@ -114,16 +97,16 @@ fn a_leader_transfers_leadership_when_it_shuts_down() {
 #[test]
 fn a_leader_replicates_its_whole_log_before_it_shuts_down() {
     let mut world = upgraded(3);
-    let ends = leader(&world).unwrap();
-    let last = |world: &World| world.node(ends).group0.raft.as_ref().unwrap().1.status().last_index;
+    let ends = world.leader().unwrap();
+    let last = |world: &World| world.raft(ends).status().last_index;
     let before = last(&world);
     world.client(ends, "CREATE TABLE ks.t (a int PRIMARY KEY)");
-    assert!(world.run_until(LIMIT, |world| last(world) > before));
+    world.until(LIMIT, |world| last(world) > before);
     world.step(ends, Input::Shutdown);
     let moment = Duration::from_millis(200);
-    assert!(world.run_until(moment, |world| !world.node(ends).takes_part()), "{}", report(&world));
+    world.until(moment, |world| !world.node(ends).takes_part());
     world.crash(ends);
-    assert!(world.run_until(moment, |world| leader(world).is_some()), "{}", report(&world));
+    world.until(moment, |world| world.leader().is_some());
 }
 
 #[test]
@@ -141,7 +124,7 @@ fn a_change_that_a_shutdown_ends_names_the_shutdown() {
 #[test]
 fn a_leader_in_recovery_transfers_leadership_once_a_member_returns() {
     let mut world = upgraded(3);
-    let ordered = leader(&world).unwrap();
+    let ordered = world.leader().unwrap();
     let (target, lost) = ((ordered + 1) % 3, (ordered + 2) % 3);
     world.crash(lost);
     world.run(Duration::from_secs(5));
@@ -150,10 +133,10 @@ fn a_leader_in_recovery_transfers_leadership_once_a_member_returns() {
     world.run(Duration::from_millis(50));
     world.cuts.clear();
     world.run(Duration::from_secs(5));
-    assert_eq!(leader(&world), Some(ordered));
+    assert_eq!(world.leader(), Some(ordered));
     world.start(lost);
-    let another = |world: &World| leader(world).is_some_and(|leads| leads != ordered);
-    assert!(world.run_until(Duration::from_secs(5), another), "{}", report(&world));
+    let another = |world: &World| world.leader().is_some_and(|leads| leads != ordered);
+    world.until(Duration::from_secs(5), another);
 }
 
 /// The leader of group 0 is shut down shortly after another member has died. It must not hand over
@@ -165,10 +148,10 @@ fn leadership_is_not_transferred_to_an_unresponsive_member() {
         let mut world = upgraded(5);
         for host in 0..5 {
             world.hosts[host].settings.failure_detector_timeout = Duration::from_secs(10);
-            restart(&mut world, host);
+            world.restart(host);
         }
         world.run(Duration::from_secs(5));
-        let ends = leader(&world).unwrap();
+        let ends = world.leader().unwrap();
         let (silent, other) = ((ends + number) % 5, (ends + number % 4 + 1) % 5);
         world.crash(silent);
         world.run(Duration::from_millis(2500));
@@ -185,19 +168,15 @@ fn stuck_worlds() -> Vec<(&'static str, World)> {
         let mut world = ring(3);
         world.hosts[2].crash_at = Some((Point::Synchronize, false));
         upgrade(&mut world);
-        let waits = |world: &World| {
-            world.hosts[2].node.is_none()
-                && world.node(0).upgrade_state() == UpgradeState::Synchronize
-        };
-        assert!(world.run_until(LIMIT, waits), "{}", report(&world));
+        world.until(LIMIT, |world| world.is_down(2) && world.are(&[0], UpgradeState::Synchronize));
         world
     };
     let unfounded = || {
         let mut world = ring(3);
         upgrade(&mut world);
-        assert!(world.run_until(LIMIT, |world| {
+        world.until(LIMIT, |world| {
             world.all(|node| node.upgrade.machine.step() >= Some(UpgradeStep::AskPeers))
-        }));
+        });
         let founder = (0..3).min_by_key(|host| world.node(*host).host).unwrap();
         world.crash(founder);
         world.run(Duration::from_secs(5));
@@ -285,7 +264,7 @@ fn a_returning_voter_ends_the_wait_for_a_quorum() {
     world.start(2);
     world.outcome(id, Duration::from_secs(9)).unwrap();
     world.start(1);
-    assert!(world.run_until(LIMIT, is_final));
+    world.until(LIMIT, is_final);
 }
 
 /// Three hosts are so far apart that a round trip takes 300 ms. That is longer than the pause
@@ -301,24 +280,13 @@ fn the_leader_is_stable_with_a_round_trip_of_300_ms() {
         world.start(host);
         world.run(Duration::from_secs(2));
     }
-    assert!(
-        world.run_until(LIMIT, |world| is_final(world) && leader(world).is_some()),
-        "{}",
-        report(&world)
-    );
+    world.until(LIMIT, |world| is_final(world) && world.leader().is_some());
     world.run(Duration::from_secs(2));
-    let term =
-        |world: &World| world.node(0).group0.raft.as_ref().map(|(_, group)| group.status().term);
-    let before = (term(&world), leader(&world));
+    let term = |world: &World| world.raft(0).status().term;
+    let before = (term(&world), world.leader());
     world.run(Duration::from_mins(2));
-    assert_eq!((term(&world), leader(&world)), before);
+    assert_eq!((term(&world), world.leader()), before);
     for host in 0..3 {
-        world.execute(
-            host,
-            &format!(
-                "CREATE KEYSPACE of_{host} WITH replication = {{'class': 'SimpleStrategy', \
-                 'replication_factor': 1}}"
-            ),
-        );
+        world.execute(host, &super::KEYSPACE.replace("ks", &format!("of_{host}")));
     }
 }

@@ -1,45 +1,24 @@
 //! Tests of a recovery that people order by CQL, on one node or on several.
 
-use super::{is_final, report, upgrade, upgraded, with_keyspace, world::World};
+use super::{has_table, is_final, report, steps::LIMIT, upgraded, with_keyspace, world::World};
 use crate::{
-    io::{ClientReply, CqlError, Point},
+    io::{CqlError, Point},
     node::recovery::RESTART_FIRST,
     upgrade::UpgradeState,
 };
 use std::time::Duration;
 
-const LIMIT: Duration = Duration::from_secs(30);
 pub(super) const ENTER: &str =
     "UPDATE system.scylla_local SET value = 'recovery' WHERE key = 'group0_upgrade_state'";
 pub(super) const LEAVE: &str =
     "DELETE value FROM system.scylla_local WHERE key = 'group0_upgrade_state'";
 
-pub(super) fn restart(world: &mut World, host: usize) {
-    world.crash(host);
-    world.start(host);
-}
-
 fn advice(world: &World, host: usize) -> Option<&'static str> {
     world.node(host).status().recovery
 }
 
-pub(super) fn refusal(world: &mut World, host: usize, text: &str) -> CqlError {
-    let id = world.client(host, text);
-    assert!(world.run_until(LIMIT, |world| world.replies.contains_key(&id)), "no reply to {text}");
-    match &world.replies[&id] {
-        ClientReply::Error(error) => error.clone(),
-        other => panic!("{text}: {other:?}"),
-    }
-}
-
-fn have_equal_rows(world: &World) -> bool {
-    let rows = world.node(0).schema.rows();
-    world.all(|node| node.schema.rows() == rows)
-}
-
 fn ends_final_with(world: &mut World, tables: &[&str]) {
-    let done = |world: &World| is_final(world) && have_equal_rows(world);
-    assert!(world.run_until(LIMIT, done), "{}", report(world));
+    world.until(LIMIT, |world| is_final(world) && world.has_one_schema());
     for table in tables {
         assert!(world.all(|node| node.schema.table("ks", table).is_some()), "{table} is lost");
     }
@@ -54,10 +33,10 @@ fn ends_final_with(world: &mut World, tables: &[&str]) {
 fn changes_made_in_recovery_reach_the_upgraded_cluster() {
     let mut world = upgraded(3);
     world.execute(1, ENTER);
-    let refused = refusal(&mut world, 1, "CREATE TABLE ks.too_early (a int PRIMARY KEY)");
+    let refused = world.refusal(1, "CREATE TABLE ks.too_early (a int PRIMARY KEY)");
     assert_eq!(refused, CqlError::Server(RESTART_FIRST.into()));
     assert!(advice(&world, 1).unwrap().contains("restart this node"));
-    restart(&mut world, 1);
+    world.restart(1);
     assert_eq!(
         (world.node(1).upgrade_state(), world.node(1).group0.raft.is_none()),
         (UpgradeState::Recovery, true)
@@ -70,7 +49,7 @@ fn changes_made_in_recovery_reach_the_upgraded_cluster() {
     world.execute(1, LEAVE);
     assert_eq!(world.node(1).upgrade_state(), UpgradeState::Recovery, "until the restart");
     assert!(advice(&world, 1).unwrap().contains("the stored recovery state is cleared"));
-    restart(&mut world, 1);
+    world.restart(1);
     assert_eq!(advice(&world, 1), None);
     assert_eq!(world.node(1).upgrade_state(), UpgradeState::Synchronize);
     ends_final_with(&mut world, &["alone", "others"]);
@@ -81,14 +60,10 @@ fn changes_made_in_recovery_reach_the_upgraded_cluster() {
 #[test]
 fn rows_pushed_by_a_node_in_recovery_go_through_the_log() {
     let mut world = upgraded(3);
-    world.execute(1, ENTER);
-    restart(&mut world, 1);
+    world.restart_after(1, ENTER);
     world.run(Duration::from_secs(2));
     world.execute(1, "CREATE TABLE ks.pushed (a int PRIMARY KEY)");
-    let known = |world: &World| {
-        [0, 2].into_iter().all(|host| world.node(host).schema.table("ks", "pushed").is_some())
-    };
-    assert!(world.run_until(LIMIT, known), "{}", report(&world));
+    world.until(LIMIT, |world| has_table(world, 0, "pushed") && has_table(world, 2, "pushed"));
     let merges = |host: usize| {
         world.node(host).history.rows().filter(|row| row.description.starts_with("merge: ")).count()
     };
@@ -101,21 +76,14 @@ fn rows_pushed_by_a_node_in_recovery_go_through_the_log() {
 #[test]
 fn a_host_returns_from_recovery_while_another_member_is_down() {
     let mut world = upgraded(3);
-    world.execute(1, ENTER);
-    restart(&mut world, 1);
+    world.restart_after(1, ENTER);
     world.loses_pushes = true;
     world.execute(1, "CREATE TABLE ks.alone (a int PRIMARY KEY)");
     world.loses_pushes = false;
     world.crash(2);
-    world.execute(1, LEAVE);
-    restart(&mut world, 1);
-    let final_and_told = |world: &World| {
-        [0, 1].into_iter().all(|host| {
-            world.node(host).upgrade_state() == UpgradeState::PostRaft
-                && world.node(host).schema.table("ks", "alone").is_some()
-        })
-    };
-    assert!(world.run_until(LIMIT, final_and_told), "{}", report(&world));
+    world.restart_after(1, LEAVE);
+    let is_told = |world: &World| has_table(world, 0, "alone") && has_table(world, 1, "alone");
+    world.until(LIMIT, |world| world.are_final(&[0, 1]) && is_told(world));
     world.start(2);
     ends_final_with(&mut world, &["alone"]);
 }
@@ -128,9 +96,7 @@ fn a_host_returns_from_recovery_while_another_member_is_down() {
 #[test]
 fn no_step_of_the_upgrade_overwrites_the_stored_recovery_state() {
     let mut world = with_keyspace(3);
-    world.hosts[2].crash_at = Some((Point::Synchronize, false));
-    upgrade(&mut world);
-    assert!(world.run_until(LIMIT, |world| world.hosts[2].node.is_none()), "{}", report(&world));
+    world.upgrade_until_crash(2, Point::Synchronize, false);
     world.run(Duration::from_secs(1));
     assert_eq!(world.node(0).upgrade_state(), UpgradeState::Synchronize);
     for host in [0, 1] {
@@ -138,18 +104,13 @@ fn no_step_of_the_upgrade_overwrites_the_stored_recovery_state() {
     }
     world.start(2);
     world.run(Duration::from_secs(40));
-    assert!(
-        [0, 1].into_iter().all(|host| world.node(host).upgrade_state() == UpgradeState::Recovery),
-        "{}",
-        report(&world)
-    );
+    assert!(world.are(&[0, 1], UpgradeState::Recovery), "{}", report(&world));
     for host in [0, 1] {
-        restart(&mut world, host);
+        world.restart(host);
         world.execute(host, &format!("CREATE TABLE ks.in_recovery_{host} (a int PRIMARY KEY)"));
     }
     for host in [0, 1] {
-        world.execute(host, LEAVE);
-        restart(&mut world, host);
+        world.restart_after(host, LEAVE);
     }
     ends_final_with(&mut world, &["in_recovery_0", "in_recovery_1"]);
 }
@@ -163,7 +124,7 @@ fn the_recovery_state_is_durable_before_the_answer() {
         let mut world = upgraded(1);
         world.hosts[0].crash_at = Some((Point::Recovery, after));
         let id = world.client(0, ENTER);
-        assert!(!world.replies.contains_key(&id) && world.hosts[0].node.is_none());
+        assert!(!world.replies.contains_key(&id) && world.is_down(0));
         world.start(0);
         assert_eq!(world.node(0).upgrade_state() == UpgradeState::Recovery, after);
     }
@@ -177,11 +138,9 @@ fn no_other_write_to_system_tables_is_accepted() {
     for text in
         [state, "TRUNCATE system.scylla_local", "DELETE FROM system.local WHERE key = 'local'"]
     {
-        assert!(matches!(refusal(&mut world, 0, text), CqlError::Unauthorized(_)), "{text}");
+        assert!(matches!(world.refusal(0, text), CqlError::Unauthorized(_)), "{text}");
     }
-    let CqlError::Invalid(why) = refusal(&mut world, 0, LEAVE) else {
-        panic!("there is nothing to leave")
-    };
+    let why = world.invalid(0, LEAVE);
     assert!(why.contains("is not in recovery"), "{why}");
     world.execute(0, "CREATE TABLE ks.t (a int PRIMARY KEY)");
 }
@@ -192,15 +151,12 @@ fn no_other_write_to_system_tables_is_accepted() {
 #[test]
 fn a_host_back_from_recovery_upgrades_once_another_member_returns() {
     let mut world = upgraded(3);
-    world.execute(0, ENTER);
-    restart(&mut world, 0);
+    world.restart_after(0, ENTER);
     world.crash(1);
     world.crash(2);
-    world.execute(0, LEAVE);
-    restart(&mut world, 0);
+    world.restart_after(0, LEAVE);
     world.run(Duration::from_mins(1));
     assert_eq!(world.node(0).upgrade_state(), UpgradeState::Synchronize);
     world.start(1);
-    let is_done = |world: &World| world.node(0).upgrade_state() == UpgradeState::PostRaft;
-    assert!(world.run_until(Duration::from_secs(4), is_done), "{}", report(&world));
+    world.until(Duration::from_secs(4), |world| world.are_final(&[0]));
 }

@@ -4,25 +4,20 @@
 use super::{
     agree, has_table,
     joining::{three_and_a_fourth, three_final},
-    recovery::restart,
-    report, upgrade, upgraded, with_keyspace,
+    report,
+    steps::{LIMIT, voters},
+    upgrade, upgraded, with_keyspace,
     world::World,
 };
 use crate::{
-    ids::{HostId, Incarnation},
-    io::{AdminReply, AdminRequest, Order, Point, RecoveryPlan, RecoveryStep},
+    ids::Incarnation,
+    io::{AdminRequest, Order, Point, RecoveryPlan, RecoveryStep},
     status::{Evidence, PlanState},
-    upgrade::UpgradeState,
 };
 use std::{collections::BTreeSet, time::Duration};
 
-const LIMIT: Duration = Duration::from_secs(30);
 /// How often a step is ordered before the test fails.
 const TRIES: usize = 20;
-
-fn host(world: &World, number: usize) -> HostId {
-    world.hosts[number].stored(crate::node::local::key::HOST_ID).unwrap().parse().unwrap()
-}
 
 fn evidence(world: &World, number: usize) -> Evidence {
     world.node(number).evidence()
@@ -40,16 +35,8 @@ pub(super) struct Plan {
 }
 
 impl Plan {
-    /// Stops the lost hosts, and waits until the others have noticed.
-    pub fn lose(&self, world: &mut World) {
-        for number in &self.lost {
-            world.crash(*number);
-        }
-        world.run(Duration::from_secs(4));
-    }
-
     fn plan(&self, world: &World) -> RecoveryPlan {
-        let hosts = |numbers: &[usize]| numbers.iter().map(|number| host(world, *number)).collect();
+        let hosts = |numbers: &[usize]| numbers.iter().map(|number| world.id(*number)).collect();
         let (survivors, excluded) = (hosts(&self.live), hosts(&self.lost));
         RecoveryPlan {
             number: self.number,
@@ -71,22 +58,16 @@ impl Plan {
             AdminRequest::Recover { order: Order::default(), number: self.number, step, plan },
         );
         world.run_until(Duration::from_secs(6), |world| {
-            world.admin_replies.contains_key(&id) || world.hosts[number].node.is_none()
+            world.admin_replies.contains_key(&id) || world.is_down(number)
         });
-        match world.admin_replies.get(&id)? {
-            AdminReply::Done => Some(Ok(())),
-            AdminReply::Refused(why) => Some(Err(why.clone())),
-            other => panic!("{other:?}"),
-        }
+        world.answered(id)
     }
 
     /// Repeats the step until it is done, even if the host crashes.
     pub fn insist(&self, world: &mut World, number: usize, step: RecoveryStep) {
         let mut last = None;
         for _ in 0..TRIES {
-            if world.hosts[number].node.is_none() {
-                world.start(number);
-            }
+            world.revive(&[number]);
             last = self.order(world, number, step);
             if last == Some(Ok(())) {
                 return;
@@ -102,21 +83,6 @@ impl Plan {
         }
     }
 
-    fn revive(&self, world: &mut World) {
-        for number in &self.live {
-            if world.hosts[*number].node.is_none() {
-                world.start(*number);
-            }
-        }
-    }
-
-    pub fn restart_each(&self, world: &mut World) {
-        for number in &self.live {
-            restart(world, *number);
-            world.run(Duration::from_secs(3));
-        }
-    }
-
     fn fence(&self, world: &mut World) {
         self.on_each(world, RecoveryStep::PrepareFence);
         self.on_each(world, RecoveryStep::Fence);
@@ -125,20 +91,20 @@ impl Plan {
     pub fn enter(&self, world: &mut World) {
         self.fence(world);
         self.on_each(world, RecoveryStep::EnterRecovery);
-        self.restart_each(world);
+        world.restart_each(&self.live);
     }
 
     /// Returns the donor: the survivor whose schema the others copy. It is the survivor with the
     /// most up-to-date Raft log. In a tie, the largest host id wins.
     fn donor(&self, world: &mut World) -> usize {
-        self.revive(world);
-        let by = |number: &&usize| (evidence(world, **number).last, host(world, **number));
+        world.revive(&self.live);
+        let by = |number: &&usize| (evidence(world, **number).last, world.id(**number));
         *self.live.iter().max_by_key(by).unwrap()
     }
 
     pub fn roll_forward(&self, world: &mut World) {
         let donor = self.donor(world);
-        let step = RecoveryStep::RollForward { donor: host(world, donor) };
+        let step = RecoveryStep::RollForward { donor: world.id(donor) };
         self.insist(world, donor, step);
         self.on_each(world, step);
     }
@@ -146,7 +112,7 @@ impl Plan {
     fn reset_and_leave(&self, world: &mut World) {
         self.on_each(world, RecoveryStep::ResetGroup0);
         self.on_each(world, RecoveryStep::LeaveRecovery);
-        self.restart_each(world);
+        world.restart_each(&self.live);
     }
 
     fn carry_out(&self, world: &mut World) {
@@ -157,15 +123,9 @@ impl Plan {
     }
 
     pub fn ends_final(&self, world: &mut World) {
-        let live = &self.live;
-        let is_done = |world: &World| {
-            let running = |number: &usize| world.hosts[*number].node.as_ref();
-            live.iter().all(|number| {
-                running(number).is_some_and(|node| node.upgrade_state() == UpgradeState::PostRaft)
-            })
-        };
+        let is_done = |world: &World| world.are_final(&self.live);
         for _ in 0..TRIES {
-            self.revive(world);
+            world.revive(&self.live);
             if world.run_until(LIMIT, is_done) {
                 break;
             }
@@ -182,19 +142,17 @@ impl Plan {
 /// Covers scenario 62 of `tests/scenarios.md`.
 pub(super) fn with_an_entry_that_nobody_left_knows_to_be_committed() -> (World, Plan) {
     let mut world = upgraded(5);
-    let leader = (0..5)
-        .find(|number| world.node(*number).group0.raft.as_ref().unwrap().1.status().is_leader)
-        .unwrap();
+    let leader = world.leader().unwrap();
     let others: Vec<usize> = (0..5).filter(|number| *number != leader).collect();
     let (has_it, behind) = (others[0], others[1]);
     world.cut(behind, &(0..5).filter(|number| *number != behind).collect::<Vec<_>>());
-    let before = world.node(has_it).group0.raft.as_ref().unwrap().1.status().commit;
+    let before = world.raft(has_it).status().commit;
     let id = world.client(leader, "CREATE TABLE ks.acknowledged (a int PRIMARY KEY)");
     let has_entry = |world: &World| {
-        let status = world.node(has_it).group0.raft.as_ref().unwrap().1.status();
+        let status = world.raft(has_it).status();
         status.last_index > before && status.commit == before
     };
-    assert!(world.run_until(LIMIT, has_entry), "{}", report(&world));
+    world.until(LIMIT, has_entry);
     world.cut(has_it, &(0..5).filter(|number| *number != has_it).collect::<Vec<_>>());
     assert_eq!(world.outcome(id, LIMIT), Ok(()));
     let lost: Vec<usize> = (0..5).filter(|number| ![has_it, behind].contains(number)).collect();
@@ -233,20 +191,14 @@ fn an_acknowledged_change_in_the_log_of_one_survivor_is_kept() {
     world.execute(behind, "CREATE TABLE ks.after (a int PRIMARY KEY)");
     agree(&mut world);
 
-    for number in &plan.lost {
-        world.start(*number);
-    }
+    world.revive(&plan.lost);
     world.run(Duration::from_secs(10));
     assert!(
         plan.lost.iter().all(|number| !has_table(&world, *number, "after")),
         "the dead are heard by nobody"
     );
     world.execute(has_it, "CREATE TABLE ks.alone (a int PRIMARY KEY)");
-    assert_eq!(incarnations(&world, &plan.live), [Incarnation(2); 2]);
-}
-
-pub(super) fn incarnations(world: &World, live: &[usize]) -> Vec<Incarnation> {
-    live.iter().map(|number| world.node(*number).local.incarnation()).collect()
+    assert_eq!(world.incarnations(&plan.live), [Incarnation(2); 2]);
 }
 
 /// After a recovery plan is withdrawn, the cluster must continue as before, and must keep a schema
@@ -259,11 +211,9 @@ fn a_recovery_plan_can_be_withdrawn_when_the_lost_hosts_return() {
     let (mut world, plan) = with_an_entry_that_nobody_left_knows_to_be_committed();
     plan.enter(&mut world);
     plan.roll_forward(&mut world);
-    for number in &plan.lost {
-        world.start(*number);
-    }
+    world.revive(&plan.lost);
     world.run(Duration::from_secs(3));
-    let back = host(&world, plan.lost[0]);
+    let back = world.id(plan.lost[0]);
     assert!(
         evidence(&world, plan.live[0]).heard[&back] < Duration::from_secs(3),
         "fenced, and yet a sign of life"
@@ -271,10 +221,8 @@ fn a_recovery_plan_can_be_withdrawn_when_the_lost_hosts_return() {
     assert!(!world.node(plan.live[0]).cluster.is_up(back));
     plan.on_each(&mut world, RecoveryStep::LiftFence);
     assert!(plan.live.iter().all(|number| !evidence(&world, *number).recovery_stored));
-    plan.restart_each(&mut world);
-    let all_final =
-        |world: &World| world.all(|node| node.upgrade_state() == UpgradeState::PostRaft);
-    assert!(world.run_until(LIMIT, all_final), "{}", report(&world));
+    world.restart_each(&plan.live);
+    world.until(LIMIT, super::is_final);
     world.execute(plan.live[0], "CREATE TABLE ks.after (a int PRIMARY KEY)");
     agree(&mut world);
     assert!((0..5).all(|number| has_table(&world, number, "acknowledged")));
@@ -289,21 +237,17 @@ fn a_recovery_plan_can_be_withdrawn_when_the_lost_hosts_return() {
 #[test]
 fn an_entry_applied_by_a_withdrawn_plan_is_in_no_history() {
     let mut world = upgraded(5);
-    let leader = (0..5)
-        .find(|number| world.node(*number).group0.raft.as_ref().unwrap().1.status().is_leader)
-        .unwrap();
+    let leader = world.leader().unwrap();
     let others: Vec<usize> = (0..5).filter(|number| *number != leader).collect();
     let (has_it, rest) = (others[0], &others[1..]);
-    let last = |world: &World, number: usize| {
-        world.node(number).group0.raft.as_ref().unwrap().1.status().last_index
-    };
+    let last = |world: &World, number: usize| world.raft(number).status().last_index;
     let before = last(&world, leader);
     world.client(leader, "CREATE TABLE ks.unacknowledged (a int PRIMARY KEY)");
-    assert!(world.run_until(LIMIT, |world| last(world, leader) > before), "{}", report(&world));
+    world.until(LIMIT, |world| last(world, leader) > before);
     for number in rest {
         world.crash(*number);
     }
-    assert!(world.run_until(LIMIT, |world| last(world, has_it) > before), "{}", report(&world));
+    world.until(LIMIT, |world| last(world, has_it) > before);
     world.crash(leader);
     world.start(rest[0]);
     let plan =
@@ -317,16 +261,14 @@ fn an_entry_applied_by_a_withdrawn_plan_is_in_no_history() {
     world.start(rest[1]);
     world.start(rest[2]);
     plan.insist(&mut world, rest[0], RecoveryStep::LiftFence);
-    restart(&mut world, rest[0]);
+    world.restart(rest[0]);
     world.run(LIMIT);
     world.execute(rest[1], "CREATE TABLE ks.instead (a int PRIMARY KEY)");
     world.cuts.clear();
     plan.insist(&mut world, has_it, RecoveryStep::LiftFence);
-    restart(&mut world, has_it);
+    world.restart(has_it);
     world.start(leader);
-    let all_final =
-        |world: &World| world.all(|node| node.upgrade_state() == UpgradeState::PostRaft);
-    assert!(world.run_until(LIMIT, all_final), "{}", report(&world));
+    world.until(LIMIT, super::is_final);
     world.execute(has_it, "CREATE TABLE ks.after (a int PRIMARY KEY)");
     agree(&mut world);
     let history =
@@ -354,7 +296,7 @@ fn a_crash_in_any_transaction_of_a_recovery_is_survived() {
                 let has_all =
                     plan.live.iter().all(|number| has_table(&world, *number, "acknowledged"));
                 assert!(has_all, "transaction {number} of {victim}, after: {after}");
-                assert_eq!(incarnations(&world, &plan.live), [Incarnation(2); 2]);
+                assert_eq!(world.incarnations(&plan.live), [Incarnation(2); 2]);
                 number += 1;
             }
             assert!(number > 10, "only {number} transactions");
@@ -402,19 +344,15 @@ fn a_new_plan_completes_the_recovery_after_a_survivor_is_lost() {
 fn a_new_group_exceeds_the_incarnation_of_a_lost_founder() {
     let mut world = upgraded(5);
     let plan = Plan { number: 1, live: vec![3, 4], lost: vec![0, 1, 2] };
-    plan.lose(&mut world);
+    world.lose(&plan.lost);
     plan.enter(&mut world);
     plan.roll_forward(&mut world);
     for number in &plan.live {
         world.hosts[*number].crash_at = Some((Point::Founded, true));
     }
     plan.reset_and_leave(&mut world);
-    let has_ended = |world: &World, number: usize| world.hosts[number].node.is_none();
-    assert!(
-        world.run_until(LIMIT, |world| plan.live.iter().any(|number| has_ended(world, *number))),
-        "{}",
-        report(&world)
-    );
+    let has_ended = |world: &World, number: usize| world.is_down(number);
+    world.until(LIMIT, |world| plan.live.iter().any(|number| has_ended(world, *number)));
     let (founders, others): (Vec<_>, Vec<_>) =
         plan.live.iter().partition(|number| has_ended(&world, **number));
     world.run(Duration::from_secs(4));
@@ -422,10 +360,7 @@ fn a_new_group_exceeds_the_incarnation_of_a_lost_founder() {
     next.carry_out(&mut world);
     world.hosts[founders[0]].crash_at = None;
     world.start(founders[0]);
-    assert_eq!(
-        incarnations(&world, &[founders[0], next.live[0]]),
-        [Incarnation(2), Incarnation(4)]
-    );
+    assert_eq!(world.incarnations(&[founders[0], next.live[0]]), [Incarnation(2), Incarnation(4)]);
 }
 
 /// The upgrade stalls, because a host is permanently lost midway. A recovery plan that excludes
@@ -445,11 +380,7 @@ fn a_recovery_plan_completes_a_stalled_upgrade() {
             world.hosts[*number].crash_at = None;
         }
         world.run(Duration::from_secs(4));
-        for number in &live {
-            if world.hosts[*number].node.is_none() {
-                world.start(*number);
-            }
-        }
+        world.revive(&live);
         world.run(Duration::from_secs(4));
         let plan = Plan { number: 1, live, lost: vec![lost] };
         plan.carry_out(&mut world);
@@ -464,19 +395,11 @@ fn a_recovery_plan_completes_a_stalled_upgrade() {
 #[test]
 fn a_host_lost_before_the_group_exists_needs_a_recovery_plan() {
     let mut world = with_keyspace(3);
-    world.hosts[2].crash_at = Some((Point::FeatureEnabled, true));
-    upgrade(&mut world);
-    assert!(world.run_until(LIMIT, |world| world.hosts[2].node.is_none()));
+    world.upgrade_until_crash(2, Point::FeatureEnabled, true);
     world.run(Duration::from_secs(4));
-    assert!(
-        (0..2).all(|number| world.node(number).group0.joining.group().is_none()),
-        "{}",
-        report(&world)
-    );
-    let lost = host(&world, 2);
-    let id = world.admin(0, AdminRequest::RemoveNode { order: None, host: lost, ignore: vec![] });
-    assert!(world.run_until(LIMIT, |world| world.admin_replies.contains_key(&id)));
-    let AdminReply::Refused(why) = &world.admin_replies[&id] else { panic!("it is removed") };
+    assert!((0..2).all(|number| world.group(number).is_none()), "{}", report(&world));
+    let lost = world.id(2);
+    let why = world.remove(0, lost, &[]).unwrap_err();
     assert!(why.contains("start a recovery"), "{why}");
     let plan = Plan { number: 1, live: vec![0, 1], lost: vec![2] };
     plan.carry_out(&mut world);
@@ -524,7 +447,7 @@ fn recovery_steps_out_of_order_are_refused() {
         wrong(&mut world, &same_number, RecoveryStep::PrepareFence)
             .contains("does not have a higher number")
     );
-    let roll = RecoveryStep::RollForward { donor: host(&world, 0) };
+    let roll = RecoveryStep::RollForward { donor: world.id(0) };
     for step in [
         RecoveryStep::EnterRecovery,
         RecoveryStep::ResetGroup0,
@@ -536,7 +459,7 @@ fn recovery_steps_out_of_order_are_refused() {
     assert!(wrong(&mut world, &alive, roll).contains("not in recovery"));
     assert_eq!(alive.order(&mut world, 0, RecoveryStep::Fence), Some(Ok(())));
     assert!(wrong(&mut world, &alive, RecoveryStep::ResetGroup0).contains("not in recovery"));
-    restart(&mut world, 0);
+    world.restart(0);
     assert_eq!(plan_state(&world, 0), Some(PlanState::Fenced), "over a restart");
     assert_eq!(alive.order(&mut world, 0, RecoveryStep::LiftFence), Some(Ok(())));
     assert_eq!(plan_state(&world, 0), Some(PlanState::Withdrawn));
@@ -558,15 +481,13 @@ fn recovery_steps_out_of_order_are_refused() {
 fn a_fence_on_only_one_survivor_can_be_lifted() {
     let mut world = upgraded(5);
     let plan = Plan { number: 1, live: vec![1, 2], lost: vec![0, 3, 4] };
-    plan.lose(&mut world);
+    world.lose(&plan.lost);
     plan.on_each(&mut world, RecoveryStep::PrepareFence);
     plan.insist(&mut world, 1, RecoveryStep::Fence);
-    for number in &plan.lost {
-        world.start(*number);
-    }
+    world.revive(&plan.lost);
     world.run(Duration::from_secs(4));
     world.execute(2, "CREATE TABLE ks.meanwhile (a int PRIMARY KEY)");
-    let ago = evidence(&world, 1).heard[&host(&world, 0)];
+    let ago = evidence(&world, 1).heard[&world.id(0)];
     assert!(ago < Duration::from_secs(4), "whom it does not believe it hears all the same");
     let refused = plan.order(&mut world, 2, RecoveryStep::Fence).unwrap().unwrap_err();
     assert!(refused.contains("this node sees that host up"), "{refused}");
@@ -584,18 +505,13 @@ fn a_fence_on_only_one_survivor_can_be_lifted() {
 fn a_plan_can_be_withdrawn_although_one_survivor_must_stay_in_recovery() {
     let mut world = upgraded(5);
     let plan = Plan { number: 1, live: vec![1, 2, 3], lost: vec![0, 4] };
-    plan.lose(&mut world);
+    world.lose(&plan.lost);
     plan.enter(&mut world);
     world.execute(2, "TRUNCATE system.group0_history");
-    for number in &plan.lost {
-        world.start(*number);
-    }
+    world.revive(&plan.lost);
     plan.on_each(&mut world, RecoveryStep::LiftFence);
-    plan.restart_each(&mut world);
-    let go_on = |world: &World| {
-        [1, 3].iter().all(|number| world.node(*number).upgrade_state() == UpgradeState::PostRaft)
-    };
-    assert!(world.run_until(LIMIT, go_on), "{}", report(&world));
+    world.restart_each(&plan.live);
+    world.until(LIMIT, |world| world.are_final(&[1, 3]));
     assert!(evidence(&world, 2).in_recovery && plan_state(&world, 2) == Some(PlanState::Withdrawn));
     let none = Plan { number: 0, ..plan };
     let refused = none.order(&mut world, 2, RecoveryStep::LiftFence).unwrap().unwrap_err();
@@ -612,23 +528,17 @@ fn survivors_do_not_rejoin_the_group_that_they_have_deleted() {
     plan.enter(&mut world);
     plan.roll_forward(&mut world);
     plan.on_each(&mut world, RecoveryStep::ResetGroup0);
-    for number in &plan.lost {
-        world.start(*number);
-    }
+    world.revive(&plan.lost);
     world.run(Duration::from_secs(4));
     plan.on_each(&mut world, RecoveryStep::LeaveRecovery);
-    plan.restart_each(&mut world);
+    world.restart_each(&plan.live);
     plan.ends_final(&mut world);
-    assert_eq!(incarnations(&world, &plan.live), [Incarnation(2); 2]);
+    assert_eq!(world.incarnations(&plan.live), [Incarnation(2); 2]);
     let groups = |numbers: &[usize]| -> Vec<_> {
-        numbers.iter().map(|number| world.node(*number).group0.joining.group()).collect()
+        numbers.iter().map(|number| world.group(*number)).collect()
     };
     assert_eq!(groups(&plan.live)[0], groups(&plan.live)[1]);
-    assert!(
-        plan.lost
-            .iter()
-            .all(|number| world.node(*number).group0.joining.group() != groups(&plan.live)[0])
-    );
+    assert!(plan.lost.iter().all(|number| world.group(*number) != groups(&plan.live)[0]));
 }
 
 /// The lost hosts return after a recovery plan was made. Together with one survivor they commit a
@@ -639,21 +549,13 @@ fn survivors_do_not_rejoin_the_group_that_they_have_deleted() {
 fn a_change_committed_after_the_plan_was_made_is_kept() {
     let mut world = upgraded(5);
     let plan = Plan { number: 1, live: vec![1, 2], lost: vec![0, 3, 4] };
-    let die = |world: &mut World| {
-        for number in [0, 3, 4] {
-            world.crash(number);
-        }
-        world.run(Duration::from_secs(4));
-    };
-    die(&mut world);
+    world.lose(&plan.lost);
     plan.on_each(&mut world, RecoveryStep::PrepareFence);
-    for number in &plan.lost {
-        world.start(*number);
-    }
+    world.revive(&plan.lost);
     world.cut(1, &[0, 2, 3, 4]);
     world.run(Duration::from_secs(4));
     world.execute(2, "CREATE TABLE ks.meanwhile (a int PRIMARY KEY)");
-    die(&mut world);
+    world.lose(&plan.lost);
     world.cuts.clear();
     world.run(Duration::from_secs(4));
     plan.carry_out(&mut world);
@@ -666,14 +568,12 @@ fn a_change_committed_after_the_plan_was_made_is_kept() {
 #[test]
 fn a_recovery_state_without_a_plan_can_be_cleared() {
     let mut world = upgraded(3);
-    world.execute(1, super::recovery::ENTER);
-    restart(&mut world, 1);
+    world.restart_after(1, super::recovery::ENTER);
     world.execute(1, "CREATE TABLE ks.alone (a int PRIMARY KEY)");
     let none = Plan { number: 0, live: vec![1], lost: vec![] };
     none.insist(&mut world, 1, RecoveryStep::LiftFence);
-    restart(&mut world, 1);
-    let is_final = |world: &World| world.all(|node| node.upgrade_state() == UpgradeState::PostRaft);
-    assert!(world.run_until(LIMIT, is_final), "{}", report(&world));
+    world.restart(1);
+    world.until(LIMIT, super::is_final);
     agree(&mut world);
     assert!(has_table(&world, 0, "alone"));
 }
@@ -685,12 +585,11 @@ fn a_host_that_waits_to_join_joins_the_new_group_after_a_recovery() {
     for restarts in [false, true] {
         let mut world = three_final(&three_and_a_fourth());
         let plan = Plan { number: 1, live: vec![0], lost: vec![1, 2] };
-        plan.lost.iter().for_each(|number| world.crash(*number));
-        world.run(Duration::from_secs(4));
+        world.lose(&plan.lost);
         world.start(3);
         world.run(Duration::from_secs(4));
-        let former = world.node(3).group0.joining.group();
-        assert_eq!(former, world.node(0).group0.joining.group());
+        let former = world.group(3);
+        assert_eq!(former, world.group(0));
         if restarts {
             world.crash(3);
         }
@@ -698,12 +597,8 @@ fn a_host_that_waits_to_join_joins_the_new_group_after_a_recovery() {
         if restarts {
             world.start(3);
         }
-        let is_in = |world: &World| {
-            world.node(3).boot.is_completed()
-                && world.node(3).upgrade_state() == UpgradeState::PostRaft
-        };
-        assert!(world.run_until(LIMIT, is_in), "{}", report(&world));
-        assert_ne!(world.node(3).group0.joining.group(), former);
+        world.until(LIMIT, |world| world.node(3).boot.is_completed() && world.are_final(&[3]));
+        assert_ne!(world.group(3), former);
         agree(&mut world);
         assert!(has_table(&world, 3, "before"));
     }
@@ -724,32 +619,20 @@ fn a_host_that_is_joining_joins_the_new_group_after_a_recovery() {
         world.start(3);
         world.run(Duration::from_millis(millis));
         let way = world.node(3).boot.waiting();
-        plan.lost.iter().for_each(|number| world.crash(*number));
-        world.run(Duration::from_secs(4));
-        let voters = |number: usize| {
-            world
-                .node(number)
-                .group0
-                .raft
-                .as_ref()
-                .map_or(0, |(_, group)| group.configuration().voters.len())
-        };
-        if [0, 3].into_iter().any(|number| voters(number) == 4) {
+        world.lose(&plan.lost);
+        if [0, 3].into_iter().any(|number| voters(world.node(number)) == 4) {
             break;
         }
         ways.extend(way);
         plan.carry_out(&mut world);
-        let is_in = |world: &World| {
-            world.node(3).boot.is_completed()
-                && world.node(3).upgrade_state() == UpgradeState::PostRaft
-        };
+        let is_in = |world: &World| world.node(3).boot.is_completed() && world.are_final(&[3]);
         assert!(
             world.run_until(LIMIT, is_in),
             "{millis} ms: {:?}\n{}",
             world.hosts[3].ready,
             report(&world)
         );
-        assert_eq!(world.node(3).group0.joining.group(), world.node(0).group0.joining.group());
+        assert_eq!(world.group(3), world.group(0));
         agree(&mut world);
     }
     assert!(ways.iter().any(|way| way.starts_with("waiting for a read barrier")), "{ways:?}");

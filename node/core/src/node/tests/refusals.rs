@@ -1,25 +1,13 @@
 //! Tests the requests that a node must refuse, and the requests that are only sent by hand. A
 //! refusal must name its reason and change nothing.
 
-use super::{report, ring, upgraded, world::World};
+use super::{ring, steps::LIMIT, upgraded, world::World};
 use crate::{
     ids::GroupId,
     io::{AdminReply, AdminRequest, Input, Order, PeerRequest, Refusal},
     node::{StartError, local::key},
 };
 use std::time::Duration;
-
-const LIMIT: Duration = Duration::from_secs(30);
-
-fn ask(world: &mut World, host: usize, request: AdminRequest) -> Result<(), String> {
-    let id = world.admin(host, request);
-    assert!(world.run_until(LIMIT, |world| world.admin_replies.contains_key(&id)), "no answer");
-    match &world.admin_replies[&id] {
-        AdminReply::Done => Ok(()),
-        AdminReply::Refused(why) => Err(why.clone()),
-        other => panic!("{other:?}"),
-    }
-}
 
 /// Returns two hosts. On the first one, `consistent_cluster_management` is on, but
 /// `consistent_cluster_management_hold` holds the upgrade back. On the second one,
@@ -28,8 +16,7 @@ fn one_is_held() -> World {
     let mut world = ring(2);
     world.hosts[0].settings.flag = Some(true);
     world.hosts[0].settings.hold = true;
-    world.crash(0);
-    world.start(0);
+    world.restart(0);
     world.run(Duration::from_secs(4));
     world
 }
@@ -54,26 +41,26 @@ fn messages_and_data_of_another_cluster_are_refused() {
 #[test]
 fn without_the_flag_proceed_is_refused_and_an_earlier_one_is_forgotten() {
     let mut world = one_is_held();
-    assert_eq!(ask(&mut world, 0, AdminRequest::Proceed(Order::default())), Ok(()));
+    assert_eq!(world.order(0, AdminRequest::Proceed(Order::default())), Ok(()));
     assert!(world.hosts[0].stored(key::PROCEED).is_some());
     world.crash(0);
     world.hosts[0].settings.flag = None;
     world.start(0);
     assert_eq!(world.hosts[0].stored(key::PROCEED), None);
-    let why = ask(&mut world, 0, AdminRequest::Proceed(Order::default())).unwrap_err();
+    let why = world.order(0, AdminRequest::Proceed(Order::default())).unwrap_err();
     assert!(why.contains("restart the node first"), "{why}");
 }
 
 #[test]
 fn a_read_barrier_needs_a_group_and_a_majority() {
-    let why = ask(&mut ring(2), 0, AdminRequest::ReadBarrier { within: None }).unwrap_err();
+    let why = ring(2).order(0, AdminRequest::ReadBarrier { within: None }).unwrap_err();
     assert!(why.contains("not in group 0"), "{why}");
     let mut world = upgraded(3);
-    assert_eq!(ask(&mut world, 0, AdminRequest::ReadBarrier { within: None }), Ok(()));
+    assert_eq!(world.order(0, AdminRequest::ReadBarrier { within: None }), Ok(()));
     world.crash(1);
     world.crash(2);
     let within = Some(Duration::from_secs(2));
-    let why = ask(&mut world, 0, AdminRequest::ReadBarrier { within }).unwrap_err();
+    let why = world.order(0, AdminRequest::ReadBarrier { within }).unwrap_err();
     assert!(why.contains('3') && world.now < Duration::from_mins(2), "{why}");
 }
 
@@ -83,9 +70,7 @@ fn a_read_barrier_needs_a_group_and_a_majority() {
 #[test]
 fn a_read_barrier_without_the_log_entries_times_out() {
     let mut world = upgraded(3);
-    let follower = (0..3)
-        .find(|host| !world.node(*host).group0.raft.as_ref().unwrap().1.status().is_leader)
-        .unwrap();
+    let follower = (0..3).find(|host| !world.raft(*host).status().is_leader).unwrap();
     let others: Vec<_> = (0..3).filter(|host| *host != follower).collect();
     world.cut(follower, &others);
     let id =
@@ -127,24 +112,20 @@ fn a_leader_steps_down_on_request_if_another_voter_is_up() {
     let leads = |world: &World, host: usize| world.node(host).group0.is_leader();
     let leader = (0..3).find(|host| leads(&world, *host)).unwrap();
     let others: Vec<_> = (0..3).filter(|host| *host != leader).collect();
-    assert_eq!(ask(&mut world, others[0], AdminRequest::StepDown), Ok(()), "it does not lead");
-    assert_eq!(ask(&mut world, leader, AdminRequest::StepDown), Ok(()));
-    assert!(
-        world.run_until(LIMIT, |world| others.iter().any(|host| leads(world, *host))),
-        "{}",
-        report(&world)
-    );
-    let why = ask(&mut upgraded(1), 0, AdminRequest::StepDown).unwrap_err();
+    assert_eq!(world.order(others[0], AdminRequest::StepDown), Ok(()), "it does not lead");
+    assert_eq!(world.order(leader, AdminRequest::StepDown), Ok(()));
+    world.until(LIMIT, |world| others.iter().any(|host| leads(world, *host)));
+    let why = upgraded(1).order(0, AdminRequest::StepDown).unwrap_err();
     assert!(why.contains("cannot be transferred"), "{why}");
 }
 
 #[test]
 fn only_the_log_of_the_own_group_can_be_compacted() {
     let mut world = upgraded(3);
-    let why = ask(&mut world, 0, AdminRequest::TriggerSnapshot(GroupId::of(9))).unwrap_err();
+    let why = world.order(0, AdminRequest::TriggerSnapshot(GroupId::of(9))).unwrap_err();
     assert!(why.contains("is not in group"), "{why}");
     let own = world.node(0).group0.raft.as_ref().unwrap().0;
-    assert_eq!(ask(&mut world, 0, AdminRequest::TriggerSnapshot(own)), Ok(()));
+    assert_eq!(world.order(0, AdminRequest::TriggerSnapshot(own)), Ok(()));
     assert_eq!(world.node(0).status().group.unwrap().log_length, 0);
     world.execute(0, super::KEYSPACE.replace("ks", "other").as_str());
 }

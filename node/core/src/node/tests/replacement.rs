@@ -1,10 +1,8 @@
 //! Tests the replacement of a lost host by a new one.
 
-use super::{is_final, report, upgrade, upgraded, with_keyspace, world::World};
-use crate::{ids::HostId, io::Replacement};
+use super::{is_final, report, steps::LIMIT, upgrade, upgraded, with_keyspace, world::World};
+use crate::{ids::HostId, io::Replacement, raft::Group};
 use std::{net::SocketAddr, time::Duration};
-
-const LIMIT: Duration = Duration::from_secs(30);
 
 /// Stops a host, deletes its data and returns its host id. When the node next starts with the same
 /// settings, it is a new host.
@@ -31,12 +29,11 @@ fn start_replacement(
 
 fn is_replaced(world: &World, lost: HostId) -> bool {
     let knows = |node: &crate::node::Node| {
-        let members =
-            node.group0.raft.as_ref().map(|(_, group)| group.configuration().voters.clone());
-        let is_member = |members: std::collections::BTreeSet<HostId>| {
-            members.len() == world.hosts.len() && !members.contains(&lost)
+        let has_its_place = |group: &Group| {
+            let voters = &group.configuration().voters;
+            voters.len() == world.hosts.len() && !voters.contains(&lost)
         };
-        members.is_none_or(is_member)
+        node.group0.raft.as_ref().is_none_or(|(_, group)| has_its_place(group))
             && node.boot.is_completed()
             && node.local.removed().contains(&lost)
             && node.cluster.hosts().len() == world.hosts.len() - 1
@@ -49,19 +46,12 @@ fn is_replaced(world: &World, lost: HostId) -> bool {
 }
 
 fn completes_replacement(world: &mut World, lost: HostId) {
-    let replaced = world.run_until(LIMIT, |world| is_replaced(world, lost));
-    assert!(
-        replaced,
-        "{:?}\n{}",
-        world.hosts.iter().map(|host| &host.ready).collect::<Vec<_>>(),
-        report(world)
-    );
+    world.until(LIMIT, |world| is_replaced(world, lost));
     for number in 0..world.hosts.len() {
         world.execute(number, &format!("CREATE TABLE ks.by_{number} (a int PRIMARY KEY)"));
     }
     world.run(Duration::from_secs(1));
-    let rows = world.node(0).schema.rows();
-    assert!(world.all(|node| node.schema.rows() == rows));
+    assert!(world.has_one_schema());
 }
 
 /// A new host replaces a lost one, at the address of the lost host or at another address. In both
@@ -97,19 +87,10 @@ fn a_lost_first_seed_founds_no_second_ring() {
     let mut world = upgraded(3);
     lose(&mut world, 0);
     world.start(0);
-    assert!(
-        world.run_until(LIMIT, |world| world.hosts[0].ready.is_ok()),
-        "{:?}",
-        world.hosts[0].ready
-    );
+    world.until(LIMIT, |world| world.hosts[0].ready.is_ok());
     world.run(Duration::from_secs(5));
-    assert!(
-        is_final(&world)
-            && world
-                .all(|node| node.group0.joining.group() == world.node(1).group0.joining.group()),
-        "{}",
-        report(&world)
-    );
+    assert!(is_final(&world), "{}", report(&world));
+    assert!((0..3).all(|host| world.group(host) == world.group(1)));
 
     let mut world = with_keyspace(3);
     let lost = lose(&mut world, 0);
@@ -123,24 +104,18 @@ fn a_lost_first_seed_founds_no_second_ring() {
 fn the_upgrade_completes_after_a_lost_host_was_replaced() {
     let mut world = with_keyspace(4);
     let (one, other) = (lose(&mut world, 2), lose(&mut world, 3));
-    let are_down =
-        |world: &World| (0..2).all(|number| world.node(number).cluster.live().count() == 1);
-    assert!(world.run_until(LIMIT, are_down));
+    world.until(LIMIT, |world| (0..2).all(|number| world.node(number).cluster.live().count() == 1));
     start_replacement(&mut world, 2, one, None, vec![]);
     world.run(Duration::from_secs(10));
     let waits = world.hosts[2].ready.clone().unwrap_err();
     assert!(waits.contains("ignore_nodes") && waits.contains(&other.to_string()), "{waits}");
     world.crash(2);
     start_replacement(&mut world, 2, one, None, vec![other]);
-    assert!(
-        world.run_until(LIMIT, |world| world.hosts[2].ready.is_ok()),
-        "{:?}",
-        world.hosts[2].ready
-    );
+    world.until(LIMIT, |world| world.hosts[2].ready.is_ok());
     start_replacement(&mut world, 3, other, None, vec![]);
     completes_replacement(&mut world, other);
     upgrade(&mut world);
-    assert!(world.run_until(LIMIT, is_final), "{}", report(&world));
+    world.until(LIMIT, is_final);
 }
 
 #[test]
@@ -184,7 +159,7 @@ fn a_crash_in_any_transaction_of_a_replacement_is_survived() {
         let lost = lose(&mut world, 2);
         world.hosts[2].crash_in = Some((transaction, after));
         start_replacement(&mut world, 2, lost, None, vec![]);
-        world.run_until(Duration::from_secs(10), |world| world.hosts[2].node.is_none());
+        world.run_until(Duration::from_secs(10), |world| world.is_down(2));
         if world.hosts[2].crash_in.is_some() {
             assert!(transaction > 3, "it is in after {transaction} transactions");
             break;

@@ -1,6 +1,7 @@
 //! Tests hosts that start from an older copy of their store. The schema of the others must not
 //! change. The host must get that schema, or stop.
 
+use super::recovery::{ENTER, LEAVE};
 use super::{agree, has_table, is_final, report, upgrade, upgraded, with_keyspace, world::World};
 use crate::{io::Table, upgrade::UpgradeState};
 use std::{collections::BTreeMap, time::Duration};
@@ -11,13 +12,13 @@ type Copy = BTreeMap<(Table, Vec<u8>), Vec<u8>>;
 const WAIT: Duration = Duration::from_secs(100);
 /// The host whose store goes back in time.
 const OLD: usize = 2;
-const RECOVER: &str =
-    "UPDATE system.scylla_local SET value = 'recovery' WHERE key = 'group0_upgrade_state'";
 
-fn create(world: &mut World) {
+/// Creates two tables, and returns a copy of the store of [`OLD`] that has them.
+fn create(world: &mut World) -> Copy {
     world.execute(0, "CREATE TABLE ks.dropped (k int PRIMARY KEY)");
     world.execute(0, "CREATE TABLE ks.kept (k int PRIMARY KEY, secret text)");
     world.run(Duration::from_secs(1));
+    world.hosts[OLD].store.clone()
 }
 
 /// Drops a table and a column, makes `more` further changes, and waits until all hosts have purged.
@@ -37,8 +38,7 @@ fn drop_and_purge(world: &mut World, more: usize) {
 /// Restarts the other hosts, so that no leader remembers the log of [`OLD`].
 fn change_leader(world: &mut World) {
     for host in 0..OLD {
-        world.crash(host);
-        world.start(host);
+        world.restart(host);
     }
     world.run(Duration::from_secs(8));
 }
@@ -71,10 +71,9 @@ fn stops(world: &mut World, copy: &Copy, evidence: &str) {
 fn a_copy_from_before_the_upgrade_stops_with_any_leader_and_any_flag() {
     for (flag, is_purged) in [(Some(true), true), (None, true), (Some(true), false)] {
         let mut world = with_keyspace(3);
-        create(&mut world);
-        let copy = world.hosts[OLD].store.clone();
+        let copy = create(&mut world);
         upgrade(&mut world);
-        assert!(world.run_until(WAIT, is_final));
+        world.until(WAIT, is_final);
         if is_purged {
             drop_and_purge(&mut world, 0);
         }
@@ -88,10 +87,9 @@ fn a_copy_from_before_the_upgrade_stops_with_any_leader_and_any_flag() {
 #[test]
 fn a_copy_that_knows_none_of_the_present_addresses_learns_from_the_seeds() {
     let mut world = with_keyspace(3);
-    create(&mut world);
-    let copy = world.hosts[OLD].store.clone();
+    let copy = create(&mut world);
     upgrade(&mut world);
-    assert!(world.run_until(WAIT, is_final));
+    world.until(WAIT, is_final);
     world.crash(OLD);
     for (host, last) in [(0, 11), (1, 12)] {
         world.hosts[host].settings.broadcast_address = ([127, 0, 0, last], 7000).into();
@@ -113,7 +111,7 @@ fn a_copy_of_a_lone_host_stops_although_it_has_founded_a_group_of_its_own() {
     world.start(2);
     world.run(Duration::from_secs(10));
     upgrade(&mut world);
-    assert!(world.run_until(WAIT, is_final));
+    world.until(WAIT, is_final);
     world.crash(0);
     world.cut(0, &[1, 2]);
     world.run(Duration::from_secs(1));
@@ -135,9 +133,9 @@ fn a_copy_from_the_middle_of_the_upgrade_stops() {
         let mut world = with_keyspace(3);
         create(&mut world);
         upgrade(&mut world);
-        assert!(world.run_until(WAIT, moment));
+        world.until(WAIT, moment);
         let copy = world.hosts[OLD].store.clone();
-        assert!(world.run_until(WAIT, is_final));
+        world.until(WAIT, is_final);
         drop_and_purge(&mut world, more);
         world.crash(OLD);
         change_leader(&mut world);
@@ -148,8 +146,7 @@ fn a_copy_from_the_middle_of_the_upgrade_stops() {
 #[test]
 fn a_copy_stops_in_a_cluster_that_was_never_upgraded() {
     let mut world = with_keyspace(3);
-    create(&mut world);
-    let copy = world.hosts[OLD].store.clone();
+    let copy = create(&mut world);
     drop_and_purge(&mut world, 0);
     world.crash(OLD);
     stops(&mut world, &copy, "which the cluster has dropped");
@@ -159,10 +156,8 @@ fn a_copy_stops_in_a_cluster_that_was_never_upgraded() {
 fn a_copy_from_after_the_upgrade_gets_the_schema_from_the_log_or_a_snapshot() {
     for more in [0, 1_100] {
         let mut world = upgraded(3);
-        create(&mut world);
-        let copy = world.hosts[OLD].store.clone();
-        world.crash(OLD);
-        world.start(OLD);
+        let copy = create(&mut world);
+        world.restart(OLD);
         world.run(Duration::from_secs(3));
         assert!(world.node(OLD).cluster.stored_generation.is_some(), "a restart is no rollback");
         drop_and_purge(&mut world, more);
@@ -173,8 +168,7 @@ fn a_copy_from_after_the_upgrade_gets_the_schema_from_the_log_or_a_snapshot() {
         assert!(world.node(OLD).cluster.stored_generation.is_none(), "the host has warned");
         assert!(!has_table(&world, OLD, "dropped"));
         agree(&mut world);
-        world.crash(OLD);
-        world.start(OLD);
+        world.restart(OLD);
         agree(&mut world);
     }
 }
@@ -182,8 +176,7 @@ fn a_copy_from_after_the_upgrade_gets_the_schema_from_the_log_or_a_snapshot() {
 #[test]
 fn a_copy_stops_if_the_leader_remembers_its_log() {
     let mut world = upgraded(3);
-    create(&mut world);
-    let copy = world.hosts[OLD].store.clone();
+    let copy = create(&mut world);
     world.crash(OLD);
     change_leader(&mut world);
     world.start(OLD);
@@ -196,16 +189,14 @@ fn a_copy_stops_if_the_leader_remembers_its_log() {
 fn a_copy_brings_nothing_back_during_a_recovery() {
     let mut world = upgraded(3);
     create(&mut world);
-    world.execute(OLD, RECOVER);
+    world.execute(OLD, ENTER);
     let copy = world.hosts[OLD].store.clone();
-    world.execute(OLD, "DELETE value FROM system.scylla_local WHERE key = 'group0_upgrade_state'");
-    world.crash(OLD);
-    world.start(OLD);
-    assert!(world.run_until(WAIT, is_final));
+    world.restart_after(OLD, LEAVE);
+    world.until(WAIT, is_final);
     drop_and_purge(&mut world, 0);
     world.crash(OLD);
     for host in 0..OLD {
-        world.execute(host, RECOVER);
+        world.execute(host, ENTER);
     }
     change_leader(&mut world);
     stops(&mut world, &copy, "which the cluster has dropped");
@@ -224,7 +215,7 @@ fn a_whole_cluster_starts_from_copies_that_were_taken_one_after_the_other() {
         world.execute(host, &format!("CREATE TABLE ks.t{host} (k int PRIMARY KEY)"));
     }
     upgrade(&mut world);
-    assert!(world.run_until(WAIT, is_final));
+    world.until(WAIT, is_final);
     drop_and_purge(&mut world, 0);
     let mut world = World::after(&world);
     for (host, copy) in copies.into_iter().enumerate() {
@@ -249,8 +240,7 @@ fn a_restart_gives_a_majority_while_another_host_is_down() {
 #[test]
 fn a_store_that_was_purged_without_a_horizon_gets_one() {
     for mut world in [with_keyspace(3), upgraded(3)] {
-        create(&mut world);
-        let copy = world.hosts[OLD].store.clone();
+        let copy = create(&mut world);
         drop_and_purge(&mut world, 0);
         for host in 0..3 {
             world.crash(host);

@@ -2,7 +2,9 @@
 //! one of these rules were broken. The patches in `tests/mutants` break some of these rules on
 //! purpose, and a test of this module must then fail.
 
-use super::{KEYSPACE, has_table, is_final, report, ring, upgrade, upgraded, world::World};
+use super::{
+    KEYSPACE, has_table, is_final, report, ring, steps::LIMIT, upgrade, upgraded, world::World,
+};
 use crate::{
     cql,
     ids::{GroupId, HostId, Incarnation, Now},
@@ -17,8 +19,6 @@ use crate::{
 };
 use std::time::Duration;
 
-const LIMIT: Duration = Duration::from_secs(30);
-
 /// Returns three hosts. The first one is in `synchronize` and waits for the third one, which is
 /// down.
 fn waiting_for_the_third() -> World {
@@ -26,10 +26,9 @@ fn waiting_for_the_third() -> World {
     world.hosts[2].crash_at = Some((Point::Synchronize, false));
     upgrade(&mut world);
     let waits = |world: &World| {
-        world.hosts[2].node.is_none()
-            && world.node(0).upgrade.machine.step() == Some(UpgradeStep::AwaitMembers)
+        world.is_down(2) && world.node(0).upgrade.machine.step() == Some(UpgradeStep::AwaitMembers)
     };
-    assert!(world.run_until(LIMIT, waits), "{}", report(&world));
+    world.until(LIMIT, waits);
     world
 }
 
@@ -82,11 +81,6 @@ pub(super) fn foreign_rows() -> Rows {
     other.node(0).schema.rows().clone()
 }
 
-fn leader(world: &World) -> usize {
-    let leads = |host: &usize| world.node(*host).group0.is_leader();
-    (0..world.hosts.len()).find(leads).unwrap()
-}
-
 fn says(
     node: &Node,
     upgrade_state: UpgradeState,
@@ -100,8 +94,9 @@ fn says(
 fn a_stored_recovery_state_is_not_overwritten() {
     let mut world = ring(3);
     upgrade(&mut world);
-    assert!(world.run_until(LIMIT, |world| world.node(0).upgrade.machine.step()
-        == Some(UpgradeStep::SynchronizeSchema)));
+    world.until(LIMIT, |world| {
+        world.node(0).upgrade.machine.step() == Some(UpgradeStep::SynchronizeSchema)
+    });
     let mut persist = crate::io::Persist::default();
     node(&mut world, 0).local.set_upgrade_state(&mut persist, UpgradeState::Recovery);
     world.run(LIMIT);
@@ -111,8 +106,7 @@ fn a_stored_recovery_state_is_not_overwritten() {
 #[test]
 fn the_state_of_a_host_in_another_group_is_ignored() {
     let mut world = waiting_for_the_third();
-    let (group, incarnation) =
-        (world.node(0).group0.joining.group(), world.node(0).local.incarnation());
+    let (group, incarnation) = (world.group(0), world.node(0).local.incarnation());
     let state =
         |group, incarnation| says(world.node(1), UpgradeState::PostRaft, group, incarnation);
     let (other, older) =
@@ -129,7 +123,7 @@ fn the_state_of_a_host_in_another_group_is_ignored() {
 fn a_read_barrier_waits_until_the_log_is_applied() {
     for (ahead, passes) in [(5, false), (0, true)] {
         let mut world = upgraded(3);
-        let leader = leader(&world);
+        let leader = world.leader().unwrap();
         let host = (leader + 1) % 3;
         let effects = step(&mut world, host, client("DROP TABLE IF EXISTS ks.t"));
         let question = raft_messages(effects, 15).pop().unwrap();
@@ -152,7 +146,7 @@ fn a_read_barrier_waits_until_the_log_is_applied() {
 #[test]
 fn a_membership_change_is_confirmed_once_it_is_applied() {
     let mut world = upgraded(2);
-    let leader = leader(&world);
+    let leader = world.leader().unwrap();
     let (group, raft) = world.node(leader).group0.raft.as_ref().unwrap();
     let (group, commit) = (*group, raft.status().commit);
     let add = vec![(Member { host: HostId::of(7), address: ([127, 0, 0, 7], 7000).into() }, false)];
@@ -162,11 +156,7 @@ fn a_membership_change_is_confirmed_once_it_is_applied() {
         1 - leader,
         PeerRequest::Group0ModifyConfig { group, add, remove: vec![] },
     );
-    assert_eq!(
-        world.node(leader).group0.raft.as_ref().unwrap().1.status().last_index,
-        commit + 1,
-        "it is proposed"
-    );
+    assert_eq!(world.raft(leader).status().last_index, commit + 1, "it is proposed");
     assert_eq!(peer_replies(&effects), 0);
 }
 
@@ -179,9 +169,9 @@ fn a_possible_founder_and_a_joining_host_delay_their_answer() {
     assert_eq!(peer_replies(&ask(&mut world, 1 - smaller, smaller, exchange())), 1);
     world.hosts[1 - smaller].crash_at = Some((Point::Joining, true));
     upgrade(&mut world);
-    assert!(world.run_until(LIMIT, |world| world.hosts[1 - smaller].node.is_none()));
+    world.until(LIMIT, |world| world.is_down(1 - smaller));
     world.start(1 - smaller);
-    assert!(world.node(1 - smaller).group0.joining.group().is_some());
+    assert!(world.group(1 - smaller).is_some());
     assert_eq!(peer_replies(&ask(&mut world, 1 - smaller, smaller, exchange())), 0);
 }
 
@@ -197,8 +187,7 @@ fn the_raft_feature_is_not_enabled_while_a_member_is_down() {
 fn upgrade_two(world: &mut World) {
     for host in 0..2 {
         world.hosts[host].settings.flag = Some(true);
-        world.crash(host);
-        world.start(host);
+        world.restart(host);
     }
 }
 
@@ -218,7 +207,7 @@ fn an_upgraded_member_accepts_snapshots_only_from_upgraded_ones() {
         [(UpgradeState::Synchronize, false), (UpgradeState::PostRaft, true)]
     {
         let mut world = upgraded(2);
-        let host = 1 - leader(&world);
+        let host = 1 - world.leader().unwrap();
         let (id, message, migration) =
             snapshot_of(world.node(1 - host), world.node(host), upgrade_state);
         node(&mut world, host).snapshot_pulled(id, message, migration);
@@ -275,7 +264,7 @@ fn an_upgraded_host_cannot_leave_before_another_one_is_upgraded() {
     upgrade(&mut world);
     let is_final =
         |world: &World, host: usize| world.node(host).upgrade_state() == UpgradeState::PostRaft;
-    assert!(world.run_until(LIMIT, |world| is_final(world, 0) != is_final(world, 1)));
+    world.until(LIMIT, |world| is_final(world, 0) != is_final(world, 1));
     let host = usize::from(is_final(&world, 1));
     let id = world.admin(host, AdminRequest::Decommission { order: None });
     assert!(
@@ -305,7 +294,7 @@ fn rows_made_in_recovery_are_committed_before_the_upgrade_completes() {
     assert!(
         world.node(2).upgrade_state() == UpgradeState::Synchronize && !has_table(&world, 0, "one")
     );
-    assert!(world.run_until(LIMIT, is_final), "{}", report(&world));
+    world.until(LIMIT, is_final);
     world.crash(2);
     world.run(Duration::from_secs(5));
     for name in names {
@@ -356,13 +345,11 @@ fn one_host_without_a_ring_does_not_let_the_first_seed_found_another() {
     // The first host learns by gossip that another host is already in a ring. That other host then
     // stays unreachable for longer than the first host would normally wait before founding a ring.
     world.cuts.remove(&(0, 2));
-    assert!(
-        world.run_until(LIMIT, |world| world.node(0).cluster.endpoints().contains_key(&member))
-    );
+    world.until(LIMIT, |world| world.node(0).cluster.endpoints().contains_key(&member));
     world.cut(2, &[0]);
     world.run(Duration::from_secs(6));
     world.cuts.clear();
-    assert!(world.run_until(LIMIT, |world| world.node(0).boot == Boot::Completed));
+    world.until(LIMIT, |world| world.node(0).boot == Boot::Completed);
     assert_eq!(
         world.node(0).schema.rows(),
         world.node(2).schema.rows(),
@@ -374,7 +361,7 @@ fn one_host_without_a_ring_does_not_let_the_first_seed_found_another() {
 fn the_first_seed_founds_no_ring_after_the_existing_one_refused_it() {
     let mut world = ring_beside_the_first_seed(1);
     world.start(0);
-    assert!(world.run_until(LIMIT, |world| world.node(0).boot == Boot::Completed));
+    world.until(LIMIT, |world| world.node(0).boot == Boot::Completed);
     world.crash(0);
     world.hosts[0].store.clear();
     world.start(0);

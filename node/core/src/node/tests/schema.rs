@@ -2,8 +2,8 @@
 //! change.
 
 use super::{
-    KEYSPACE, agree, finish::rows_of_elsewhere, has_table, is_final, report, ring, upgrade,
-    upgraded, world::World,
+    KEYSPACE, agree, finish::rows_of_elsewhere, has_table, is_final, ring, upgrade, upgraded,
+    world::World,
 };
 use crate::{
     io::{ClientReply, CqlError, PeerRequest, Point},
@@ -82,7 +82,7 @@ fn a_drop_wins_over_a_creation_by_a_fast_clock() {
             world.execute(0, "DROP TABLE ks.t");
         }
         upgrade(&mut world);
-        assert!(world.run_until(LIMIT, is_final), "{}", report(&world));
+        world.until(LIMIT, is_final);
         if !drops_before {
             world.execute(0, "DROP TABLE ks.t");
         }
@@ -125,16 +125,12 @@ fn a_table_may_arrive_before_its_keyspace() {
         let id = world.client(0, text);
         println!("{text}: {:?}", world.outcome(id, LIMIT));
     }
-    world.execute(
-        1,
-        "CREATE KEYSPACE other WITH replication = {'class': 'SimpleStrategy', \
-         'replication_factor': 1}",
-    );
+    world.execute(1, &super::KEYSPACE.replace("ks", "other"));
     world.ask(0, header, PeerRequest::DefinitionsUpdate(rows.clone()));
     agree(&mut world);
     world.execute(1, "SELECT * FROM ks.early");
     upgrade(&mut world);
-    assert!(world.run_until(LIMIT, is_final), "{}", report(&world));
+    world.until(LIMIT, is_final);
     world.execute(0, "ALTER TABLE ks.early ADD c int");
 }
 
@@ -172,7 +168,7 @@ fn a_change_of_many_rows_is_atomic_over_a_crash() {
         agree(&mut world);
         world.hosts[victim].crash_at = Some((Point::Command, after));
         world.client(0, "DROP KEYSPACE ks");
-        assert!(world.run_until(LIMIT, |world| world.hosts[victim].node.is_none()));
+        world.until(LIMIT, |world| world.is_down(victim));
         world.start(victim);
         let left: BTreeSet<_> = names.iter().map(|name| has_table(&world, victim, name)).collect();
         assert_eq!(left.len(), 1, "a part of the change is there");

@@ -3,6 +3,13 @@
 
 use super::*;
 use crate::raft::Configuration;
+use Comparison::{Behind, Equal, Pulled};
+use UpgradeState::{PostRaft, PreRaft, Synchronize};
+
+const SYNCHRONIZE: Action = Action::Enter { from: PreRaft, to: Synchronize };
+const FINISH: Action = Action::Enter { from: Synchronize, to: PostRaft };
+/// The number of a host that joins the cluster.
+const JOINING: u128 = 9;
 
 struct World {
     peers: BTreeSet<HostId>,
@@ -29,7 +36,7 @@ impl World {
             peers,
             gossip,
             configuration: Configuration::default(),
-            upgrade_state: UpgradeState::PreRaft,
+            upgrade_state: PreRaft,
             state: Upgrade::default(),
             backs_off: false,
         }
@@ -71,44 +78,56 @@ impl World {
         self.event(Event::Joined)
     }
 
-    /// Brings the procedure to the end of step 5.
-    fn synchronize(&mut self) {
-        self.event(Event::Begin);
-        for host in [2, 3] {
-            self.event(Event::StateReported(id(host), UpgradeState::PreRaft));
-        }
-        self.join_all();
-        self.event(Event::Compared(id(2), Comparison::Pulled));
-        self.event(Event::Compared(id(3), Comparison::Equal(UpgradeState::PreRaft)));
-        self.event(Event::StateReported(id(2), UpgradeState::PreRaft));
-        let actions = self.event(Event::StateReported(id(3), UpgradeState::PreRaft));
-        assert_eq!(
-            actions,
-            [Action::Enter { from: UpgradeState::PreRaft, to: UpgradeState::Synchronize }]
-        );
-        self.enter(UpgradeState::Synchronize);
-        assert_eq!(self.state.phase, Phase::AwaitMembers);
+    fn reports(&mut self, host: u128, state: UpgradeState) -> Vec<Action> {
+        self.event(Event::StateReported(id(host), state))
+    }
+
+    fn both_report(&mut self, state: UpgradeState) {
+        self.reports(2, state);
+        self.reports(3, state);
+    }
+
+    fn compared(&mut self, host: u128, outcome: Comparison) -> Vec<Action> {
+        self.event(Event::Compared(id(host), outcome))
+    }
+
+    /// Returns the procedure at the end of step 5.
+    fn synchronizing() -> Self {
+        let mut world = Self::new();
+        world.event(Event::Begin);
+        world.both_report(PreRaft);
+        world.join_all();
+        world.compared(2, Pulled);
+        world.compared(3, Equal(PreRaft));
+        world.reports(2, PreRaft);
+        let actions = world.reports(3, PreRaft);
+        assert_eq!(actions, [SYNCHRONIZE]);
+        world.enter(Synchronize);
+        assert_eq!(world.state.phase, Phase::AwaitMembers);
+        world
+    }
+
+    /// Returns the procedure after both other hosts have reported `synchronize`.
+    fn confirming() -> Self {
+        let mut world = Self::synchronizing();
+        world.both_report(Synchronize);
+        world
     }
 }
 
 #[test]
 fn an_undisturbed_upgrade_passes_all_steps() {
-    let mut world = World::new();
-    world.synchronize();
-    world.event(Event::StateReported(id(2), UpgradeState::Synchronize));
-    let actions = world.event(Event::StateReported(id(3), UpgradeState::Synchronize));
+    let mut world = World::synchronizing();
+    world.reports(2, Synchronize);
+    let actions = world.reports(3, Synchronize);
     assert_eq!(
         actions,
         [Action::ResetBackoff, Action::Barrier, Action::Compare(id(2)), Action::Compare(id(3))]
     );
-    world.event(Event::Compared(id(2), Comparison::Equal(UpgradeState::Synchronize)));
+    world.compared(2, Equal(Synchronize));
     world.event(Event::Barrier(Ok(())));
-    let actions = world.event(Event::Compared(id(3), Comparison::Equal(UpgradeState::PostRaft)));
-    assert_eq!(
-        actions,
-        [Action::Enter { from: UpgradeState::Synchronize, to: UpgradeState::PostRaft }]
-    );
-    world.enter(UpgradeState::PostRaft);
+    assert_eq!(world.compared(3, Equal(PostRaft)), [FINISH]);
+    world.enter(PostRaft);
     assert_eq!(world.state.phase, Phase::Done);
 }
 
@@ -116,55 +135,36 @@ fn an_undisturbed_upgrade_passes_all_steps() {
 fn step_4_is_skipped_if_step_3_pulled_nothing() {
     let mut world = World::new();
     world.event(Event::Begin);
-    for host in [2, 3] {
-        world.event(Event::StateReported(id(host), UpgradeState::PreRaft));
-    }
+    world.both_report(PreRaft);
     world.join_all();
-    world.event(Event::Compared(id(2), Comparison::Equal(UpgradeState::PreRaft)));
-    let actions = world.event(Event::Compared(id(3), Comparison::Equal(UpgradeState::PreRaft)));
-    assert!(
-        actions.contains(&Action::Enter {
-            from: UpgradeState::PreRaft,
-            to: UpgradeState::Synchronize
-        })
-    );
+    world.compared(2, Equal(PreRaft));
+    let actions = world.compared(3, Equal(PreRaft));
+    assert!(actions.contains(&SYNCHRONIZE));
 }
 
 #[test]
 fn an_upgraded_member_with_a_newer_schema_starts_an_early_finish() {
-    let mut world = World::new();
-    world.synchronize();
-    for host in [2, 3] {
-        world.event(Event::StateReported(id(host), UpgradeState::Synchronize));
-    }
-    world.event(Event::StateReported(id(2), UpgradeState::PostRaft));
+    let mut world = World::confirming();
+    world.reports(2, PostRaft);
     assert!(matches!(world.state.phase, Phase::Confirm(_)));
-    let actions = world.event(Event::Compared(id(2), Comparison::Behind(UpgradeState::PostRaft)));
+    let actions = world.compared(2, Behind(PostRaft));
     assert!(matches!(world.state.phase, Phase::Early(_)) && actions.contains(&Action::Barrier));
 }
 
 #[test]
 fn a_failed_comparison_starts_an_early_finish_if_a_member_is_upgraded() {
-    let mut world = World::new();
-    world.synchronize();
-    for host in [2, 3] {
-        world.event(Event::StateReported(id(host), UpgradeState::Synchronize));
-    }
+    let mut world = World::confirming();
     world.event(Event::Unresponsive(id(3), "broken pipe".into()));
-    world.event(Event::StateReported(id(2), UpgradeState::PostRaft));
-    world.event(Event::Compared(id(2), Comparison::Behind(UpgradeState::PostRaft)));
+    world.reports(2, PostRaft);
+    world.compared(2, Behind(PostRaft));
     assert!(matches!(world.state.phase, Phase::Early(_)));
 }
 
 #[test]
 fn a_changed_schema_starts_a_new_comparison() {
-    let mut world = World::new();
-    world.synchronize();
-    for host in [2, 3] {
-        world.event(Event::StateReported(id(host), UpgradeState::Synchronize));
-    }
+    let mut world = World::confirming();
     world.event(Event::Unresponsive(id(3), "broken pipe".into()));
-    let actions = world.event(Event::Compared(id(2), Comparison::Pulled));
+    let actions = world.compared(2, Pulled);
     assert_eq!(
         actions,
         [Action::Abort, Action::Barrier, Action::Compare(id(2)), Action::Compare(id(3))]
@@ -176,11 +176,11 @@ fn step_0_waits_while_system_peers_lacks_a_host_of_gossip() {
     let mut world = World::new();
     world.gossip.insert(id(4));
     world.event(Event::Begin);
-    world.event(Event::StateReported(id(2), UpgradeState::PreRaft));
-    assert_eq!(world.event(Event::StateReported(id(3), UpgradeState::PreRaft)), []);
+    world.reports(2, PreRaft);
+    assert_eq!(world.reports(3, PreRaft), []);
     world.peers.insert(id(4));
     assert_eq!(world.event(Event::Changed), [Action::Ask(id(4))]);
-    let actions = world.event(Event::StateReported(id(4), UpgradeState::PreRaft));
+    let actions = world.reports(4, PreRaft);
     assert!(actions.contains(&Action::Join));
 }
 
@@ -188,70 +188,40 @@ fn step_0_waits_while_system_peers_lacks_a_host_of_gossip() {
 fn an_unresponsive_peer_repeats_the_whole_attempt() {
     let mut world = World::new();
     world.event(Event::Begin);
-    world.event(Event::StateReported(id(2), UpgradeState::PreRaft));
+    world.reports(2, PreRaft);
     assert_eq!(world.event(Event::Unresponsive(id(3), "timed out".into())), [Action::Backoff]);
     assert_eq!(world.event(Event::Retry), [Action::Abort, Action::Ask(id(2)), Action::Ask(id(3))]);
 }
 
 #[test]
 fn a_comparison_before_synchronize_does_not_count_in_step_7() {
-    let mut world = World::new();
-    world.synchronize();
-    for host in [2, 3] {
-        world.event(Event::StateReported(id(host), UpgradeState::Synchronize));
-    }
+    let mut world = World::confirming();
     world.event(Event::Barrier(Ok(())));
-    world.event(Event::Compared(id(2), Comparison::Equal(UpgradeState::Synchronize)));
-    assert_eq!(
-        world.event(Event::Compared(id(3), Comparison::Equal(UpgradeState::PreRaft))),
-        [Action::Backoff]
-    );
+    world.compared(2, Equal(Synchronize));
+    assert_eq!(world.compared(3, Equal(PreRaft)), [Action::Backoff]);
 }
 
 #[test]
 fn a_member_that_catches_up_ends_the_back_off_early() {
-    let mut world = World::new();
-    world.synchronize();
-    for host in [2, 3] {
-        world.event(Event::StateReported(id(host), UpgradeState::Synchronize));
-    }
+    let mut world = World::confirming();
     world.event(Event::Barrier(Ok(())));
-    world.event(Event::Compared(id(2), Comparison::Equal(UpgradeState::Synchronize)));
-    world.event(Event::Compared(id(3), Comparison::Behind(UpgradeState::Synchronize)));
+    world.compared(2, Equal(Synchronize));
+    world.compared(3, Behind(Synchronize));
     assert_eq!(world.event(Event::VersionChanged(id(3))), [Action::Compare(id(3))]);
-    let actions = world.event(Event::Compared(id(3), Comparison::Equal(UpgradeState::Synchronize)));
-    assert_eq!(
-        actions,
-        [Action::Enter { from: UpgradeState::Synchronize, to: UpgradeState::PostRaft }]
-    );
+    assert_eq!(world.compared(3, Equal(Synchronize)), [FINISH]);
 }
 
 #[test]
 fn equal_schemas_do_not_replace_the_read_barrier() {
-    let mut world = World::new();
-    world.synchronize();
-    for host in [2, 3] {
-        world.event(Event::StateReported(id(host), UpgradeState::Synchronize));
-    }
-    world.event(Event::Compared(id(2), Comparison::Equal(UpgradeState::Synchronize)));
-    assert_eq!(
-        world.event(Event::Compared(id(3), Comparison::Equal(UpgradeState::Synchronize))),
-        []
-    );
-    let actions = world.event(Event::Barrier(Ok(())));
-    assert_eq!(
-        actions,
-        [Action::Enter { from: UpgradeState::Synchronize, to: UpgradeState::PostRaft }]
-    );
+    let mut world = World::confirming();
+    world.compared(2, Equal(Synchronize));
+    assert_eq!(world.compared(3, Equal(Synchronize)), []);
+    assert_eq!(world.event(Event::Barrier(Ok(()))), [FINISH]);
 }
 
 #[test]
 fn a_new_member_starts_step_6_again() {
-    let mut world = World::new();
-    world.synchronize();
-    for host in [2, 3] {
-        world.event(Event::StateReported(id(host), UpgradeState::Synchronize));
-    }
+    let mut world = World::confirming();
     world.configuration.voters.insert(id(4));
     world.event(Event::Barrier(Ok(())));
     assert_eq!(world.state.phase, Phase::AwaitMembers);
@@ -261,35 +231,21 @@ fn a_new_member_starts_step_6_again() {
 fn with_an_upgraded_member_only_missing_rows_are_waited_for() {
     let mut world = World::new();
     world.event(Event::Begin);
-    for host in [2, 3] {
-        world.event(Event::StateReported(id(host), UpgradeState::PostRaft));
-    }
+    world.both_report(PostRaft);
     world.configuration.voters = ids(&[1, 2]);
     world.event(Event::Joined);
-    let actions = world.event(Event::StateReported(id(2), UpgradeState::PostRaft));
-    assert_eq!(
-        actions,
-        [
-            Action::Abort,
-            Action::Enter { from: UpgradeState::PreRaft, to: UpgradeState::Synchronize },
-            Action::Barrier
-        ]
-    );
-    world.enter(UpgradeState::Synchronize);
+    let actions = world.reports(2, PostRaft);
+    assert_eq!(actions, [Action::Abort, SYNCHRONIZE, Action::Barrier]);
+    world.enter(Synchronize);
     assert_eq!(world.event(Event::Barrier(Ok(()))), [Action::Reconcile(id(2))]);
     assert_eq!(world.event(Event::Reconciled(true)), [Action::SubmitMissingRows]);
-    let actions = world.event(Event::MissingRowsCommitted);
-    assert_eq!(
-        actions,
-        [Action::Enter { from: UpgradeState::Synchronize, to: UpgradeState::PostRaft }]
-    );
+    assert_eq!(world.event(Event::MissingRowsCommitted), [FINISH]);
 }
 
 #[test]
 fn the_upgrade_does_not_complete_if_missing_rows_are_not_committed() {
-    let mut world = World::new();
-    world.synchronize();
-    world.event(Event::StateReported(id(2), UpgradeState::PostRaft));
+    let mut world = World::synchronizing();
+    world.reports(2, PostRaft);
     world.event(Event::Barrier(Ok(())));
     world.event(Event::Reconciled(true));
     assert_eq!(world.event(Event::MissingRowsFailed("too large".into())), [Action::Backoff]);
@@ -297,46 +253,35 @@ fn the_upgrade_does_not_complete_if_missing_rows_are_not_committed() {
     assert_eq!(world.event(Event::Retry), [Action::Abort, Action::Abort, Action::Barrier]);
     assert_eq!(world.event(Event::MissingRowsCommitted), [], "of the former attempt");
     world.event(Event::Barrier(Ok(())));
-    let actions = world.event(Event::Reconciled(false));
-    assert_eq!(
-        actions,
-        [Action::Enter { from: UpgradeState::Synchronize, to: UpgradeState::PostRaft }]
-    );
+    assert_eq!(world.event(Event::Reconciled(false)), [FINISH]);
 }
 
 #[test]
 fn one_upgraded_member_is_enough_although_another_is_unreachable() {
-    let mut world = World::new();
-    world.synchronize();
+    let mut world = World::synchronizing();
     world.event(Event::Unresponsive(id(3), "the address of 3 is unknown".into()));
-    let actions = world.event(Event::StateReported(id(2), UpgradeState::PostRaft));
+    let actions = world.reports(2, PostRaft);
     assert_eq!(actions, [Action::Abort, Action::Barrier]);
     world.event(Event::Barrier(Ok(())));
-    let actions = world.event(Event::Reconciled(false));
-    assert_eq!(
-        actions,
-        [Action::Enter { from: UpgradeState::Synchronize, to: UpgradeState::PostRaft }]
-    );
+    assert_eq!(world.event(Event::Reconciled(false)), [FINISH]);
 }
 
 #[test]
 fn an_early_finish_is_retried_with_a_member_that_did_not_answer() {
-    let mut world = World::new();
-    world.synchronize();
-    world.event(Event::StateReported(id(2), UpgradeState::PostRaft));
-    world.event(Event::StateReported(id(3), UpgradeState::Synchronize));
+    let mut world = World::synchronizing();
+    world.reports(2, PostRaft);
+    world.reports(3, Synchronize);
     world.event(Event::Barrier(Ok(())));
     assert_eq!(world.event(Event::Unresponsive(id(2), "timed out".into())), [Action::Backoff]);
     assert!(world.event(Event::Retry).contains(&Action::Compare(id(2))));
-    let actions = world.event(Event::Compared(id(2), Comparison::Behind(UpgradeState::PostRaft)));
+    let actions = world.compared(2, Behind(PostRaft));
     assert_eq!(actions, [Action::Abort, Action::Abort, Action::Barrier]);
     assert_eq!(world.event(Event::Barrier(Ok(()))), [Action::Reconcile(id(2))]);
 }
 
 #[test]
 fn a_stored_recovery_state_ends_the_upgrade() {
-    let mut world = World::new();
-    world.synchronize();
+    let mut world = World::synchronizing();
     world.event(Event::StateConflict(UpgradeState::Recovery));
     assert!(matches!(world.state.phase, Phase::Failed(UpgradeStep::AwaitMembers, _)));
     world.upgrade_state = UpgradeState::Recovery;
@@ -347,7 +292,7 @@ fn a_stored_recovery_state_ends_the_upgrade() {
 #[test]
 fn a_restart_in_synchronize_continues_at_step_6() {
     let mut world = World::new();
-    world.upgrade_state = UpgradeState::Synchronize;
+    world.upgrade_state = Synchronize;
     assert_eq!(
         world.event(Event::Begin),
         [Action::Abort, Action::Abort, Action::ResetBackoff, Action::Join]
@@ -362,24 +307,20 @@ fn a_restart_in_synchronize_continues_at_step_6() {
 /// recovery mode while it was adding a host.)
 #[test]
 fn the_upgrade_does_not_wait_for_a_joining_host() {
-    let joining_host = id(9);
-    let mut world = World::new();
-    world.synchronize();
-    world.configuration.learners.insert(joining_host);
-    for host in [2, 3] {
-        world.event(Event::StateReported(id(host), UpgradeState::Synchronize));
-    }
+    let mut world = World::synchronizing();
+    world.configuration.learners.insert(id(JOINING));
+    world.both_report(Synchronize);
     assert_eq!(world.state.phase, Phase::AwaitMembers, "its upgrade state is unknown");
-    world.event(Event::StateReported(joining_host, UpgradeState::PreRaft));
+    world.reports(JOINING, PreRaft);
     assert_eq!(world.state.phase, Phase::Confirm(Confirm::of(ids(&[2, 3]))));
-    world.event(Event::StateReported(joining_host, UpgradeState::Synchronize));
+    world.reports(JOINING, Synchronize);
     assert_eq!(
         world.state.phase,
         Phase::Confirm(Confirm::of(ids(&[2, 3]))),
         "it waits for the rows that it lacks (seed 95294 of the simulator)"
     );
-    world.gossip.insert(joining_host);
-    world.event(Event::StateReported(joining_host, UpgradeState::Synchronize));
+    world.gossip.insert(id(JOINING));
+    world.reports(JOINING, Synchronize);
     assert_eq!(
         world.state.phase,
         Phase::Confirm(Confirm::of(ids(&[2, 3, 9]))),
@@ -393,41 +334,37 @@ fn the_upgrade_does_not_wait_for_a_joining_host() {
 /// the simulator with random seed 74164.)
 #[test]
 fn compared_rows_are_logged_for_a_joining_host() {
-    let joining_host = id(9);
     let ready = || {
-        let mut world = World::new();
-        world.synchronize();
-        world.configuration.learners.insert(joining_host);
-        world.event(Event::StateReported(joining_host, UpgradeState::PreRaft));
+        let mut world = World::synchronizing();
+        world.configuration.learners.insert(id(JOINING));
+        world.reports(JOINING, PreRaft);
         for host in [2, 3] {
-            world.event(Event::StateReported(id(host), UpgradeState::Synchronize));
-            world.event(Event::Compared(id(host), Comparison::Equal(UpgradeState::Synchronize)));
+            world.reports(host, Synchronize);
+            world.compared(host, Equal(Synchronize));
         }
-        world.event(Event::Compared(id(2), Comparison::Equal(UpgradeState::Synchronize)));
+        world.compared(2, Equal(Synchronize));
         assert_eq!(world.event(Event::Barrier(Ok(()))), [Action::SubmitSchema]);
         assert_eq!(world.event(Event::Changed), [], "once");
         world
     };
-    let finish = Action::Enter { from: UpgradeState::Synchronize, to: UpgradeState::PostRaft };
-    assert_eq!(ready().event(Event::MissingRowsCommitted), std::slice::from_ref(&finish));
+    assert_eq!(ready().event(Event::MissingRowsCommitted), [FINISH]);
 
     let mut world = ready();
     assert_eq!(world.event(Event::MissingRowsFailed("no quorum".into())), [Action::Backoff]);
     assert_eq!(world.event(Event::MissingRowsCommitted), [], "the attempt has failed");
     let again = world.event(Event::Retry);
-    assert!(again.contains(&Action::Barrier) && !again.contains(&finish), "{again:?}");
+    assert!(again.contains(&Action::Barrier) && !again.contains(&FINISH), "{again:?}");
 
     let mut world = ready();
-    world.gossip.insert(joining_host);
-    world.event(Event::StateReported(joining_host, UpgradeState::Synchronize));
+    world.gossip.insert(id(JOINING));
+    world.reports(JOINING, Synchronize);
     assert_eq!(world.event(Event::MissingRowsCommitted), [], "it is awaited now");
 }
 
 #[test]
 fn the_status_names_what_the_upgrade_waits_for() {
-    let mut world = World::new();
-    world.synchronize();
-    world.event(Event::StateReported(id(2), UpgradeState::Synchronize));
+    let mut world = World::synchronizing();
+    world.reports(2, Synchronize);
     let view = View {
         me: id(1),
         upgrade_state: world.upgrade_state,

@@ -1,13 +1,14 @@
 //! Tests crashes while a fourth host joins the cluster. The fourth host asks to join before, during
 //! or after the upgrade.
 
+use super::super::steps::voters;
 use super::{
     super::{
         joining::{three_and_a_fourth, three_final},
         proceed,
         world::World,
     },
-    Crash, EACH_CHECK, EACH_FOURTH_CHECK, Outcome, Story, are_final, have_met, survives_each_crash,
+    Crash, EACH_CHECK, EACH_FOURTH_CHECK, Outcome, Story, have_met, survives_each_crash,
     survives_each_two,
 };
 use crate::upgrade::UpgradeState;
@@ -22,9 +23,9 @@ enum Asks {
 
 fn has_four_voters(world: &World) -> bool {
     world.all(|node| {
-        let voters =
-            node.group0.raft.as_ref().map_or(0, |(_, group)| group.configuration().voters.len());
-        voters == 4 && node.boot.is_completed() && node.upgrade_state() == UpgradeState::PostRaft
+        voters(node) == 4
+            && node.boot.is_completed()
+            && node.upgrade_state() == UpgradeState::PostRaft
     })
 }
 
@@ -48,7 +49,7 @@ fn upgrade_and_join_with(base: &World, asks: Asks, crashes: &[Crash]) -> Outcome
     match asks {
         Asks::Before => {}
         Asks::During => story.run_until(is_synchronizing),
-        Asks::After => story.run_until(|world| are_final(world, &[0, 1, 2])),
+        Asks::After => story.run_until(|world| world.are_final(&[0, 1, 2])),
     }
     story.world.start(3);
     story.run_until(has_four_voters);

@@ -4,7 +4,7 @@
 
 use super::{
     super::{proceed, report, upgraded, with_keyspace, world::World},
-    Crash, EACH_CHECK, EACH_FOURTH_CHECK, LIMIT, Outcome, Story, are_final, survives_each_crash,
+    Crash, EACH_CHECK, EACH_FOURTH_CHECK, LIMIT, Outcome, Story, survives_each_crash,
     survives_each_two,
 };
 use crate::{
@@ -101,7 +101,7 @@ fn leave_with(
     story.world.hosts[leaver].started = false;
     // Release the hold, in case the hosts have not begun the upgrade yet.
     proceed(&mut story.world);
-    story.run_until(|world| are_final(world, &departure.staying));
+    story.run_until(|world| world.are_final(&departure.staying));
     story.ends(&departure.staying);
     outcome
 }
