@@ -79,18 +79,17 @@ impl Admin {
         &self,
         request: Request<v1::RecoveryOrder>,
         step: RecoveryStep,
-    ) -> Result<Response<v1::RecoveryDone>, Status> {
+    ) -> Answer<v1::RecoveryDone> {
         self.change(request, |asked| recover(asked.epoch, asked.run_id, asked.plan, step, None))
-            .await?;
-        Ok(Response::new(v1::RecoveryDone {}))
+            .await
     }
 
     /// Carries out a request that changes the node, if the client may do that.
-    async fn change<Q>(
+    async fn change<Q, A: Default>(
         &self,
         request: Request<Q>,
         verb: impl FnOnce(Q) -> Result<AdminRequest, Status>,
-    ) -> Result<(), Status> {
+    ) -> Answer<A> {
         self.check_client(&request).map_err(Status::permission_denied)?;
         let client = request.remote_addr().map(tracing::field::display);
         let order = verb(request.into_inner())?;
@@ -100,7 +99,7 @@ impl Admin {
         if is_entry {
             tracing::warn!(target: "rpc", client, "a client of the Admin service has put this node into recovery");
         }
-        Ok(())
+        Ok(Response::new(A::default()))
     }
 
     /// Refuses a client that may not change the node. With TLS, that is a client with the nodes'
@@ -125,6 +124,8 @@ impl Admin {
         )
     }
 }
+
+type Answer<A> = Result<Response<A>, Status>;
 
 fn unexpected() -> Status {
     Status::internal("internal error: the reply of the node does not fit the request")
@@ -195,10 +196,7 @@ fn status(reply: AdminReply, workdir: &Path) -> Result<v1::Status, Status> {
 
 #[tonic::async_trait]
 impl admin_server::Admin for Admin {
-    async fn get_status(
-        &self,
-        _: Request<v1::GetStatusRequest>,
-    ) -> Result<Response<v1::Status>, Status> {
+    async fn get_status(&self, _: Request<v1::GetStatusRequest>) -> Answer<v1::Status> {
         status(self.ask(AdminRequest::GetStatus).await?, &self.workdir).map(Response::new)
     }
 
@@ -207,7 +205,7 @@ impl admin_server::Admin for Admin {
     async fn watch_status(
         &self,
         _: Request<v1::WatchStatusRequest>,
-    ) -> Result<Response<Self::WatchStatusStream>, Status> {
+    ) -> Answer<Self::WatchStatusStream> {
         let asked: Asked<AdminReply> = self.port.admin(AdminRequest::WatchStatus)?;
         let all = stream::unfold((asked, self.workdir.clone()), async |(mut asked, workdir)| {
             Some((status(asked.next().await?, &workdir), (asked, workdir)))
@@ -218,75 +216,61 @@ impl admin_server::Admin for Admin {
     async fn claim_epoch(
         &self,
         request: Request<v1::ClaimEpochRequest>,
-    ) -> Result<Response<v1::ClaimEpochResponse>, Status> {
+    ) -> Answer<v1::ClaimEpochResponse> {
         let claimed = request.get_ref().epoch;
-        self.change(request, |asked| Ok(AdminRequest::ClaimEpoch(epoch(asked.epoch)?))).await?;
-        Ok(Response::new(v1::ClaimEpochResponse { epoch: claimed }))
+        let done = self.change(request, |asked| Ok(AdminRequest::ClaimEpoch(epoch(asked.epoch)?)));
+        Ok(done.await?.map(|()| v1::ClaimEpochResponse { epoch: claimed }))
     }
 
-    async fn proceed(
-        &self,
-        request: Request<v1::ProceedRequest>,
-    ) -> Result<Response<v1::ProceedResponse>, Status> {
+    async fn proceed(&self, request: Request<v1::ProceedRequest>) -> Answer<v1::ProceedResponse> {
         self.change(request, |asked| Ok(AdminRequest::Proceed(order(asked.epoch, asked.run_id)?)))
-            .await?;
-        Ok(Response::new(v1::ProceedResponse {}))
+            .await
     }
 
     async fn retry_upgrade(
         &self,
         request: Request<v1::RetryUpgradeRequest>,
-    ) -> Result<Response<v1::RetryUpgradeResponse>, Status> {
+    ) -> Answer<v1::RetryUpgradeResponse> {
         self.change(request, |asked| {
             Ok(AdminRequest::RetryUpgrade(order(asked.epoch, asked.run_id)?))
         })
-        .await?;
-        Ok(Response::new(v1::RetryUpgradeResponse {}))
+        .await
     }
 
-    async fn restart(
-        &self,
-        request: Request<v1::RestartRequest>,
-    ) -> Result<Response<v1::RestartResponse>, Status> {
+    async fn restart(&self, request: Request<v1::RestartRequest>) -> Answer<v1::RestartResponse> {
         let verb = |asked: v1::RestartRequest| {
             let order = order(asked.epoch, asked.run_id)?;
             Ok(AdminRequest::Restart { order, generation: generation(asked.generation)? })
         };
-        self.change(request, verb).await?;
-        Ok(Response::new(v1::RestartResponse {}))
+        self.change(request, verb).await
     }
 
     async fn remove_node(
         &self,
         request: Request<v1::RemoveNodeRequest>,
-    ) -> Result<Response<v1::RemoveNodeResponse>, Status> {
+    ) -> Answer<v1::RemoveNodeResponse> {
         let verb = |asked: v1::RemoveNodeRequest| {
             let order = Some(order(asked.epoch, asked.run_id)?);
             let ignore = hosts("ignore_host_ids", &asked.ignore_host_ids)?.into_iter().collect();
             let host = host("host_id", &asked.host_id)?;
             Ok(AdminRequest::RemoveNode { order, host, ignore })
         };
-        self.change(request, verb).await?;
-        Ok(Response::new(v1::RemoveNodeResponse {}))
+        self.change(request, verb).await
     }
 
     async fn decommission(
         &self,
         request: Request<v1::DecommissionRequest>,
-    ) -> Result<Response<v1::DecommissionResponse>, Status> {
+    ) -> Answer<v1::DecommissionResponse> {
         let verb = |asked: v1::DecommissionRequest| {
             Ok(AdminRequest::Decommission { order: Some(order(asked.epoch, asked.run_id)?) })
         };
-        self.change(request, verb).await?;
-        Ok(Response::new(v1::DecommissionResponse {}))
+        self.change(request, verb).await
     }
 
     type GetSchemaStream = BoxStream<'static, Result<v1::SchemaRows, Status>>;
 
-    async fn get_schema(
-        &self,
-        _: Request<v1::GetSchemaRequest>,
-    ) -> Result<Response<Self::GetSchemaStream>, Status> {
+    async fn get_schema(&self, _: Request<v1::GetSchemaRequest>) -> Answer<Self::GetSchemaStream> {
         let AdminReply::Schema(rows) = self.ask(AdminRequest::GetSchema).await? else {
             return Err(unexpected());
         };
@@ -303,10 +287,7 @@ impl admin_server::Admin for Admin {
         Ok(Response::new(messages.chain(failure).boxed()))
     }
 
-    async fn get_evidence(
-        &self,
-        _: Request<v1::GetEvidenceRequest>,
-    ) -> Result<Response<v1::Evidence>, Status> {
+    async fn get_evidence(&self, _: Request<v1::GetEvidenceRequest>) -> Answer<v1::Evidence> {
         let AdminReply::Evidence(evidence) = self.ask(AdminRequest::GetEvidence).await? else {
             return Err(unexpected());
         };
@@ -316,67 +297,56 @@ impl admin_server::Admin for Admin {
     async fn prepare_fence(
         &self,
         request: Request<v1::PrepareFenceRequest>,
-    ) -> Result<Response<v1::RecoveryDone>, Status> {
+    ) -> Answer<v1::RecoveryDone> {
         let verb = |asked: v1::PrepareFenceRequest| {
             let plan = recovery_plan(&asked.plan.unwrap_or_default())?;
             recover(asked.epoch, asked.run_id, plan.number, RecoveryStep::PrepareFence, Some(plan))
         };
-        self.change(request, verb).await?;
-        Ok(Response::new(v1::RecoveryDone {}))
+        self.change(request, verb).await
     }
 
-    async fn fence(
-        &self,
-        request: Request<v1::RecoveryOrder>,
-    ) -> Result<Response<v1::RecoveryDone>, Status> {
+    async fn fence(&self, request: Request<v1::RecoveryOrder>) -> Answer<v1::RecoveryDone> {
         self.step(request, RecoveryStep::Fence).await
     }
 
-    async fn lift_fence(
-        &self,
-        request: Request<v1::RecoveryOrder>,
-    ) -> Result<Response<v1::RecoveryDone>, Status> {
+    async fn lift_fence(&self, request: Request<v1::RecoveryOrder>) -> Answer<v1::RecoveryDone> {
         self.step(request, RecoveryStep::LiftFence).await
     }
 
     async fn enter_recovery(
         &self,
         request: Request<v1::RecoveryOrder>,
-    ) -> Result<Response<v1::RecoveryDone>, Status> {
+    ) -> Answer<v1::RecoveryDone> {
         self.step(request, RecoveryStep::EnterRecovery).await
     }
 
     async fn roll_forward(
         &self,
         request: Request<v1::RollForwardRequest>,
-    ) -> Result<Response<v1::RecoveryDone>, Status> {
+    ) -> Answer<v1::RecoveryDone> {
         let verb = |asked: v1::RollForwardRequest| {
             let step =
                 RecoveryStep::RollForward { donor: host("donor_host_id", &asked.donor_host_id)? };
             recover(asked.epoch, asked.run_id, asked.plan, step, None)
         };
-        self.change(request, verb).await?;
-        Ok(Response::new(v1::RecoveryDone {}))
+        self.change(request, verb).await
     }
 
-    async fn reset_group0(
-        &self,
-        request: Request<v1::RecoveryOrder>,
-    ) -> Result<Response<v1::RecoveryDone>, Status> {
+    async fn reset_group0(&self, request: Request<v1::RecoveryOrder>) -> Answer<v1::RecoveryDone> {
         self.step(request, RecoveryStep::ResetGroup0).await
     }
 
     async fn leave_recovery(
         &self,
         request: Request<v1::RecoveryOrder>,
-    ) -> Result<Response<v1::RecoveryDone>, Status> {
+    ) -> Answer<v1::RecoveryDone> {
         self.step(request, RecoveryStep::LeaveRecovery).await
     }
 
     async fn close_recovery(
         &self,
         request: Request<v1::RecoveryOrder>,
-    ) -> Result<Response<v1::RecoveryDone>, Status> {
+    ) -> Answer<v1::RecoveryDone> {
         self.step(request, RecoveryStep::CloseRecovery).await
     }
 }

@@ -144,34 +144,23 @@ impl Shared {
         }
         calls.insert(id, call.clone());
         let shared = Arc::clone(self);
-        tokio::spawn(async move { shared.answer(id, call, to, header, request).await });
+        tokio::spawn(async move {
+            let verb = request.verb();
+            let outcome = shared.ask(id, &call, to, wire::header_to(&header), request).await;
+            let outcome = outcome.map_err(Failure::into_call_error);
+            shared.metrics.call(verb, outcome.as_ref().map(drop));
+            if let Err(error) = &outcome {
+                tracing::debug!(target: "rpc", %to, verb, %error, "a call has failed");
+            }
+            shared.calls.lock().unwrap_or_else(PoisonError::into_inner).remove(&id);
+            shared.port.tell(Input::Answer { call: id, outcome });
+        });
     }
 
     fn abort(&self, id: CallId) {
         if let Some(call) = self.calls.lock().unwrap_or_else(PoisonError::into_inner).get(&id) {
             call.abort.cancel();
         }
-    }
-
-    async fn answer(
-        &self,
-        id: CallId,
-        call: Call,
-        to: SocketAddr,
-        header: Header,
-        request: PeerRequest,
-    ) {
-        let verb = request.verb();
-        let outcome = self
-            .ask(id, &call, to, wire::header_to(&header), request)
-            .await
-            .map_err(Failure::into_call_error);
-        self.metrics.call(verb, outcome.as_ref().map(drop));
-        if let Err(error) = &outcome {
-            tracing::debug!(target: "rpc", %to, verb, %error, "a call has failed");
-        }
-        self.calls.lock().unwrap_or_else(PoisonError::into_inner).remove(&id);
-        self.port.tell(Input::Answer { call: id, outcome });
     }
 
     async fn ask(
