@@ -7,8 +7,8 @@
 FROM rust:1.95-slim-bookworm AS build
 WORKDIR /source
 COPY . .
-RUN cargo build --release --locked --workspace --bins \
- && for program in group0-node group0-operator; do images/root target/release/$program /images/$program; done
+RUN cargo build --profile dist --locked --workspace --bins \
+ && for program in group0-node group0-operator; do images/root target/dist/$program /images/$program; done
 
 FROM scratch AS group0-operator
 COPY --from=build /images/group0-operator/ /

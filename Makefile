@@ -9,7 +9,7 @@ export CARGO_TARGET_DIR ?= $(GROUP0_CACHE)/target
 export GROUP0_CACHE
 endif
 # Cargo always gets the whole workspace: with another selection dependencies have other features and are built once more.
-# release gives the figures of a fully optimised node, and takes longer to build.
+# dist gives the figures of a fully optimised node, and takes longer to build.
 PROFILE ?= dev
 CARGO ?= cargo
 BUILT = $(or $(CARGO_TARGET_DIR),target)/$(FOLDER)
@@ -33,7 +33,7 @@ demo-recovery: build ## lose a node, then a majority, and recover
 	$(BUILT)/examples/demo-recovery $(if $(VERBOSE),--verbose)
 
 .PHONY: bench
-bench: PROFILE = release
+bench: PROFILE = dist
 bench: ## measure the node beside etcd
 	$(CARGO) build --profile $(PROFILE) --workspace --bins --example bench
 	$(BUILT)/examples/bench $(if $(ONLY),--only $(ONLY)) \
@@ -137,11 +137,11 @@ mutants:
 coverage:
 	SEEDS=$(or $(SEEDS),20) MISSED='$(MISSED)' tests/coverage
 
-# Release: what tests run on a cluster is what users get. PROFILE=dev makes images sooner.
+# dist: what tests run on a cluster is what users get. PROFILE=dev makes images sooner.
 IMAGES = $(or $(CARGO_TARGET_DIR),target)/images
 VERSION = $(shell sed -n '/^version/{s/.*"\(.*\)"/\1/p;q}' Cargo.toml)
 .PHONY: images
-images: PROFILE = release
+images: PROFILE = dist
 # Both images as archives, as the Dockerfile makes them, without Docker.
 images: build
 	@mkdir -p $(IMAGES)

@@ -24,7 +24,8 @@ fn build() -> PathBuf {
     cargo
         .args(["build", "--quiet", "--workspace", "--bins", "--examples", "--target-dir"])
         .arg(target_folder());
-    cargo.args(["--profile", if folder.ends_with("release") { "release" } else { "test" }]);
+    let profile = folder.file_name().filter(|name| *name != "debug");
+    cargo.arg("--profile").arg(profile.unwrap_or("test".as_ref()));
     assert!(cargo.status().expect("cargo runs").success(), "group0-node does not build");
     folder.join("group0-node")
 }
