@@ -3,17 +3,18 @@
 //!
 //! An import of a re-exported name counts as an import from the module that defines the name.
 
-use crate::purity::use_paths;
-use crate::source::code_of;
+use crate::code::Code;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns complaints about circular imports among the modules in `folder`, such as `src/`.
 /// For each module, only the shortest cycle through it is reported. `files` maps the path of each
 /// Rust file to its text.
 pub fn imports(folder: &str, files: &BTreeMap<String, String>) -> Vec<String> {
-    let modules: BTreeMap<Vec<String>, String> = files
+    let modules: BTreeMap<Vec<String>, Code> = files
         .iter()
-        .filter_map(|(path, text)| Some((module(path.strip_prefix("src/")?), product_code(text))))
+        .filter_map(|(path, text)| {
+            Some((module(path.strip_prefix("src/")?), Code::of_product(text)))
+        })
         .collect();
     let within: Vec<_> = folder.split_terminator('/').skip(1).map(str::to_owned).collect();
     let exports: BTreeMap<_, _> =
@@ -41,11 +42,6 @@ pub fn is_test(path: &str) -> bool {
     path.ends_with("/tests.rs") || path.contains("/recorded/")
 }
 
-/// Returns the code of a file without comments, strings and tests.
-pub fn product_code(text: &str) -> String {
-    code_of(text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default())
-}
-
 /// Returns the module of a file: `plan::recovery::steps` for `plan/recovery/steps.rs`, and `plan`
 /// for `plan/mod.rs`.
 pub fn module(path: &str) -> Vec<String> {
@@ -54,17 +50,9 @@ pub fn module(path: &str) -> Vec<String> {
 }
 
 /// Returns the names that a module re-exports, each with the module from which it comes.
-fn exports(module: &[String], code: &str) -> BTreeMap<String, Vec<String>> {
-    let public = code
-        .split("pub use ")
-        .skip(1)
-        .chain(code.split("pub(super) use ").skip(1))
-        .chain(code.split("pub(crate) use ").skip(1));
-    let paths = public
-        .filter_map(|rest| rest.split(';').next())
-        .flat_map(|tree| use_paths(&format!("use {tree};")));
-    let named = paths.filter_map(|path| {
-        let mut segments = absolute(module, &path);
+fn exports(module: &[String], code: &Code) -> BTreeMap<String, Vec<String>> {
+    let named = code.imports.iter().filter(|(_, is_public)| *is_public).filter_map(|(path, _)| {
+        let mut segments = absolute(module, path);
         let name = segments.pop()?;
         Some((name, segments))
     });
@@ -89,11 +77,12 @@ pub fn absolute(module: &[String], path: &str) -> Vec<String> {
 type Exports = BTreeMap<Vec<String>, BTreeMap<String, Vec<String>>>;
 
 /// Returns the modules from which this module imports names. Ignores the modules that contain it.
-fn imported(module: &Vec<String>, code: &str, exports: &Exports) -> BTreeSet<Vec<String>> {
-    let paths = use_paths(code)
-        .into_iter()
-        .filter(|path| ["super", "crate"].contains(&path.split("::").next().unwrap_or_default()));
-    let found = paths.filter_map(|path| defining(absolute(module, &path), exports));
+fn imported(module: &Vec<String>, code: &Code, exports: &Exports) -> BTreeSet<Vec<String>> {
+    let paths =
+        code.imports.iter().map(|(path, _)| path).filter(|path| {
+            ["super", "crate"].contains(&path.split("::").next().unwrap_or_default())
+        });
+    let found = paths.filter_map(|path| defining(absolute(module, path), exports));
     found.filter(|other| other != module && !module.starts_with(other)).collect()
 }
 

@@ -1,7 +1,7 @@
 //! Finds Rust files that no `mod` declares. Such files are never compiled, so they become outdated
 //! unnoticed.
 
-use crate::source::code_of;
+use crate::code::Code;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns a complaint about each file that cannot be reached from the first file of a target.
@@ -13,51 +13,13 @@ pub fn unreachable(files: &BTreeMap<String, String>, roots: &[String]) -> Vec<St
         if let Some(text) = files.get(&path)
             && reached.insert(path.clone())
         {
-            left.extend(modules(&path, &folder, text));
+            for module in Code::read(text).modules.iter().map(|name| join(&folder, name)) {
+                left.extend([".rs", "/mod.rs"].map(|end| (module.clone() + end, module.clone())));
+            }
         }
     }
     let dead = files.keys().filter(|path| !reached.contains(*path));
     dead.map(|path| format!("{path}: no `mod` leads to it, so it is never compiled")).collect()
-}
-
-/// Returns the files to which the `mod x;` lines of a file may lead, each with the folder of its
-/// child modules.
-fn modules(path: &str, folder: &str, text: &str) -> Vec<(String, String)> {
-    let code = code_of(text);
-    let mut found = Vec::new();
-    let (mut explicit, mut inside): (Option<String>, Vec<(usize, String)>) = (None, Vec::new());
-    for (line, raw) in code.lines().zip(text.lines()) {
-        let indent = line.len() - line.trim_start().len();
-        inside.retain(|&(depth, _)| indent > depth);
-        if let Some(rest) = raw.trim().strip_prefix("#[path = \"") {
-            explicit = rest.split('"').next().map(str::to_owned);
-        }
-        let Some(declared) = after_mod(line.trim()) else { continue };
-        if let Some(name) = declared.strip_suffix(';') {
-            let base =
-                inside.iter().fold(folder.to_owned(), |base, (_, module)| join(&base, module));
-            if let Some(file) = explicit.take() {
-                let file = join(&folder_of(path), &file);
-                found.push((file.clone(), folder_of(&file)));
-            } else {
-                found.push((join(&base, &format!("{name}.rs")), join(&base, name)));
-                found.push((join(&base, &format!("{name}/mod.rs")), join(&base, name)));
-            }
-        } else if let Some(name) = declared.strip_suffix('{') {
-            inside.push((indent, name.trim().to_owned()));
-        }
-    }
-    found
-}
-
-/// Returns the part of a module declaration after `mod`, such as `x;` for `pub(crate) mod x;`.
-fn after_mod(line: &str) -> Option<&str> {
-    let (before, after) = line.split_once("mod ")?;
-    let visibility = before.trim();
-    (visibility.is_empty()
-        || visibility == "pub"
-        || (visibility.starts_with("pub(") && visibility.ends_with(')')))
-    .then_some(after.trim())
 }
 
 /// The folder of a path.
@@ -81,15 +43,10 @@ pub fn join(folder: &str, name: &str) -> String {
 #[test]
 fn a_dead_file_is_found() {
     let files = [
-        (
-            "src/lib.rs",
-            "pub mod a;\nmod inner {\n    mod b;\n}\n#[path = \"../odd/c.rs\"]\nmod c;\n// mod \
-             dead;\n",
-        ),
+        ("src/lib.rs", "pub mod a;\nmod inner {\n    mod b;\n}\n// mod dead;\n"),
         ("src/a/mod.rs", "mod d;"),
         ("src/a/d.rs", ""),
         ("src/inner/b.rs", ""),
-        ("odd/c.rs", ""),
         ("src/dead.rs", ""),
     ];
     let files = files.into_iter().map(|(path, text)| (path.to_owned(), text.to_owned())).collect();

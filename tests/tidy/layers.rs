@@ -1,7 +1,7 @@
 //! Checks that each folder of `src` imports only the folders below it.
 
-use crate::circles::{absolute, is_test, module, product_code};
-use crate::purity::{inline_paths, use_paths};
+use crate::circles::{absolute, is_test, module};
+use crate::code::Code;
 use std::collections::BTreeMap;
 
 /// The layers, from the bottom. Two folders of the same layer do not know each other.
@@ -34,12 +34,9 @@ pub fn wrong_way(files: &BTreeMap<String, String>) -> Vec<String> {
                 .push(format!("{file} is in no layer: add its folder to tests/tidy/layers.rs"));
             continue;
         };
-        let code = product_code(text);
-        let paths = use_paths(&code).into_iter().chain(inline_paths(&code));
+        let paths = Code::of_product(text).paths.into_iter();
         let is_ours = |path: &String| path.starts_with("crate::") || path.starts_with("super::");
-        // A path that ends with a module is the start of a `use` tree, whose leaves are checked.
-        let is_start = |path: &String| code.contains(&format!("{path}::{{"));
-        for path in paths.filter(|path| is_ours(path) && !is_start(path) && folder != "compat") {
+        for path in paths.filter(|path| is_ours(path) && folder != "compat") {
             let is_allowed = |(to, other)| to < layer || other == folder;
             if !place(&absolute(&from, &path)).is_some_and(is_allowed) {
                 complaints.push(format!(

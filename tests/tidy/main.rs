@@ -11,6 +11,7 @@
 
 mod book;
 mod circles;
+mod code;
 mod dead;
 mod dependencies;
 mod generated;
@@ -25,7 +26,7 @@ mod shape;
 mod source;
 mod versions;
 
-use source::Sources;
+use source::{Source, Sources};
 
 /// The Grafana dashboard.
 const DASHBOARD: &str = "charts/group0-operator/dashboard.json";
@@ -40,44 +41,32 @@ fn tidy(complaints: &[String]) {
     );
 }
 
+/// The same for a check of the path and the text of each file.
+fn each<'a, C: IntoIterator<Item = String>>(
+    files: impl Iterator<Item = &'a Source>,
+    check: impl Fn(&str, &str) -> C,
+) {
+    tidy(&files.flat_map(|file| check(&file.path, &file.text)).collect::<Vec<_>>());
+}
+
 #[test]
 fn no_file_is_too_long() {
-    tidy(
-        &Sources::read()
-            .rust()
-            .filter_map(|file| shape::too_long(&file.path, &file.text))
-            .collect::<Vec<_>>(),
-    );
+    each(Sources::read().rust(), shape::too_long);
 }
 
 #[test]
 fn every_module_says_what_it_is_for() {
-    tidy(
-        &Sources::read()
-            .rust()
-            .filter_map(|file| shape::lacks_module_doc(&file.path, &file.text))
-            .collect::<Vec<_>>(),
-    );
+    each(Sources::read().rust(), shape::lacks_module_doc);
 }
 
 #[test]
 fn nothing_is_left_undone() {
-    tidy(
-        &Sources::read()
-            .rust()
-            .flat_map(|file| shape::undone(&file.path, &file.text))
-            .collect::<Vec<_>>(),
-    );
+    each(Sources::read().rust(), shape::undone);
 }
 
 #[test]
 fn nothing_refers_to_a_workplace() {
-    tidy(
-        &Sources::read()
-            .all()
-            .flat_map(|file| shape::foreign_reference(&file.path, &file.text))
-            .collect::<Vec<_>>(),
-    );
+    each(Sources::read().all(), shape::foreign_reference);
 }
 
 #[test]
@@ -89,12 +78,7 @@ fn every_rust_file_is_compiled() {
 
 #[test]
 fn the_core_asks_nothing_of_the_machine() {
-    tidy(
-        &Sources::read()
-            .under("node/core/src/")
-            .flat_map(|file| purity::core(&file.path, &file.text))
-            .collect::<Vec<_>>(),
-    );
+    each(Sources::read().under("node/core/src/"), purity::core);
 }
 
 #[test]
@@ -107,11 +91,7 @@ fn planning_knows_no_client() {
             && !circles::is_test(&file.path)
             && file.path != "src/model/unique.rs"
     });
-    tidy(
-        &files
-            .flat_map(|file| purity::plan(&file.path, &circles::product_code(&file.text)))
-            .collect::<Vec<_>>(),
-    );
+    each(files, purity::plan);
 }
 
 #[test]
@@ -161,12 +141,7 @@ fn each_scar_is_shown_by_a_test() {
 
 #[test]
 fn code_in_documents_ends_on_its_line() {
-    tidy(
-        &Sources::read()
-            .documents()
-            .flat_map(|file| prose::broken_spans(&file.path, &file.text))
-            .collect::<Vec<_>>(),
-    );
+    each(Sources::read().documents(), prose::broken_spans);
 }
 
 #[test]
@@ -175,9 +150,7 @@ fn links_in_documents_lead_somewhere() {
     let paths = sources.paths();
     let documents =
         sources.documents().map(|file| (file.path.as_str(), file.text.as_str())).collect();
-    let complain =
-        |file: &source::Source| prose::dead_links(&file.path, &file.text, &documents, &paths);
-    tidy(&sources.documents().flat_map(complain).collect::<Vec<_>>());
+    each(sources.documents(), |path, text| prose::dead_links(path, text, &documents, &paths));
 }
 
 #[test]
@@ -206,8 +179,7 @@ fn the_manual_is_one_book() {
 fn documents_name_only_rest_paths_that_there_are() {
     let sources = Sources::read();
     let routed: Vec<&str> = sources.under("node/src/http").map(|file| file.text.as_str()).collect();
-    let complain = |file: &source::Source| interface::unrouted(&file.path, &file.text, &routed);
-    tidy(&sources.documents().flat_map(complain).collect::<Vec<_>>());
+    each(sources.documents(), |path, text| interface::unrouted(path, text, &routed));
 }
 
 #[test]
@@ -240,9 +212,8 @@ fn one_release_has_one_version() {
     let complain = |(path, label): (&str, &str)| {
         versions::differing(sources.text("Cargo.toml"), path, sources.text(path), label)
     };
-    let in_manual = |file: &source::Source| {
-        versions::in_names(sources.text("Cargo.toml"), &file.path, &file.text)
-    };
-    tidy(&sources.documents().flat_map(in_manual).collect::<Vec<_>>());
+    each(sources.documents(), |path, text| {
+        versions::in_names(sources.text("Cargo.toml"), path, text)
+    });
     tidy(&versions::NAMED.into_iter().filter_map(complain).collect::<Vec<_>>());
 }

@@ -1,16 +1,13 @@
 //! Checks `tests/scenarios.md`, the table of scenarios. Each scenario must have a row,
 //! and each row must name existing tests.
 
+use crate::code::Code;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The path of the table.
 pub const TABLE: &str = "tests/scenarios.md";
 
 const SCENARIOS: u32 = 80;
-
-/// The scenarios without a test. Remove a number when you add its test.
-const MISSING: &[u32] = &[];
-const SAID_OF_MISSING: &str = "missing";
 
 /// Returns what is wrong with the table. `files` has the text of each Rust file by its path.
 pub fn complaints(table: &str, files: &BTreeMap<String, String>) -> Vec<String> {
@@ -35,24 +32,15 @@ fn row(line: &str) -> Option<(u32, &str)> {
 }
 
 fn unshown(number: u32, shown: &str, files: &BTreeMap<String, String>) -> Vec<String> {
-    let is_missing = MISSING.contains(&number);
-    if shown == SAID_OF_MISSING && is_missing {
-        return Vec::new();
-    }
     let tests = tests_in(shown);
     if tests.is_empty() {
         return vec![format!("{TABLE}: {number}: no test")];
     }
-    let not_missing = is_missing.then(|| {
-        format!("{TABLE}: {number} is shown now: take it out of the list of those that are missing")
-    });
+    let has_test = |text: &String, name: &str| Code::read(text).tests.iter().any(|it| it == name);
     let gone = tests
         .iter()
         .filter(|(path, name)| !files.get(*path).is_some_and(|text| has_test(text, name)));
-    not_missing
-        .into_iter()
-        .chain(gone.map(|(path, name)| format!("{TABLE}: {number}: no test {name} in {path}")))
-        .collect()
+    gone.map(|(path, name)| format!("{TABLE}: {number}: no test {name} in {path}")).collect()
 }
 
 /// Returns the path and the name of each test in a cell. Each test name belongs to the nearest path
@@ -63,23 +51,6 @@ fn tests_in(shown: &str) -> Vec<(&str, &str)> {
         if word.contains('/') { path = word } else { tests.push((path, word)) }
     }
     tests
-}
-
-/// Whether the text has a function with this name that is a test.
-fn has_test(text: &str, name: &str) -> bool {
-    let lines: Vec<_> = text.lines().map(str::trim).collect();
-    let is_named = |line: &str| {
-        let signature = line.trim_start_matches("async ").strip_prefix("fn ");
-        signature.and_then(|rest| rest.strip_prefix(name)).is_some_and(|rest| rest.starts_with('('))
-    };
-    let before = |at: usize| {
-        lines[..at].iter().rev().take_while(|line| line.starts_with("#[") || line.starts_with("//"))
-    };
-    let is_test = |line: &str| line.starts_with("#[test]") || line.starts_with("#[tokio::test");
-    lines
-        .iter()
-        .enumerate()
-        .any(|(at, line)| is_named(line) && before(at).any(|attribute| is_test(attribute)))
 }
 
 #[test]
@@ -96,15 +67,9 @@ fn a_scenario_without_a_test_is_found() {
         "no such function, no such file"
     );
     assert_eq!(found(1, "somewhere").len(), 1);
-    assert_eq!(found(1, SAID_OF_MISSING).len(), 1);
     let rows = |numbers: std::ops::RangeInclusive<u32>| {
         numbers.map(|number| format!("| {number} | x | `a/b.rs` `holds` |\n"))
     };
-    let all_but_missing = MISSING.len();
-    assert_eq!(complaints(&rows(1..=80).collect::<String>(), &files).len(), all_but_missing);
-    assert_eq!(
-        complaints(&rows(2..=80).collect::<String>(), &files).len(),
-        all_but_missing + 1,
-        "one has no row"
-    );
+    assert_eq!(complaints(&rows(1..=80).collect::<String>(), &files).len(), 0);
+    assert_eq!(complaints(&rows(2..=80).collect::<String>(), &files).len(), 1, "one has no row");
 }

@@ -1,7 +1,5 @@
-//! Checks each file on its own: its length, its header comment, unfinished code, and references to
+//! Checks each file on its own: its length, its header comment, to-do comments, and references to
 //! files outside the repository.
-
-use crate::source::code_of;
 
 /// The maximum number of lines of a Rust file. Longer files mix several topics.
 const LINES_MAX: usize = 800;
@@ -23,17 +21,9 @@ pub fn lacks_module_doc(path: &str, text: &str) -> Option<String> {
     (!documented).then(|| format!("{path}: its first lines do not say what it is for (//!)"))
 }
 
-/// Returns complaints about macros that mark unfinished code, and about to-do comments that give no
-/// reason.
+/// Returns complaints about to-do comments that give no reason. Clippy finds unfinished code.
 pub fn undone(path: &str, text: &str) -> Vec<String> {
-    let code = code_of(text);
-    let calls = ["todo!", "unimplemented!", "dbg!"];
-    let in_code = code.lines().enumerate().flat_map(|(at, line)| {
-        calls.iter().filter(|call| has_call(line, call)).map(move |call| (at, *call))
-    });
-    let mut found: Vec<String> = in_code
-        .map(|(at, call)| format!("{path}:{}: {call} is left in the code", at + 1))
-        .collect();
+    let mut found = Vec::new();
     for (at, line) in text.lines().enumerate() {
         let Some(comment) = comment_of(line) else { continue };
         for mark in [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("XX", "X")] {
@@ -48,11 +38,6 @@ pub fn undone(path: &str, text: &str) -> Vec<String> {
         }
     }
     found
-}
-
-fn has_call(line: &str, call: &str) -> bool {
-    line.match_indices(call)
-        .any(|(at, _)| !line[..at].ends_with(|c: char| c.is_alphanumeric() || c == '_'))
 }
 
 fn comment_of(line: &str) -> Option<&str> {
@@ -91,16 +76,10 @@ fn a_file_without_doc_is_found() {
 
 #[test]
 fn what_is_undone_is_found() {
-    assert_eq!(undone("a.rs", concat!("fn f() { to", "do!() }")).len(), 1);
-    assert_eq!(undone("a.rs", concat!("let x = db", "g!(y);")).len(), 1);
     assert_eq!(undone("a.rs", concat!("// TO", "DO later")).len(), 1);
     assert_eq!(
         undone("a.rs", concat!("// TO", "DO: the second group, once groups can be more than one"))
             .len(),
-        0
-    );
-    assert_eq!(
-        undone("a.rs", concat!("/// Says `to", "do!` in its doc\nlet a_to", "do!;")).len(),
         0
     );
 }
