@@ -37,15 +37,26 @@ former! {
     }
     check: "use cli::check" {
         pub use cli::check::*;
+        pub mod find {
+            pub use crate::cli::check::find::*;
+            use crate::cli::check::args::Host;
+            use crate::dialect::scylla::client::{ask::Access, sample::{Depth, Sampler}};
+            use crate::dialect::scylla::readiness::verdict::Node;
+
+            pub async fn from_hosts(access: &mut Access, hosts: &[Host]) -> Vec<Node> {
+                let found = locate(&Sampler::new(access, Depth::Facts), hosts).await;
+                found.into_iter().map(|(node, _)| node).collect()
+            }
+        }
         pub mod report {
-            pub use crate::{cli::check::{report::*, shell::Shell}, model::text::aligned};
+            pub use crate::{cli::check::{report::{CheckReport as Report, *}, shell::Shell}, model::text::aligned};
         }
     }
     controller: "use engine::reconcile" {
         pub use reconcile::{Operator, Reconciled as Look};
     }
     crd: "use model::crd" {
-        pub use model::crd::*;
+        pub use model::crd::{FailedActionStatus as UndoneStatus, UnresponsiveHostStatus as SilentStatus, *};
     }
     error: "use model::error" {
         pub use model::error::Error;
@@ -55,6 +66,12 @@ former! {
     }
     kubectl: "use cli::kubectl" {
         pub use cli::kubectl::*;
+        pub mod change {
+            pub use crate::cli::kubectl::change::{ChangeRefusal as Refusal, *};
+        }
+        pub mod view {
+            pub use crate::cli::kubectl::view::{NodesDone as Progress, *};
+        }
         pub mod screen {
             pub use crate::cli::{kubectl::screen::*, terminal::Layout as Look};
         }
@@ -88,6 +105,9 @@ former! {
     }
     scylla: "use dialect::scylla::client" {
         pub use db::client::*;
+        pub mod cql {
+            pub use crate::dialect::scylla::client::cql::{CqlFailure as Failure, *};
+        }
     }
     terminal: "use cli::terminal" {
         pub use cli::terminal::*;
@@ -694,9 +714,17 @@ pub mod quorum_loss {
         Ok(moved!(plan => Plan { procedure, group, lost, losses, afterwards; steps }))
     }
 
+    pub fn remaining_work(situation: &Situation, namespace: Option<&str>) -> Vec<String> {
+        let place = namespace.map(|it| ("kubectl".into(), crate::model::text::shell_word(it)));
+        <[_; 2]>::from(today::remaining(situation, place)).concat()
+    }
+
     pub mod refusal {
         pub use super::today::refusal::*;
+        use crate::dialect::scylla::readiness::release::{Behavior, Release};
         pub use crate::model::finding::RefusalCode as Code;
+
+        pub const RECOVERY_LEADER_FROM: Release = Behavior::RecoveryLeader.since();
     }
 
     pub mod survivors {
@@ -832,6 +860,14 @@ impl model::crd::ClusterRef {
     #[deprecated(note = "match on the field `dialect`")]
     pub fn moves_on_request(&self) -> bool {
         self.dialect == model::crd::Dialect::ScyllaDb
+    }
+}
+
+#[doc(hidden)]
+impl cli::check::pods::Namespace {
+    #[deprecated]
+    pub async fn connect(name: &str) -> Result<Self, model::error::Error> {
+        Self::chosen(&platform::kubernetes::kubeconfig::Choice::default(), name).await
     }
 }
 

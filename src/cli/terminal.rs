@@ -1,6 +1,6 @@
 //! Text for terminals: lines of a limited width, colours, and a screen that is drawn again in place.
 
-use crate::model::text::printable;
+use crate::model::{outline::Line, text::printable};
 use clap::ValueEnum;
 use console::{Term, truncate_str};
 use std::{
@@ -24,6 +24,21 @@ pub fn wrapped(text: &str, first: &str, rest: &str, width: usize) -> String {
         .break_words(false)
         .word_splitter(textwrap::WordSplitter::NoHyphenation);
     textwrap::fill(&printable(text), options) + "\n"
+}
+
+/// Lays out a plan in the form of [`crate::model::outline`], with `margin` before each line. A plan
+/// without items has no sections, and becomes one list.
+pub(crate) fn plan(lines: &[String], margin: &str, width: usize) -> String {
+    let lines = || lines.iter().map(|line| Line::read(line));
+    let has_sections = lines().any(|line| matches!(line, Line::Item(_)));
+    let (first, rest) = (format!("{margin}- "), format!("{margin}  "));
+    let shown = |line| match line {
+        Line::Text(text) if has_sections => "\n".to_owned() + &wrapped(text, margin, margin, width),
+        Line::Text(text) | Line::Item(text) => wrapped(text, &first, &rest, width),
+        Line::Command("") => "\n".to_owned(),
+        Line::Command(text) => format!("{rest}  {}\n", printable(text)),
+    };
+    lines().map(shown).collect()
 }
 
 /// Returns the width for text on standard output: the terminal's width, but at most [`WIDTH`].
@@ -153,6 +168,18 @@ mod tests {
         assert_eq!(fitted("a\nb\nc\nd\n", 4, 3), "a\nb\n");
         let red = Colours::On.paint(Style::Bad, "abcdef");
         assert_eq!(fitted(&format!("x{red}yz"), 3, 9), "x\x1b[31mab\x1b[0m\n");
+    }
+
+    #[test]
+    fn a_plan_keeps_its_sections_and_its_commands_whole() {
+        let shown = |lines: &[&str]| {
+            plan(&lines.iter().map(|it| (*it).to_owned()).collect::<Vec<_>>(), " ", 12)
+        };
+        assert_eq!(
+            shown(&["1. Cut it off", "  db-1: do this", "    kubectl get pod \u{1b}", "2. Wait"]),
+            "\n 1. Cut it\n off\n - db-1: do\n   this\n     kubectl get pod \\u{1b}\n\n 2. Wait\n"
+        );
+        assert_eq!(shown(&["one", "two", "    a b c d e f"]), " - one\n - two\n     a b c d e f\n");
     }
 
     #[test]

@@ -14,6 +14,7 @@ pub(crate) mod input;
 pub mod journal;
 pub mod manual;
 pub mod observe;
+pub(crate) mod outline;
 pub(crate) mod ownership;
 pub mod plan;
 pub mod quorum;

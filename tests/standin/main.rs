@@ -2,7 +2,7 @@
 //! recorded together with its answers. The test sends the same requests to a `group0-node`. Every
 //! difference between the answers must be listed in this file, with its reason.
 
-use group0_operator::dialect::scylla::client::cql::{Connection, Failure};
+use group0_operator::dialect::scylla::client::cql::{Connection, CqlFailure};
 use group0_testkit::cluster::{Cluster, Node, Start};
 use serde_json::Value;
 use std::{
@@ -41,8 +41,8 @@ fn kind(body: &str) -> &'static str {
 async fn by_rest(node: &Node, request: &str) -> String {
     let (method, path) = request.split_once(' ').expect("a method and a path");
     let path = path.replace("OWN", &node.address().to_string()).replace("STRANGE", "127.0.77.99");
-    let (head, body) = node.http(method, &path).await.expect("the REST API answers");
-    format!("{} {}", head.split(' ').nth(1).expect("a status"), kind(&body))
+    let (code, body) = node.rest(method, &path).await.expect("the REST API answers");
+    format!("{code} {}", kind(&body))
 }
 
 async fn by_cql(node: &Node, statement: &str) -> String {
@@ -53,7 +53,7 @@ async fn by_cql(node: &Node, statement: &str) -> String {
             .expect("nobody has to log in");
     match connection.select(statement).await {
         Ok(_) => "ok rows".into(),
-        Err(Failure::Refused { code, .. }) => format!("0x{:04x} error", code.to_error_code()),
+        Err(CqlFailure::Refused { code, .. }) => format!("0x{:04x} error", code.to_error_code()),
         Err(other) => other.to_string(),
     }
 }
@@ -89,15 +89,9 @@ async fn compare(node: &Node, used: &mut BTreeSet<&str>) -> Vec<String> {
 #[tokio::test]
 async fn it_answers_what_scylla_answers_or_there_is_a_reason() {
     let mut cluster = Cluster::new(3);
-    let start = Start { flag_and_hold: true, scylla_release: Some("6.0.4"), ..Start::default() };
-    for index in 0..3 {
-        cluster.node(index).start(&start);
-    }
-    cluster.settled().await;
-    for node in cluster.nodes() {
-        node.proceed().await.expect("a settled node proceeds");
-    }
-    cluster.complete().await;
+    let start = Start { scylla_release: Some("6.0.4"), ..Start::held() };
+    cluster.start(&start).await;
+    cluster.upgrade().await;
     let mut used = BTreeSet::new();
     let mut wrong = compare(&cluster.nodes()[0], &mut used).await;
     cluster.node(2).stop().await;
@@ -106,7 +100,7 @@ async fn it_answers_what_scylla_answers_or_there_is_a_reason() {
     cluster.complete().await;
     let node = &cluster.nodes()[0];
     let until = Instant::now() + group0_testkit::cluster::WAIT_MAX;
-    while !node.http("GET", UPGRADE).await.is_ok_and(|(_, body)| body.contains("done")) {
+    while !node.rest("GET", UPGRADE).await.is_ok_and(|(_, body)| body.contains("done")) {
         assert!(Instant::now() < until, "the topology does not move");
         node.post(UPGRADE).await;
         sleep(Duration::from_millis(200)).await;

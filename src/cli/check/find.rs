@@ -8,11 +8,7 @@ use super::{
     search::{Address, Search},
 };
 use crate::dialect::scylla::{
-    client::{
-        ask::Access,
-        route::Route,
-        sample::{Depth, Sampler},
-    },
+    client::{route::Route, sample::Sampler},
     readiness::{addresses::addresses, facts::Facts, identity::unlisted, verdict::Node},
 };
 use futures::{StreamExt as _, future::join_all, stream::FuturesUnordered};
@@ -26,20 +22,11 @@ use tokio::{net::lookup_host, sync::Semaphore, time::timeout};
 use uuid::Uuid;
 
 /// A node, and the way to it.
-pub(super) type Located = (Node, Route);
+pub(crate) type Located = (Node, Route);
 
 /// Finds and queries all nodes of a cluster: each of `hosts`, and every member that one of them
 /// lists. If none of the given hosts answers, returns each of them with its error.
-pub async fn from_hosts(access: &mut Access, hosts: &[Host]) -> Vec<Node> {
-    locate(&Sampler::new(access, Depth::Facts), hosts)
-        .await
-        .into_iter()
-        .map(|(node, _)| node)
-        .collect()
-}
-
-/// The same, with the way to each node.
-pub(super) async fn locate(sampler: &Sampler<'_>, hosts: &[Host]) -> Vec<Located> {
+pub(crate) async fn locate(sampler: &Sampler<'_>, hosts: &[Host]) -> Vec<Located> {
     let access = sampler.access;
     let resolve = async |host: &Host| {
         let port = host.port.unwrap_or(access.cql_port);

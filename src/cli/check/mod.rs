@@ -30,7 +30,7 @@ use crate::{
 };
 use args::CheckArguments;
 use pods::{Found, Namespace};
-use report::Report;
+use report::CheckReport;
 use serde::Serialize;
 use source::{Cluster, Purpose, Source};
 use std::io::{self, Write as _};
@@ -45,27 +45,31 @@ pub(crate) async fn of_source(mut source: Source, output: Output) -> Result<u8, 
     let clusters = source.read(Purpose::Check).await?;
     let report = |Cluster { found, survey, .. }: &Cluster| {
         let verdict = assess(survey, STUCK_AFTER).readiness;
-        Report::new(&survey.nodes, verdict, source.settings.access.api_port, &found.shell)
+        CheckReport::new(&survey.nodes, verdict, source.settings.access.api_port, &found.shell)
     };
     print_all(&clusters.iter().map(report).collect::<Vec<_>>(), output)
 }
 
 /// Queries the clusters of a Kubernetes namespace, and returns a report on each. Takes one sample,
 /// so it does not judge their health.
-pub async fn of_namespace(namespace: &Namespace, access: &Access) -> Result<Vec<Report>, Error> {
-    let report = |it: &Found| Report::new(&it.nodes, judge(&it.nodes), access.api_port, &it.shell);
+pub async fn of_namespace(
+    namespace: &Namespace,
+    access: &Access,
+) -> Result<Vec<CheckReport>, Error> {
+    let report =
+        |it: &Found| CheckReport::new(&it.nodes, judge(&it.nodes), access.api_port, &it.shell);
     Ok(namespace.clusters(access).await?.iter().map(report).collect())
 }
 
 /// Prints the reports, and returns the exit code for the worst of them.
-pub fn print_all(reports: &[Report], output: Output) -> Result<u8, Error> {
+pub fn print_all(reports: &[CheckReport], output: Output) -> Result<u8, Error> {
     print(match output {
         Output::Text | Output::Prometheus => {
-            Ok(reports.iter().map(Report::text).collect::<Vec<_>>().join("\n"))
+            Ok(reports.iter().map(CheckReport::text).collect::<Vec<_>>().join("\n"))
         }
         Output::Json => json(&reports),
     })?;
-    let outcome = reports.iter().map(Report::outcome).max().unwrap_or(Outcome::Unknown);
+    let outcome = reports.iter().map(CheckReport::outcome).max().unwrap_or(Outcome::Unknown);
     Ok(match outcome {
         Outcome::Ready => 0,
         Outcome::Todo => 1,

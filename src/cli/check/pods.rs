@@ -98,13 +98,8 @@ struct Candidate {
 }
 
 impl Namespace {
-    /// Connects with KUBECONFIG, or with the service account of the pod in which this process runs.
-    pub async fn connect(name: &str) -> Result<Self, Error> {
-        Self::chosen(&Choice::default(), name).await
-    }
-
-    /// The same with the options of kubectl.
-    pub(super) async fn chosen(choice: &Choice, name: &str) -> Result<Self, Error> {
+    /// Connects as kubectl does with these options, or with the service account of this pod.
+    pub(crate) async fn chosen(choice: &Choice, name: &str) -> Result<Self, Error> {
         let client = choice.config().await.and_then(client_of);
         Ok(Self::new(client.map_err(|why| kubeconfig::missing(&why))?, name, None).by(choice))
     }

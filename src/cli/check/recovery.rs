@@ -11,25 +11,19 @@ use super::{
     source::{Cluster, Purpose, Source},
 };
 use crate::{
-    cli::terminal::{Output, WIDTH, wrapped},
+    cli::terminal::{self, Output, WIDTH},
     dialect::scylla::recovery::{
-        RecoveryInput, RecoveryPlan, is_over,
-        losses::{Level, ReplicaLoss},
-        plan,
-        refusal::Refusal,
-        remaining,
-        text::{Line, lines},
+        RecoveryInput, RecoveryPlan, is_over, plan, refusal::Refusal, remaining,
+        steps::NodeRequest, text::lines,
     },
     model::{
         error::Error,
         finding::RefusalCode,
-        text::{aligned, printable, shell_word},
+        outline::command,
+        text::{printable, shell_word},
     },
 };
 use std::sync::Arc;
-
-/// The number of keyspaces in one row of the table.
-const NAMED_MAX: usize = 3;
 
 /// Prints the plan. Returns the exit code: 0 if there is a plan, 1 if no recovery is needed, 2 if a
 /// safety check refuses the recovery.
@@ -43,8 +37,7 @@ pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
         let outcome = plan(&situation);
         code = code_of(&outcome, code);
         let title = cluster.name();
-        let writer = Writer(source.commands(cluster));
-        let mut text = writer.text(title, &outcome);
+        let mut text = written(title, &outcome, &source.commands(cluster));
         let mut left = Vec::new();
         if code_of(&outcome, 1) == 1 && !situation.lost.is_empty() && is_over(&situation) {
             let place = match &found.shell {
@@ -55,8 +48,8 @@ pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
             };
             let (tasks, commands) = remaining(&situation, place);
             text += "\nNo member of group 0 is lost. After a recovery, these tasks remain:\n";
-            text.extend(tasks.iter().map(|line| wrapped(line, "- ", "  ", WIDTH)));
-            text.extend(commands.iter().flat_map(|line| ["    ", line, "\n"]));
+            let lines = tasks.iter().cloned().chain(commands.iter().map(command));
+            text += &terminal::plan(&lines.collect::<Vec<_>>(), "", WIDTH);
             left = [tasks, commands].concat();
         }
         texts.push(text);
@@ -123,61 +116,24 @@ pub(crate) fn refused(refusals: &[Refusal]) -> (u8, String) {
     (if is_needless { 1 } else { 2 }, text)
 }
 
-/// Writes a plan for people.
-struct Writer<'a>(Commands<'a>);
-
-impl Writer<'_> {
-    fn text(&self, cluster: Option<&str>, outcome: &Result<RecoveryPlan, Vec<Refusal>>) -> String {
-        let mut text = title(cluster);
-        if outcome.is_ok() {
-            // A plan begins with an empty line of its own.
-            text = text.trim_end().to_owned() + "\n";
-        }
-        match outcome {
-            Ok(plan) => text.extend(lines(plan).into_iter().map(|line| self.line(line))),
-            Err(refusals) => text += &refused(refusals).1,
-        }
-        text
-    }
-
-    fn line(&self, line: Line<'_>) -> String {
-        match line {
-            Line::Heading(text) => "\n".to_owned() + &wrapped(&text, "", "", WIDTH),
-            Line::Item(text) => wrapped(&text, "- ", "  ", WIDTH),
-            Line::Note(text) => wrapped(text, "   ", "   ", WIDTH),
-            Line::Losses(losses) => table(losses),
-            Line::Order(order) if order.done => {
-                format!("\n   # {} (done)\n", printable(&order.node))
-            }
-            Line::Order(order) => {
-                let lines = [format!("# {}", order.node)].into_iter().chain(self.0.of(order));
-                lines.fold("\n".to_owned(), |text, line| text + "   " + &printable(&line) + "\n")
-            }
-        }
-    }
-}
-
-fn table(losses: &[ReplicaLoss]) -> String {
-    let headings = ["KEYSPACES", "DATA CENTRE", "REPLICAS", "LOST", "NOW", "WHILE ONE RESTARTS"];
-    let row = |(loss, names): (&ReplicaLoss, &[String])| {
-        let is_local = loss.data_center.is_some();
-        let now = match loss.now {
-            Level::None => "some rows are lost: restore from a backup".to_owned(),
-            other => other.name(is_local).to_owned(),
-        };
-        vec![
-            names.join(", "),
-            loss.data_center.clone().unwrap_or_else(|| "all".into()),
-            loss.replicas.to_string(),
-            loss.lost.to_string(),
-            now,
-            loss.during_restart.name(is_local).to_owned(),
-        ]
+/// Returns the plan with its commands, or the reasons against one.
+fn written(
+    cluster: Option<&str>,
+    outcome: &Result<RecoveryPlan, Vec<Refusal>>,
+    commands: &Commands<'_>,
+) -> String {
+    let order = |order: &NodeRequest| {
+        let (mark, steps) = if order.done { (" (done)", vec![]) } else { ("", commands.of(order)) };
+        let head = [String::new(), format!("# {}{mark}", order.node)];
+        head.into_iter().chain(steps).map(command).collect()
     };
-    let parts = losses
-        .iter()
-        .flat_map(|loss| loss.keyspaces.chunks(NAMED_MAX).map(move |names| (loss, names)));
-    let rows: Vec<_> =
-        std::iter::once(headings.map(str::to_owned).to_vec()).chain(parts.map(row)).collect();
-    aligned(&rows).iter().fold(String::new(), |text, line| text + "  " + line + "\n")
+    match outcome {
+        // A plan begins with an empty line of its own.
+        Ok(plan) => {
+            title(cluster).trim_end().to_owned()
+                + "\n"
+                + &terminal::plan(&lines(plan, order), "", WIDTH)
+        }
+        Err(refusals) => title(cluster) + &refused(refusals).1,
+    }
 }

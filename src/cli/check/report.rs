@@ -20,7 +20,7 @@ use std::fmt::Write as _;
 /// The report on one cluster.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Report {
+pub struct CheckReport {
     cluster: Option<String>,
     outcome: Outcome,
     summary: String,
@@ -54,7 +54,7 @@ struct Line {
 
 const HEADINGS: [&str; 7] = ["NODE", "RELEASE", "SCHEMA", "TOPOLOGY", "AUTH", "VIEWS", "UP"];
 
-impl Report {
+impl CheckReport {
     /// Creates the report on these nodes.
     pub fn new(nodes: &[Node], verdict: Verdict, api_port: u16, shell: &Shell) -> Self {
         let nodes: Vec<_> =

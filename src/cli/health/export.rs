@@ -2,7 +2,7 @@
 
 use super::judged::Judged;
 use crate::{
-    dialect::scylla::health::{Status, finding::Finding},
+    dialect::scylla::health::{Status, finding::ExplainedFinding},
     model::text::printable_json,
 };
 use serde_json::{Value, json};
@@ -10,7 +10,7 @@ use std::{collections::BTreeMap, fmt::Write as _};
 
 /// Returns the worst status, the findings of all clusters, and the rest of each cluster.
 pub(super) fn json(all: &[Judged<'_>], is_one_line: bool) -> String {
-    let finding = |judged: &Judged<'_>, finding: &Finding| {
+    let finding = |judged: &Judged<'_>, finding: &ExplainedFinding| {
         let commands = judged.commands(finding).into_iter();
         let mut value = json!(finding);
         value["commands"] =

@@ -3,7 +3,7 @@
 use super::args::HealthOptions;
 use crate::{
     cli::check::{commands::Commands, source::Cluster},
-    dialect::scylla::health::{Health, Status, assess, finding::Finding},
+    dialect::scylla::health::{Health, Status, assess, finding::ExplainedFinding},
     model::finding::Code,
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -22,12 +22,12 @@ impl<'a> Judged<'a> {
         Self { cluster, health, commands, ignored: &options.ignore }
     }
 
-    pub fn ignores(&self, finding: &Finding) -> bool {
+    pub fn ignores(&self, finding: &ExplainedFinding) -> bool {
         self.ignored.contains(&finding.code)
     }
 
     /// Returns the findings that are not ignored.
-    pub fn counted(&self) -> impl Iterator<Item = &Finding> {
+    pub fn counted(&self) -> impl Iterator<Item = &ExplainedFinding> {
         self.health.findings.iter().filter(|finding| !self.ignores(finding))
     }
 
@@ -37,7 +37,7 @@ impl<'a> Judged<'a> {
     }
 
     /// Returns each command of a finding's remedy, after the node on which it runs.
-    pub fn commands<'f>(&self, finding: &'f Finding) -> Vec<(&'f str, String)> {
+    pub fn commands<'f>(&self, finding: &'f ExplainedFinding) -> Vec<(&'f str, String)> {
         let each = finding
             .operations
             .iter()

@@ -4,8 +4,8 @@ use super::judged::Judged;
 use crate::{
     cli::terminal::{Layout, Style, wrapped},
     dialect::scylla::health::{
-        Status, Voters,
-        finding::Finding,
+        Status, VoterCount,
+        finding::ExplainedFinding,
         members::{Member, State},
     },
     model::{
@@ -107,7 +107,7 @@ fn cells(member: &Member) -> [String; 5] {
     [member.node.clone(), member.state.name(), role.into(), number(member.lag), host]
 }
 
-fn voters(voters: &Voters) -> String {
+fn voters(voters: &VoterCount) -> String {
     let mut text = format!("{} of {} take part", voters.up, voters.total);
     let _ = match voters.may_fail {
         None => write!(text, ", which is no majority"),
@@ -123,7 +123,7 @@ fn voters(voters: &Voters) -> String {
     text
 }
 
-fn finding(judged: &Judged<'_>, finding: &Finding, layout: Layout) -> String {
+fn finding(judged: &Judged<'_>, finding: &ExplainedFinding, layout: Layout) -> String {
     let style = match finding.severity {
         Severity::Problem => Style::Bad,
         Severity::Risk => Style::Waiting,

@@ -5,10 +5,10 @@ pub use crate::model::text::span;
 use super::{
     advice::{self, Advice},
     change::declarations,
-    view::{Progress, View, Wait},
+    view::{NodesDone, View, Wait},
 };
 use crate::{
-    cli::terminal::{Layout, Style, wrapped},
+    cli::terminal::{self, Layout, Style, wrapped},
     dialect::profile,
     model::{
         crd::{Group0Upgrade, Phase},
@@ -81,9 +81,7 @@ pub fn text(view: &View, now: Timestamp, layout: Layout) -> String {
 /// The steps to come, and the plan of the present or the last recovery.
 pub fn plan(object: &Group0Upgrade, now: Timestamp, layout: Layout) -> String {
     let status = object.status.clone().unwrap_or_default();
-    let items = |lines: &[String]| -> String {
-        lines.iter().map(|line| wrapped(line, "- ", "  ", layout.width)).collect()
-    };
+    let items = |lines: &[String]| terminal::plan(lines, "", layout.width);
     let title = |text: String| layout.colours.paint(Style::Strong, &printable(&text)) + "\n";
     let place = format!("{}/{}", object.namespace().unwrap_or_default(), object.name_any());
     let mut text = title(format!("{place}, run {}", status.run_id));
@@ -171,8 +169,8 @@ fn cluster(view: &View) -> String {
     format!("{software}, StatefulSet{plural} {sets}")
 }
 
-fn bar(progress: &Progress) -> String {
-    let Progress { done, total, means } = progress;
+fn bar(progress: &NodesDone) -> String {
+    let NodesDone { done, total, means } = progress;
     let filled = (done * BAR).checked_div(*total).unwrap_or_default().min(BAR);
     format!("[{}{}] {done} of {total} nodes {means}", "#".repeat(filled), "-".repeat(BAR - filled))
 }

@@ -31,7 +31,7 @@ pub struct View {
     /// Since when nothing has changed.
     pub since: Option<Timestamp>,
     /// How many nodes are done. Absent until the operator has counted them.
-    pub progress: Option<Progress>,
+    pub progress: Option<NodesDone>,
     /// When the rolling restart should be over, if that can be estimated.
     pub eta: Option<Timestamp>,
     /// Whether a majority of the voters of group 0 does not answer.
@@ -62,7 +62,7 @@ pub struct View {
 /// How many nodes are done.
 #[derive(Serialize, Clone, Debug, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
-pub struct Progress {
+pub struct NodesDone {
     /// The nodes that are done.
     pub done: usize,
     /// All nodes.
@@ -171,11 +171,11 @@ fn since(status: &Group0UpgradeStatus) -> Option<Timestamp> {
     ended.as_ref().or(stalled).or(status.last_progress_at.as_ref()).map(|at| at.0)
 }
 
-fn progress(status: &Group0UpgradeStatus, dialect: Dialect) -> Option<Progress> {
+fn progress(status: &Group0UpgradeStatus, dialect: Dialect) -> Option<NodesDone> {
     let (done, total) = status.progress.split_once('/')?;
     let is_final = status.point_of_no_return_at.is_some() || status.phase == Phase::Complete;
     let means = profile(dialect).done_means[usize::from(is_final)];
-    Some(Progress { done: done.parse().ok()?, total: total.parse().ok()?, means })
+    Some(NodesDone { done: done.parse().ok()?, total: total.parse().ok()?, means })
 }
 
 fn doubts(object: &Group0Upgrade, status: &Group0UpgradeStatus) -> Vec<String> {

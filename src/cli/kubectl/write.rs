@@ -4,7 +4,7 @@
 use super::{
     PROGRAM,
     args::{ChangeArguments, REFUSED},
-    change::{Change, Refusal, Request, decide},
+    change::{Change, ChangeRefusal, Request, decide},
     place::Cluster,
 };
 use crate::{
@@ -57,17 +57,17 @@ pub async fn run(
 }
 
 /// Reports why nothing is changed. It is no failure if everything is as the person wants it.
-fn refused(refusal: Refusal) -> Result<u8, Error> {
+fn refused(refusal: ChangeRefusal) -> Result<u8, Error> {
     match refusal {
-        Refusal::Already(text) => {
+        ChangeRefusal::Already(text) => {
             terminal::write(&format!("{text}\n"));
             Ok(0)
         }
-        Refusal::NotNow(text) => {
+        ChangeRefusal::NotNow(text) => {
             eprintln!("{text}");
             Ok(REFUSED)
         }
-        Refusal::Unknown(text) => Err(Error::mistake(text)),
+        ChangeRefusal::Unknown(text) => Err(Error::mistake(text)),
     }
 }
 
@@ -81,7 +81,7 @@ pub fn announcement(object: &Group0Upgrade, change: &Change, width: usize) -> St
     let mut text = wrapped(&format!("{summary} ({place})"), "", "", width);
     if !change.shown.is_empty() {
         text += "\nThe plan:\n";
-        text.extend(change.shown.iter().map(|line| wrapped(line, "  - ", "    ", width)));
+        text += &terminal::plan(&change.shown, "  ", width);
         text += "\nWhat follows:\n";
     }
     text.extend(change.follows.iter().map(|line| wrapped(line, "  - ", "    ", width)));

@@ -73,7 +73,7 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
             let ended = journal.and_then(|it| it.database_recovery.as_ref()).filter(|_| code == 1);
             if let Some((ended, led)) = ended.and_then(|it| Some((it, it.led.as_ref()?))) {
                 println!("The last recovery is complete. It left this to do:");
-                show_items(&recovery::leader::afterwards(ended.loss.as_deref(), led));
+                show(&recovery::leader::afterwards(ended.loss.as_deref(), led));
             }
             return Ok(code);
         }
@@ -99,7 +99,7 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
             say(
                 "The recovery is complete. `group0-operator health` shows the cluster. Left to do:",
             );
-            show_items(lines);
+            show(lines);
             return Ok(0);
         }
         let has_begun = plan.journal.active_database_recovery().is_some();
@@ -217,28 +217,8 @@ fn say(text: &str) {
     ));
 }
 
-/// Prints the lines of a plan. Its commands are indented, and are not wrapped.
-fn show(lines: &[String]) {
-    for line in lines {
-        let (text, indent) =
-            (line.trim_start(), if line.starts_with([' ', '-']) { "  " } else { "" });
-        let first = if line.starts_with(' ') {
-            "  "
-        } else if line.starts_with('-') {
-            ""
-        } else {
-            "\n"
-        };
-        terminal::write(&format!(
-            "{}{}",
-            first.trim_matches(' '),
-            wrapped(text, first.trim_matches('\n'), indent, text_width())
-        ));
-    }
-}
-
-fn show_items(items: &[String]) {
-    show(&items.iter().map(|item| format!("- {item}")).collect::<Vec<_>>());
+fn show(plan: &[String]) {
+    terminal::write(&terminal::plan(plan, "", text_width()));
 }
 
 struct Run {

@@ -25,11 +25,6 @@ pub use status_parts::{
     SetVersion, Stall, UnresponsiveHostStatus,
 };
 
-/// The former name of [`UnresponsiveHostStatus`].
-pub type SilentStatus = UnresponsiveHostStatus;
-/// The former name of [`FailedActionStatus`].
-pub type UndoneStatus = FailedActionStatus;
-
 /// `apiVersion` of the object.
 pub const API_VERSION: &str = "group0.dev/v1alpha1";
 /// `kind` of the object.

@@ -4,6 +4,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::{KubeSchema, core::Duration};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use serde_with_macros::skip_serializing_none;
 use std::time;
 
 /// The pattern of a duration.
@@ -91,6 +92,7 @@ impl Dialect {
 
 /// How the operator reaches ScyllaDB nodes: at the addresses of their pods, or else through
 /// port-forwards.
+#[skip_serializing_none]
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct ScyllaAccess {
@@ -104,16 +106,13 @@ pub struct ScyllaAccess {
     pub api_port: u16,
     /// A Secret with the username and password of a CQL role that may read the `system` keyspace.
     /// A recovery needs a superuser. Leave it out if the nodes need no login.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub credentials_secret_ref: Option<String>,
     /// A ConfigMap with the certificate authority of the nodes, in the key ca-bundle.crt or ca.crt.
     /// CQL then uses TLS, and the Secret in tlsSecretRef needs no ca.crt.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub ca_config_map_ref: Option<String>,
     /// Accept every certificate that the authority has issued, whatever name it has.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub skip_name_check: Option<bool>,
 }
 

@@ -13,9 +13,11 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use kube::KubeSchema;
 use schemars::{Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
+use serde_with_macros::skip_serializing_none;
 
 /// The observations and actions of the operator. Values that change constantly, such as log
 /// indexes, are updated with a delay.
+#[skip_serializing_none]
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct Group0UpgradeStatus {
@@ -48,10 +50,8 @@ pub struct Group0UpgradeStatus {
     pub findings: Vec<FindingStatus>,
     /// The health of group 0 in a ScyllaDB cluster. It is reported for as long as this object
     /// exists, also in a dry run.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub health: Option<HealthStatus>,
     /// The pod whose node leads group 0, if known.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 253))]
     pub leader: Option<String>,
     /// The id of the run. It changes when a cancelled upgrade starts again.
@@ -67,44 +67,33 @@ pub struct Group0UpgradeStatus {
     #[serde(default)]
     pub observed_generation: i64,
     /// When the run started.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub started_at: Option<Time>,
     /// When all safety checks before the first restart had passed.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub preflight_passed_at: Option<Time>,
     /// When the operator last restarted a node.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub last_restart_at: Option<Time>,
     /// The time since which the cluster has been continuously healthy. The operator checks this
     /// time before it restarts the next node. Healthy means that all nodes see each other as up and
     /// have exchanged their schemas.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub gate_held_since: Option<Time>,
     /// When the run last made progress. Starting or ending an intended wait, such as a pause,
     /// counts as progress.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub last_progress_at: Option<Time>,
     /// When the lack of progress becomes a stall. Absent while the wait is intended.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub deadline_at: Option<Time>,
     /// The estimated time at which all nodes will have the setting consistent_cluster_management,
     /// based on the restarts so far. Absent while no estimate is possible.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub eta: Option<Time>,
     /// When the schemas of all nodes had been backed up.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub backed_up_at: Option<Time>,
     /// When the cancelled run ended: the setting consistent_cluster_management had been removed
     /// from all nodes.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub cancelled_at: Option<Time>,
     /// The first pod that was restarted with the setting consistent_cluster_management. Absent once
     /// that pod is ready.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 253))]
     pub canary: Option<String>,
     /// Why the rolling restart was halted.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub halted: Option<HaltStatus>,
     /// Actions that were begun and whose outcome is not known yet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -112,11 +101,9 @@ pub struct Group0UpgradeStatus {
     pub intents: Vec<IntentStatus>,
     /// Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The last
     /// action that failed. Absent once the operator no longer plans this action.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub undone: Option<FailedActionStatus>,
     /// The most recent node restart that the operator requested. The operator clears this field
     /// when it observes the restart, and restarts no other node until then.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub taken: Option<IntentStatus>,
     /// Deprecated: only release 0.1.0 writes this field, later releases use `journal`. For each
     /// StatefulSet, the newest resource version that the operator has observed. The operator
@@ -127,7 +114,6 @@ pub struct Group0UpgradeStatus {
     pub sets: Vec<SetVersion>,
     /// Deprecated: only release 0.1.0 writes this field, later releases use `journal`. A hash of
     /// everything that changes when the upgrade makes progress.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 32))]
     pub progress_marker: Option<String>,
     /// The safety checks that were overridden in this run, each with its reason.
@@ -136,19 +122,15 @@ pub struct Group0UpgradeStatus {
     pub overridden: Vec<String>,
     /// When the run passed the point of no return. This is when the operator recorded its intent to
     /// send the first Proceed, the call that lets a node start the upgrade.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub point_of_no_return_at: Option<Time>,
     /// When the last node had completed the upgrade.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub completed_at: Option<Time>,
     /// The hash of each StatefulSet's pod template, taken when the rolling restart began. The
     /// hashes do not include the environment variables that the operator itself sets.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 1100))]
     pub template_hash: Option<String>,
     /// How long schema changes were refused, in milliseconds. Measured from when the first node
     /// entered the state synchronize until the last node completed the upgrade.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub synchronize_window_millis: Option<i64>,
     /// The state of each node.
     #[schemars(length(max = 100))]
@@ -156,7 +138,6 @@ pub struct Group0UpgradeStatus {
     #[serde(default)]
     pub nodes: Vec<NodeStatus>,
     /// Why the upgrade is stalled. Absent if the upgrade is not stalled.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub stall: Option<Stall>,
     /// The remaining steps of the upgrade, in order, one per line. Before the first restart the
     /// list begins with the result of each safety check.
@@ -165,7 +146,6 @@ pub struct Group0UpgradeStatus {
     pub plan: Vec<String>,
     /// Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The highest
     /// index in the log of group 0 that was ever known to be committed.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub known_commit: Option<KnownCommit>,
     /// Hosts that no peer sees up, and hosts whose loss is proven: in which pod each ran, and what
     /// proves its loss.
@@ -173,7 +153,6 @@ pub struct Group0UpgradeStatus {
     #[schemars(length(max = 200))]
     pub silent: Vec<UnresponsiveHostStatus>,
     /// The recovery that is refused, prepared or under way. If there is none, the last recovery.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub recovery: Option<RecoveryStatus>,
     /// The last ten runs and recoveries.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -186,7 +165,7 @@ pub struct Group0UpgradeStatus {
     #[serde(default)]
     pub conditions: Vec<Condition>,
     /// The operator's memory. Do not rely on its fields: they change from release to release.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     #[schemars(schema_with = "opaque")]
     pub journal: Option<Box<Journal>>,
 }

@@ -4,6 +4,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::KubeSchema;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use serde_with_macros::skip_serializing_none;
 use std::fmt;
 
 /// The phase of an upgrade.
@@ -48,6 +49,7 @@ impl fmt::Display for Phase {
 }
 
 /// The state of one node.
+#[skip_serializing_none]
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct NodeStatus {
@@ -55,35 +57,30 @@ pub struct NodeStatus {
     #[schemars(length(max = 253))]
     pub pod_name: String,
     /// The host id of the node.
-    #[serde(default, rename = "hostID", skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "hostID")]
     #[schemars(length(max = 36))]
     pub host_id: Option<String>,
     /// The UID of the node's pod.
-    #[serde(default, rename = "podUID", skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "podUID")]
     #[schemars(length(max = 64))]
     pub pod_uid: Option<String>,
     /// Identifies the current start of the node's process.
-    #[serde(default, rename = "bootID", skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "bootID")]
     #[schemars(length(max = 64))]
     pub boot_id: Option<String>,
     /// How far the schema has moved to Raft: recovery, use_pre_raft_procedures, synchronize or
     /// use_post_raft_procedures.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 64))]
     pub upgrade_state: Option<String>,
     /// How far the topology of a ScyllaDB node has moved to Raft: not_upgraded, done, or the
     /// server's name for a state between both.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 64))]
     pub topology_state: Option<String>,
     /// Whether the pod has the setting consistent_cluster_management. Absent if that is not known.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flag: Option<bool>,
     /// The node's role in group 0. Absent if it has no group.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub raft: Option<NodeRaft>,
     /// The schema version of the node.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 36))]
     pub schema_version: Option<String>,
     /// The host ids of peers that the node sees down: the first ten, then "and N more".
@@ -96,13 +93,11 @@ pub struct NodeStatus {
     #[schemars(length(max = 128))]
     pub step: String,
     /// Since when the upgrade procedure has been in this step.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub since: Option<Time>,
     /// How often the operator has retried the node's upgrade procedure in this run.
     #[serde(default)]
     pub attempts: u32,
     /// When the operator last retried the procedure, or restarted the node to end a stall.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_attempt_at: Option<Time>,
     /// How often the operator has restarted the node to end a stall.
     #[serde(default)]
@@ -118,7 +113,7 @@ pub struct NodeStatus {
     pub status_seq: u64,
     /// Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The UID of
     /// the pod in which this host last answered.
-    #[serde(default, rename = "hostPodUID", skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "hostPodUID")]
     #[schemars(length(max = 64))]
     pub host_pod_uid: Option<String>,
     /// Whether the schema of the node was backed up in this run.
@@ -197,6 +192,7 @@ pub struct RecoveryStatus {
 }
 
 /// A recovery plan whose choices no longer change, and its progress.
+#[skip_serializing_none]
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct FrozenStatus {
@@ -230,37 +226,29 @@ pub struct FrozenStatus {
     #[serde(default)]
     pub forward_only: bool,
     /// Why the plan replaces an earlier one, if it does.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 1024))]
     pub because: Option<String>,
     /// When the plan was approved, or found to need no approval.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub approved_at: Option<Time>,
     /// The host id of the survivor whose Raft log is kept. It is chosen once. Empty if no survivor
     /// has a log.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 36))]
     pub donor: Option<String>,
     /// When the recovery passed its point of no return. This is when the operator recorded its
     /// intent to send the first ResetGroup0, the call that deletes the old group on a node.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reset_at: Option<Time>,
     /// When the survivors began to leave recovery mode.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leaving_at: Option<Time>,
     /// When the operator saw that the new group was complete.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub verified_at: Option<Time>,
     /// Pods whose volume claims were deleted, so that a new member starts there.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100), inner(length(max = 253)))]
     pub replaced: Vec<String>,
     /// Why the plan was withdrawn.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 512))]
     pub withdrawn: Option<String>,
     /// When the recovery ended.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ended_at: Option<Time>,
 }
 

@@ -3,6 +3,7 @@
 use crate::model::observe::{Claim, GroupId, HostId, PodName};
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
+use serde_with_macros::skip_serializing_none;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A task in the recovery of a ScyllaDB cluster, on one survivor.
@@ -151,6 +152,7 @@ pub struct LostRange {
 }
 
 /// The recovery of a ScyllaDB cluster after the permanent loss of the majority of its voters.
+#[skip_serializing_none]
 #[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, Hash)]
 #[serde(rename_all = "camelCase")]
 pub struct DatabaseRecovery {
@@ -171,16 +173,12 @@ pub struct DatabaseRecovery {
     #[serde(default)]
     pub restarted: BTreeMap<PodName, String>,
     /// The last task that was begun, and when.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last: Option<LastTask>,
     /// When every survivor was in the new group 0.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ended_at: Option<Timestamp>,
     /// The choices of the procedure with `recovery_leader`. `None` in the other procedure.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub led: Option<LeaderPlan>,
     /// The lost data, as it was before the first write. ScyllaDB later refills it empty.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub loss: Option<Vec<TableLoss>>,
     /// The tasks that are done, and whose effect no node shows.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]

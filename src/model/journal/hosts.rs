@@ -9,20 +9,19 @@
 use crate::model::observe::PodName;
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
+use serde_with_macros::skip_serializing_none;
 
 /// A known host that no peer sees up, or whose loss is proven.
+#[skip_serializing_none]
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq, Hash)]
 #[serde(rename_all = "camelCase", default)]
 pub struct UnresponsiveHost {
     /// The pod in which it ran, if known.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub pod: Option<PodName>,
     /// Since when all peers have considered the host down. `None` while any peer still considers
     /// the host up. Peers may take some time to notice that a host is gone.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub since: Option<Timestamp>,
     /// The proof that the host cannot come back.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub evidence: Option<LossEvidence>,
     /// Whether its claims and pod were deleted, so that a new host starts there.
     pub replaced: bool,

@@ -28,10 +28,12 @@ pub use stall::StallClass;
 use super::observe::{GroupId, HostId, PodName};
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
+use serde_with_macros::skip_serializing_none;
 use std::collections::BTreeMap;
 
 /// The times at which stages of the run began, choices that must not change, and actions that are
 /// under way.
+#[skip_serializing_none]
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq, Hash)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Journal {
@@ -41,47 +43,34 @@ pub struct Journal {
     /// The epoch that the acting operator has claimed.
     pub epoch: u64,
     /// When the run started.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub started_at: Option<Timestamp>,
     /// When all safety checks before the first restart had passed.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub preflight_passed_at: Option<Timestamp>,
     /// The hash of each StatefulSet's pod template at the start of the rolling restart, as a
     /// space-separated list. The hashes do not include the variables that the operator itself sets.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub template_hash: Option<String>,
     /// The first pod that was restarted with the Raft flag. Cleared when this pod is ready.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub canary: Option<PodName>,
     /// Why the rolling restart was halted.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub halted: Option<Halt>,
     /// When the operator last restarted a node.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub last_restart_at: Option<Timestamp>,
     /// Since when the health check between two restarts has passed without a break.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub gate_held_since: Option<Timestamp>,
     /// When the schemas of all nodes had been backed up.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub backed_up_at: Option<Timestamp>,
     /// When the intent to send the first `Proceed` was stored: the point of no return.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub point_of_no_return_at: Option<Timestamp>,
     /// When the operator observed that the last node had completed the upgrade.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub completed_at: Option<Timestamp>,
     /// When the last pod had been restarted without the Raft flag, after the run was cancelled.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub cancelled_at: Option<Timestamp>,
     /// Actions that were begun and whose outcome is unknown.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub intents: Vec<Intent>,
     /// The last action that failed. Absent once the operator no longer plans this action.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub failed_action: Option<FailedAction>,
     /// The last restart, until its effect is observed. Until then, no other node is restarted.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub last_restart: Option<Intent>,
     /// The journal's record of each node.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -91,22 +80,18 @@ pub struct Journal {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub sets: BTreeMap<String, u64>,
     /// Since when the upgrade has made no progress.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub progress: Option<Progress>,
     /// The safety checks that a person has overridden, each with the reason.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub overridden: Vec<String>,
     /// The highest log index that was ever known to be committed.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub commit: Option<Commit>,
     /// Hosts that no peer sees up, and hosts whose loss is proven.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub unresponsive: BTreeMap<HostId, UnresponsiveHost>,
     /// The recovery that is under way, or the last one.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub recovery: Option<Recovery>,
     /// The recovery of a ScyllaDB cluster that is under way, or the last one.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub database_recovery: Option<DatabaseRecovery>,
 }
 
@@ -143,18 +128,18 @@ pub struct FailedAction {
 }
 
 /// The journal's record of one node.
+#[skip_serializing_none]
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq, Hash)]
 #[serde(rename_all = "camelCase", default)]
 pub struct KnownNode {
     /// Its host id.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub host: Option<HostId>,
     /// The newest version of its pod that was observed. A cache with an older version is outdated.
     pub pod_version: u64,
     /// The number of the newest status that was received from the node.
     pub sequence: u64,
     /// The UID of the pod in which `host` answered last.
-    #[serde(rename = "hostPodUID", skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "hostPodUID")]
     pub host_pod: Option<String>,
     /// Whether its schema was backed up in this run.
     pub backed_up: bool,
@@ -163,7 +148,6 @@ pub struct KnownNode {
     /// How often it was restarted to end a stall.
     pub restarts: u32,
     /// When it was last retried or restarted.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub last_attempt_at: Option<Timestamp>,
 }
 
@@ -211,26 +195,15 @@ impl Journal {
             last_attempt_at: None,
             ..node
         };
-        let nodes = self.nodes.into_iter().map(|(name, node)| (name, known(node))).collect();
-        let Self {
-            epoch,
-            last_restart,
-            sets,
-            commit,
-            unresponsive,
-            recovery,
-            database_recovery,
-            ..
-        } = self;
         Self {
-            epoch,
-            last_restart,
-            nodes,
-            sets,
-            commit,
-            unresponsive,
-            recovery,
-            database_recovery,
+            epoch: self.epoch,
+            last_restart: self.last_restart,
+            nodes: self.nodes.into_iter().map(|(name, node)| (name, known(node))).collect(),
+            sets: self.sets,
+            commit: self.commit,
+            unresponsive: self.unresponsive,
+            recovery: self.recovery,
+            database_recovery: self.database_recovery,
             ..Self::begin(run_id, now)
         }
     }

@@ -5,6 +5,7 @@ use crate::model::observe::{HostId, PodName};
 use group0_types::RecoveryPlan;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
+use serde_with_macros::skip_serializing_none;
 use sha2::{Digest as _, Sha256};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -22,6 +23,7 @@ const DONOR_RULE: &str = "donor: the largest (term, index) of the last log entry
 
 /// A recovery whose plan is frozen. The record of the last recovery stays until another one
 /// replaces it.
+#[skip_serializing_none]
 #[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, Hash)]
 #[serde(rename_all = "camelCase")]
 pub struct Recovery {
@@ -50,31 +52,23 @@ pub struct Recovery {
     #[serde(default)]
     pub forward_only: bool,
     /// Why the plan replaces an earlier plan, if it does.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replan_reason: Option<ReplanReason>,
     /// When the plan was approved, or found to need no approval.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub approved_at: Option<Timestamp>,
     /// The host whose log is kept; chosen once.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub donor: Option<Donor>,
     /// When the intent of the first `ResetGroup0` was stored: the point of no return.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reset_at: Option<Timestamp>,
     /// When the intent of the first `LeaveRecovery` was stored.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leaving_at: Option<Timestamp>,
     /// When the new group was seen complete.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub verified_at: Option<Timestamp>,
     /// Pods whose volume claims were deleted, so that a new member starts there.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub replaced: BTreeSet<PodName>,
     /// Why the plan was withdrawn before its point of no return.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub withdrawn: Option<String>,
     /// When the last survivor had closed or withdrawn the plan.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ended_at: Option<Timestamp>,
 }
 

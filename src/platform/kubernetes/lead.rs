@@ -13,8 +13,8 @@ use super::{
 use crate::model::{crd::Group0Upgrade, error::error_text};
 use futures::{StreamExt as _, stream::select_all};
 use kube::{
-    Api, Client,
-    core::DeserializeGuard,
+    Api, Client, ResourceExt as _,
+    core::PartialObjectMeta,
     runtime::{
         WatchStreamExt as _,
         events::{Recorder, Reporter},
@@ -31,9 +31,9 @@ use tokio::{
     task::{AbortHandle, JoinSet},
 };
 
-/// A watched `Group0Upgrade`, or the error if it cannot be parsed. Such an error does not end the
-/// watch.
-type GuardedUpgrade = DeserializeGuard<Group0Upgrade>;
+/// The metadata of a `Group0Upgrade`. Its task reads the rest, so an object that cannot be parsed does
+/// not end the watch.
+type Watched = PartialObjectMeta<Group0Upgrade>;
 
 /// Namespace and name.
 type Name = (String, String);
@@ -84,7 +84,7 @@ impl Leader {
                 Ok(watcher::Event::Init) => listed.clear(),
                 Ok(watcher::Event::InitApply(object) | watcher::Event::Apply(object)) => {
                     let name = name_of(&object);
-                    tasks.begin(&name, generation(&object));
+                    tasks.begin(&name, object.metadata.generation);
                     listed.insert(name);
                 }
                 Ok(watcher::Event::Delete(object)) => tasks.end(&name_of(&object)),
@@ -96,7 +96,7 @@ impl Leader {
         }
     }
 
-    fn apis(&self) -> Vec<Api<GuardedUpgrade>> {
+    fn apis(&self) -> Vec<Api<Watched>> {
         let client = || self.watches.clone();
         if self.namespaces.is_empty() {
             return vec![Api::all(client())];
@@ -116,32 +116,14 @@ fn why(error: &watcher::Error) -> String {
     }
 }
 
-/// The generation of the object, which counts the changes of its spec.
-fn generation(object: &GuardedUpgrade) -> Option<i64> {
-    object.0.as_ref().map_or_else(|invalid| &invalid.metadata, |object| &object.metadata).generation
-}
-
-/// Returns the namespace and the name of the object. If the object cannot be parsed, also logs the
-/// error.
-fn name_of(object: &GuardedUpgrade) -> Name {
-    let metadata = match &object.0 {
-        Ok(object) => &object.metadata,
-        Err(invalid) => {
-            tracing::error!(
-                name = invalid.metadata.name,
-                error = %invalid.error,
-                "a Group0Upgrade cannot be parsed"
-            );
-            &invalid.metadata
-        }
-    };
-    (metadata.namespace.clone().unwrap_or_default(), metadata.name.clone().unwrap_or_default())
+fn name_of(object: &Watched) -> Name {
+    (object.namespace().unwrap_or_default(), object.name_any())
 }
 
 /// The task of one object.
 struct Running {
     task: AbortHandle,
-    /// The generation of the object when the watch last reported it.
+    /// The generation of the object when the watch last reported it. It counts changes of the spec.
     generation: Option<i64>,
     /// Wakes the task.
     wake: Arc<Notify>,

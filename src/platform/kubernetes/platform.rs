@@ -209,14 +209,10 @@ impl KubernetesPlatform {
     /// up the disruption budget.
     async fn replace_database(&self, node: &PodName, claims: &[Claim]) -> Result<(), Failure> {
         // The pod is read first: one that uses new claims is younger than these, and has another UID.
-        let pod = self
-            .reader
-            .caches
-            .pods
-            .get(Some(&self.reader.namespace), &node.name)
-            .map_err(Failure::Refused)?;
-        let api =
-            Api::<PersistentVolumeClaim>::namespaced(self.client.clone(), &self.reader.namespace);
+        let namespace = &self.reader.namespace;
+        let pod =
+            self.reader.caches.pods.get(Some(namespace), &node.name).map_err(Failure::Refused)?;
+        let api = Api::<PersistentVolumeClaim>::namespaced(self.client.clone(), namespace);
         let present =
             api.list_metadata(&ListParams::default()).await.map_err(|it| requests::failure(&it))?;
         let exists =
@@ -237,12 +233,9 @@ impl KubernetesPlatform {
     /// until the pod is gone, because the pod uses them. The controller of the StatefulSet then
     /// creates new claims and a new pod.
     async fn replace(&self, node: &PodName, uid: &str) -> Result<(), Failure> {
-        let pod = self
-            .reader
-            .caches
-            .pods
-            .get(Some(&self.reader.namespace), &node.name)
-            .map_err(Failure::Refused)?;
+        let namespace = &self.reader.namespace;
+        let pod =
+            self.reader.caches.pods.get(Some(namespace), &node.name).map_err(Failure::Refused)?;
         let pod = pod.filter(|pod| pod.metadata.uid.as_deref() == Some(uid));
         let pod = pod.ok_or_else(|| {
             Failure::Refused(format!(
@@ -250,16 +243,10 @@ impl KubernetesPlatform {
                  for UID '{uid}'"
             ))
         })?;
-        let claims: Api<PersistentVolumeClaim> =
-            Api::namespaced(self.client.clone(), &self.reader.namespace);
+        let claims = Api::<PersistentVolumeClaim>::namespaced(self.client.clone(), namespace);
         for name in pod::own_claims(&pod) {
-            if let Some(claim) = self
-                .reader
-                .caches
-                .claims
-                .get(Some(&self.reader.namespace), name)
-                .map_err(Failure::Refused)?
-            {
+            let claim = self.reader.caches.claims.get(Some(namespace), name);
+            if let Some(claim) = claim.map_err(Failure::Refused)? {
                 requests::delete(&claims, name, claim.metadata.uid.as_deref()).await?;
             }
         }

@@ -2,10 +2,8 @@
 
 use super::{FIELD_MANAGER, pod::version, template};
 use crate::model::observe::{Owner, Set};
-use k8s_openapi::{
-    api::{apps::v1::StatefulSet, policy::v1::PodDisruptionBudget},
-    apimachinery::pkg::apis::meta::v1::LabelSelector,
-};
+use k8s_openapi::api::{apps::v1::StatefulSet, policy::v1::PodDisruptionBudget};
+use kube::core::{Selector, SelectorExt as _};
 use std::collections::BTreeMap;
 
 /// The annotation that says which upgrade owns a StatefulSet.
@@ -62,8 +60,9 @@ pub fn budgets<'a>(
     pods: &[BTreeMap<String, String>],
 ) -> Vec<String> {
     let selects = |budget: &&PodDisruptionBudget| {
-        let selector = budget.spec.as_ref().and_then(|spec| spec.selector.as_ref());
-        selector.is_some_and(|selector| pods.iter().any(|labels| matches(selector, labels)))
+        let selector =
+            budget.spec.as_ref().and_then(|spec| Selector::try_from(spec.selector.clone()?).ok());
+        selector.is_some_and(|selector| pods.iter().any(|labels| selector.matches(labels)))
     };
     let mut names: Vec<_> = budgets
         .into_iter()
@@ -72,24 +71,6 @@ pub fn budgets<'a>(
         .collect();
     names.sort();
     names
-}
-
-/// Whether the labels satisfy every requirement. A selector without requirements selects every pod.
-fn matches(selector: &LabelSelector, labels: &BTreeMap<String, String>) -> bool {
-    let equal =
-        selector.match_labels.iter().flatten().all(|(key, value)| labels.get(key) == Some(value));
-    let satisfied = selector.match_expressions.iter().flatten().all(|requirement| {
-        let value = labels.get(&requirement.key);
-        let listed = || requirement.values.iter().flatten().any(|allowed| Some(allowed) == value);
-        match requirement.operator.as_str() {
-            "In" => listed(),
-            "NotIn" => !listed(),
-            "Exists" => value.is_some(),
-            "DoesNotExist" => value.is_none(),
-            _ => false,
-        }
-    });
-    equal && satisfied
 }
 
 #[cfg(test)]

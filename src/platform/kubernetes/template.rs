@@ -43,8 +43,9 @@ pub fn of_set(set: &StatefulSet) -> String {
 /// Neither this function nor [`of_set`] includes such fields in the hash.
 pub fn of_revision(revision: &ControllerRevision) -> Option<String> {
     let data = serde_json::to_value(revision.data.as_ref()?).ok()?;
+    // As text, because the client has this parser. `from_value` would be compiled as a second one.
     let known: PodTemplateSpec =
-        serde_json::from_value(data.get("spec")?.get("template")?.clone()).ok()?;
+        serde_json::from_str(&data.get("spec")?.get("template")?.to_string()).ok()?;
     Some(hash(serde_json::to_value(known).ok()?))
 }
 

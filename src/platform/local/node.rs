@@ -256,6 +256,11 @@ impl Node {
 
     /// Gives the pod with this UID a new version, so that requests for older versions fail.
     pub fn touch(&mut self, uid: &str) -> Result<(), Failure> {
+        self.require(uid)?;
+        self.next_version().map_err(|error| Failure::Unknown(error.to_string()))
+    }
+
+    fn require(&self, uid: &str) -> Result<(), Failure> {
         let present = self.process.identity().to_string();
         if present != uid {
             return Err(Failure::Refused(format!(
@@ -263,7 +268,7 @@ impl Node {
                  for UID {uid}"
             )));
         }
-        self.next_version().map_err(|error| Failure::Unknown(error.to_string()))
+        Ok(())
     }
 
     fn template(&self) -> Result<(bool, bool), Error> {
@@ -292,13 +297,7 @@ impl Node {
     /// Starts the node again with an empty folder for its data, so that it becomes another host.
     /// Fails unless the pod has this UID, its process has ended, and its data was deleted.
     pub fn replace(&mut self, uid: &str, flag: bool) -> Result<(), Failure> {
-        let present = self.process.identity().to_string();
-        if present != uid {
-            return Err(Failure::Refused(format!(
-                "the pod was recreated in the meantime: its UID is {present}, and the request was \
-                 for UID {uid}"
-            )));
-        }
+        self.require(uid)?;
         if !self.has_lost_its_data() {
             return Err(Failure::Refused(
                 "the node cannot be replaced: its pod is still running or still has its data"

@@ -1,10 +1,10 @@
 //! Approves the run before its point of no return, or the plan of a recovery.
 
-use super::{Change, Refusal, Upgrade, command, declarations, lacks_quorum};
+use super::{Change, ChangeRefusal, Upgrade, command, declarations, lacks_quorum};
 use crate::{dialect::profile, model::crd::RecoveryStatus};
 use serde_json::json;
 
-pub(super) fn approve(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
+pub(super) fn approve(upgrade: &Upgrade<'_>) -> Result<Change, ChangeRefusal> {
     if !upgrade.is_true("AwaitingApproval") {
         return Err(not_awaited(upgrade));
     }
@@ -23,7 +23,7 @@ fn recovery<'a>(upgrade: &'a Upgrade<'_>) -> Option<&'a RecoveryStatus> {
     awaits.then_some(recovery)
 }
 
-fn plan(upgrade: &Upgrade<'_>, recovery: &RecoveryStatus) -> Result<Change, Refusal> {
+fn plan(upgrade: &Upgrade<'_>, recovery: &RecoveryStatus) -> Result<Change, ChangeRefusal> {
     let hash = &recovery.plan_hash;
     if upgrade.object.spec.recovery.approved_plan_hash.as_ref() == Some(hash) {
         return Err(already(upgrade, "the plan of the recovery"));
@@ -45,7 +45,7 @@ fn plan(upgrade: &Upgrade<'_>, recovery: &RecoveryStatus) -> Result<Change, Refu
     })
 }
 
-fn run(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
+fn run(upgrade: &Upgrade<'_>) -> Result<Change, ChangeRefusal> {
     let (run_id, spec) = (&upgrade.status.run_id, &upgrade.object.spec);
     if spec.approved_run_id.as_ref() == Some(run_id) {
         return Err(already(upgrade, "the run"));
@@ -61,22 +61,22 @@ fn run(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
     })
 }
 
-fn already(upgrade: &Upgrade<'_>, what: &str) -> Refusal {
+fn already(upgrade: &Upgrade<'_>, what: &str) -> ChangeRefusal {
     let status = command(upgrade.object, "status");
-    Refusal::Already(format!(
+    ChangeRefusal::Already(format!(
         "{what} of {} is approved already; to see what it is waiting for, run: {status}",
         upgrade.name
     ))
 }
 
-fn not_awaited(upgrade: &Upgrade<'_>) -> Refusal {
+fn not_awaited(upgrade: &Upgrade<'_>) -> ChangeRefusal {
     let is_approved = upgrade.object.spec.approved_run_id.as_ref() == Some(&upgrade.status.run_id);
     // Without a quorum, the person probably means a recovery that is not planned yet.
     let means_run = upgrade.status.recovery.is_none() && !lacks_quorum(&upgrade.status);
     if is_approved && !upgrade.status.run_id.is_empty() && means_run {
         return already(upgrade, "the run");
     }
-    Refusal::NotNow(format!(
+    ChangeRefusal::NotNow(format!(
         "nothing of {} waits for approval: {}",
         upgrade.name,
         upgrade.situation()

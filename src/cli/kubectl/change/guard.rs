@@ -1,6 +1,6 @@
 //! Overrides a guard.
 
-use super::{Change, Refusal, Upgrade, command, guards, meant};
+use super::{Change, ChangeRefusal, Upgrade, command, guards, meant};
 use crate::{
     dialect::{
         group0::guard::{DONOR_BEHIND, Guard},
@@ -22,13 +22,13 @@ pub(super) fn set_aside(
     reason: &str,
     until: Timestamp,
     now: Timestamp,
-) -> Result<Change, Refusal> {
+) -> Result<Change, ChangeRefusal> {
     let guard = named(guard)?;
     let spec = &upgrade.object.spec;
     let is_of_recovery = guard == DONOR_BEHIND;
     let profile = profile(spec.cluster_ref.dialect);
     if !profile.has_guards {
-        return Err(Refusal::NotNow(format!(
+        return Err(ChangeRefusal::NotNow(format!(
             "{} is a {} cluster, whose checks cannot be overridden; to see them, run: {}",
             upgrade.name,
             profile.software,
@@ -36,7 +36,7 @@ pub(super) fn set_aside(
         )));
     }
     if upgrade.only_goes_forward() && !is_of_recovery {
-        return Err(Refusal::NotNow(format!(
+        return Err(ChangeRefusal::NotNow(format!(
             "no guard is checked any more for {}, because it has passed its point of no return: {}",
             upgrade.name,
             upgrade.situation()
@@ -45,7 +45,7 @@ pub(super) fn set_aside(
     let is_other = |known: &&GuardOverride| known.guard != guard && known.expires_at.0 > now;
     let mut overrides: Vec<_> = spec.overrides.iter().filter(is_other).cloned().collect();
     if overrides.len() >= MAX_OVERRIDES {
-        return Err(Refusal::NotNow(format!(
+        return Err(ChangeRefusal::NotNow(format!(
             "spec.overrides already lists the maximum of {MAX_OVERRIDES} guards: remove one"
         )));
     }
@@ -85,19 +85,19 @@ pub fn refusing(reason: &str) -> Option<String> {
 }
 
 /// The name of the guard that a person means. Upper and lower case do not matter.
-fn named(text: &str) -> Result<String, Refusal> {
+fn named(text: &str) -> Result<String, ChangeRefusal> {
     let known = guards();
     if let Some(name) = known.iter().find(|name| name.eq_ignore_ascii_case(text)) {
         return Ok(name.clone());
     }
     let fixed = Guard::ALL.iter().map(|guard| guard.name());
     if let Some(name) = fixed.into_iter().find(|name| name.eq_ignore_ascii_case(text)) {
-        return Err(Refusal::NotNow(format!(
+        return Err(ChangeRefusal::NotNow(format!(
             "the guard {name} cannot be overridden; to see what it requires, run: kubectl group0 \
              explain {name}"
         )));
     }
-    Err(Refusal::Unknown(format!(
+    Err(ChangeRefusal::Unknown(format!(
         "there is no guard {text}.{} These can be overridden: {}",
         meant(text, guards()),
         known.join(", ")

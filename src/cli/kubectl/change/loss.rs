@@ -1,6 +1,6 @@
 //! Declares that a host is permanently lost, or withdraws that declaration.
 
-use super::{Change, Refusal, Upgrade, command};
+use super::{Change, ChangeRefusal, Upgrade, command};
 use crate::model::crd::{ConfirmedDead, Group0Upgrade, NodeStatus, Phase, UnresponsiveHostStatus};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde_json::json;
@@ -16,23 +16,23 @@ pub(super) fn confirm_dead(
     host: &str,
     reason: &str,
     now: Timestamp,
-) -> Result<Change, Refusal> {
+) -> Result<Change, ChangeRefusal> {
     let spec = &upgrade.object.spec.recovery;
     let Some(lost) = unresponsive(upgrade, host) else {
         return Err(not_lost(upgrade, host));
     };
     let (id, name) = (&lost.host_id, name_of(lost));
     if spec.confirm_dead.iter().any(|dead| dead.host_id == *id) {
-        return Err(Refusal::Already(format!("{name} is declared lost already")));
+        return Err(ChangeRefusal::Already(format!("{name} is declared lost already")));
     }
     let Some(since) = lost.since.as_ref().map(|since| since.0) else {
-        return Err(Refusal::NotNow(format!(
+        return Err(ChangeRefusal::NotNow(format!(
             "other nodes still see {name} up, so it is not lost. If its machine is permanently \
              off, wait until they see it down, then repeat the command"
         )));
     };
     if spec.confirm_dead.len() >= MAX_DECLARED {
-        return Err(Refusal::NotNow(format!(
+        return Err(ChangeRefusal::NotNow(format!(
             "spec.recovery.confirmDead already lists the maximum of {MAX_DECLARED} hosts. Delete \
              the entries of hosts that a recovery has already removed, then repeat the command"
         )));
@@ -42,7 +42,7 @@ pub(super) fn confirm_dead(
     let after = SignedDuration::try_from(Duration::from(spec.dead_after)).unwrap_or_default();
     let counts_at = since.saturating_add(after).unwrap_or(Timestamp::MAX);
     if counts_at > now && is_restarting(upgrade, &lost.pod_name) {
-        return Err(Refusal::NotNow(format!(
+        return Err(ChangeRefusal::NotNow(format!(
             "the operator is restarting {}, so its host is probably not lost. If the host has not \
              returned at {counts_at:.0}, repeat the command",
             lost.pod_name
@@ -75,7 +75,7 @@ pub(super) fn confirm_dead(
 }
 
 /// Removes the host from `recovery.confirmDead`.
-pub(super) fn confirm_alive(upgrade: &Upgrade<'_>, host: &str) -> Result<Change, Refusal> {
+pub(super) fn confirm_alive(upgrade: &Upgrade<'_>, host: &str) -> Result<Change, ChangeRefusal> {
     let status = &upgrade.status;
     let in_pod = status.nodes.iter().filter(|node| node.pod_name == host);
     let lost_in_pod = status.silent.iter().filter(|lost| lost.pod_name == host);
@@ -87,7 +87,7 @@ pub(super) fn confirm_alive(upgrade: &Upgrade<'_>, host: &str) -> Result<Change,
     let declared = upgrade.object.spec.recovery.confirm_dead.iter();
     let (withdrawn, kept): (Vec<_>, Vec<_>) = declared.partition(|it| meant.contains(&it.host_id));
     let Some(ConfirmedDead { host_id, .. }) = withdrawn.first() else {
-        return Err(Refusal::Already(format!("{host} is not declared lost")));
+        return Err(ChangeRefusal::Already(format!("{host} is not declared lost")));
     };
     Ok(Change {
         subject: host_id.clone(),
@@ -121,13 +121,13 @@ fn unresponsive<'a>(upgrade: &'a Upgrade<'_>, host: &str) -> Option<&'a Unrespon
     upgrade.status.silent.iter().filter(|it| !it.given_up).find(is_meant)
 }
 
-fn not_lost(upgrade: &Upgrade<'_>, host: &str) -> Refusal {
+fn not_lost(upgrade: &Upgrade<'_>, host: &str) -> ChangeRefusal {
     let nodes = &upgrade.status.nodes;
     let is_meant = nodes.iter().any(|node| {
         node.pod_name == host || node.host_id.as_deref() == Some(host.to_lowercase().as_str())
     });
     if is_meant {
-        return Refusal::NotNow(format!(
+        return ChangeRefusal::NotNow(format!(
             "{host} shows signs of life, so it is not lost; for details, run: {}",
             command(upgrade.object, "status")
         ));
@@ -138,7 +138,7 @@ fn not_lost(upgrade: &Upgrade<'_>, host: &str) -> Refusal {
     } else {
         format!("these hosts are unresponsive: {}", lost.join(", "))
     };
-    Refusal::Unknown(format!(
+    ChangeRefusal::Unknown(format!(
         "{} knows no host {host}: give a host id or the name of its pod; {known}",
         upgrade.name
     ))

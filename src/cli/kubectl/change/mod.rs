@@ -75,7 +75,7 @@ pub struct Change {
 
 /// Why a command changes nothing.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Refusal {
+pub enum ChangeRefusal {
     /// Everything is already as the person wants it.
     Already(String),
     /// The command makes no sense now. The text says why, and what to do instead.
@@ -84,7 +84,7 @@ pub enum Refusal {
     Unknown(String),
 }
 
-impl Refusal {
+impl ChangeRefusal {
     /// The text for people.
     pub fn text(&self) -> &str {
         match self {
@@ -98,10 +98,10 @@ pub fn decide(
     object: &Group0Upgrade,
     request: &Request,
     now: Timestamp,
-) -> Result<Change, Refusal> {
+) -> Result<Change, ChangeRefusal> {
     let upgrade = Upgrade::new(object);
     if upgrade.phase == Phase::Failed && !matches!(request, Request::Pause | Request::Resume) {
-        return Err(Refusal::NotNow(format!(
+        return Err(ChangeRefusal::NotNow(format!(
             "the operator does nothing for {}: {}",
             upgrade.name, upgrade.status.message
         )));

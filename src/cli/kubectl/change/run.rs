@@ -1,12 +1,12 @@
 //! Pauses, resumes, cancels and retries a run.
 
-use super::{Change, Refusal, Upgrade, command};
+use super::{Change, ChangeRefusal, Upgrade, command};
 use crate::{dialect::profile, model::crd::Phase};
 use serde_json::{Value, json};
 
-pub(super) fn pause(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
+pub(super) fn pause(upgrade: &Upgrade<'_>) -> Result<Change, ChangeRefusal> {
     if upgrade.object.spec.paused {
-        return Err(Refusal::Already(format!(
+        return Err(ChangeRefusal::Already(format!(
             "{} is paused already; to continue: {}",
             upgrade.name,
             command(upgrade.object, "resume")
@@ -32,9 +32,9 @@ pub(super) fn pause(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
     ))
 }
 
-pub(super) fn resume(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
+pub(super) fn resume(upgrade: &Upgrade<'_>) -> Result<Change, ChangeRefusal> {
     if !upgrade.object.spec.paused {
-        return Err(Refusal::Already(format!(
+        return Err(ChangeRefusal::Already(format!(
             "{} is not paused: {}",
             upgrade.name,
             upgrade.situation()
@@ -48,17 +48,17 @@ pub(super) fn resume(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
     ))
 }
 
-pub(super) fn cancel(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
+pub(super) fn cancel(upgrade: &Upgrade<'_>) -> Result<Change, ChangeRefusal> {
     let spec = &upgrade.object.spec;
     if upgrade.only_goes_forward() {
-        return Err(Refusal::NotNow(format!(
+        return Err(ChangeRefusal::NotNow(format!(
             "{} cannot be cancelled, because it has passed its point of no return: {}",
             upgrade.name,
             upgrade.situation()
         )));
     }
     if spec.cancel {
-        return Err(Refusal::Already(format!(
+        return Err(ChangeRefusal::Already(format!(
             "{} is cancelled already: {}",
             upgrade.name,
             upgrade.situation()
@@ -77,7 +77,7 @@ pub(super) fn cancel(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
     ))
 }
 
-pub(super) fn retry(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
+pub(super) fn retry(upgrade: &Upgrade<'_>) -> Result<Change, ChangeRefusal> {
     let spec = &upgrade.object.spec;
     if spec.cancel {
         return retry_cancelled(upgrade);
@@ -85,7 +85,7 @@ pub(super) fn retry(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
     let generation = upgrade.object.metadata.generation;
     let halted = upgrade.status.halted.as_ref().filter(|it| Some(it.generation) == generation);
     let Some(halt) = halted else {
-        return Err(Refusal::NotNow(format!(
+        return Err(ChangeRefusal::NotNow(format!(
             "there is nothing to retry for {}, because the operator retries failed actions by \
              itself. At present, {}",
             upgrade.name,
@@ -93,7 +93,7 @@ pub(super) fn retry(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
         )));
     };
     if spec.paused {
-        return Err(Refusal::NotNow(format!(
+        return Err(ChangeRefusal::NotNow(format!(
             "{} is paused; the operator tries again when you resume it: {}",
             upgrade.name,
             command(upgrade.object, "resume")
@@ -113,7 +113,7 @@ pub(super) fn retry(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
     ))
 }
 
-fn retry_cancelled(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
+fn retry_cancelled(upgrade: &Upgrade<'_>) -> Result<Change, ChangeRefusal> {
     let patches = vec![json!({"cancel": false})];
     if upgrade.only_goes_forward() {
         let follows = "The upgrade continues. The cancellation had no effect, because it came \
@@ -121,7 +121,7 @@ fn retry_cancelled(upgrade: &Upgrade<'_>) -> Result<Change, Refusal> {
         return Ok(change(upgrade, "withdraw the cancellation", vec![follows.into()], patches));
     }
     if upgrade.phase != Phase::Cancelled {
-        return Err(Refusal::NotNow(format!(
+        return Err(ChangeRefusal::NotNow(format!(
             "the cancelled run of {} is still being rolled back; to wait for phase Cancelled, \
              run: {}",
             upgrade.name,

@@ -40,9 +40,9 @@ fn patches(object: &Group0Upgrade, request: &Request) -> Vec<Value> {
 
 fn refusal(object: &Group0Upgrade, request: &Request) -> String {
     match decide(object, request, now()).unwrap_err() {
-        Refusal::Already(text) => format!("already: {text}"),
-        Refusal::NotNow(text) => format!("not now: {text}"),
-        Refusal::Unknown(text) => format!("unknown: {text}"),
+        ChangeRefusal::Already(text) => format!("already: {text}"),
+        ChangeRefusal::NotNow(text) => format!("not now: {text}"),
+        ChangeRefusal::Unknown(text) => format!("unknown: {text}"),
     }
 }
 

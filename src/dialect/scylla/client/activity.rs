@@ -2,7 +2,7 @@
 
 use super::{
     ask::Session,
-    cql::{Cell, Failure},
+    cql::{Cell, CqlFailure},
     placement::{missing_is_empty, replicas},
 };
 use crate::{
@@ -23,7 +23,7 @@ const KEPT_MAX: usize = 5 * HOSTS_MAX;
 
 impl Session {
     /// Reads the operations. Reads the tablets only while these vitals show an operation.
-    pub(super) async fn activity(&mut self, vitals: &Vitals) -> Result<Activity, Failure> {
+    pub(super) async fn activity(&mut self, vitals: &Vitals) -> Result<Activity, CqlFailure> {
         let (mut activity, mut hosts) = (Activity::default(), BTreeMap::new());
         if vitals.topology_version.is_none() {
             return Ok(activity);
@@ -62,7 +62,7 @@ impl Session {
         Ok(activity)
     }
 
-    async fn moves(&mut self) -> Result<Vec<TabletMove>, Failure> {
+    async fn moves(&mut self) -> Result<Vec<TabletMove>, CqlFailure> {
         /// The place of `request_time` in the type `tablet_task_info`.
         const REQUEST_TIME: usize = 2;
         let mut moves = Vec::new();

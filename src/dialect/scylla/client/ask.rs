@@ -2,7 +2,7 @@
 //! reachable. Changes nothing on the node.
 
 use super::{
-    cql::{Connection, Failure, Login, Results},
+    cql::{Connection, CqlFailure, Login, Results},
     error::Error,
     gossip::{self, Endpoint},
     rest,
@@ -109,7 +109,7 @@ impl Access {
             let mut stream = route
                 .open(port, self.limit)
                 .await
-                .map_err(|why| Failure::Unreachable(why.to_string()))?;
+                .map_err(|why| CqlFailure::Unreachable(why.to_string()))?;
             if let Some(tls) = &self.tls {
                 stream = tls.handshake(stream, &route.names(self.limit).await, self.limit).await?;
             }
@@ -119,11 +119,11 @@ impl Access {
         let is_forwarded = matches!(route, Route::Pod { .. });
         let opened = match attempt().await {
             // A node that stops closes its connections, too. Only one that runs does so twice.
-            Err(Failure::Broken(_)) if !is_forwarded => attempt().await,
+            Err(CqlFailure::Broken(_)) if !is_forwarded => attempt().await,
             first => first,
         };
         opened.map_err(|failure| {
-            let Failure::Broken(why) = failure else { return unanswered(failure) };
+            let CqlFailure::Broken(why) = failure else { return unanswered(failure) };
             let cause = Tls::cause_of_close(self.tls.as_ref());
             if is_forwarded {
                 ReadFailure::Other(format!("port {port}: {why} ({cause})"))
@@ -152,9 +152,11 @@ impl Access {
 }
 
 /// Tells a node that does not answer from one that answers with a refusal.
-fn unanswered(failure: Failure) -> ReadFailure {
+fn unanswered(failure: CqlFailure) -> ReadFailure {
     match failure {
-        Failure::Unreachable(_) | Failure::Broken(_) => ReadFailure::Other(failure.to_string()),
+        CqlFailure::Unreachable(_) | CqlFailure::Broken(_) => {
+            ReadFailure::Other(failure.to_string())
+        }
         other => ReadFailure::Refused(other.to_string()),
     }
 }
@@ -245,17 +247,17 @@ impl Session {
                 Err(failure) => failure,
             };
             match (table, failure) {
-                (_, Failure::Refused { code: ErrorType::Invalid, .. }) if optional => {}
+                (_, CqlFailure::Refused { code: ErrorType::Invalid, .. }) if optional => {}
                 (
                     Table::Permission,
-                    Failure::Refused { code: ErrorType::Unauthorized, message },
+                    CqlFailure::Refused { code: ErrorType::Unauthorized, message },
                 ) => {
                     return Err(ReadFailure::NoWriteRights { user: self.user.clone(), message });
                 }
-                (_, Failure::Refused { code: ErrorType::Unauthorized, .. }) => {
+                (_, CqlFailure::Refused { code: ErrorType::Unauthorized, .. }) => {
                     return Err(ReadFailure::NoRights(self.user.clone()));
                 }
-                (Table::Versions, Failure::Refused { code: ErrorType::Invalid, message }) => {
+                (Table::Versions, CqlFailure::Refused { code: ErrorType::Invalid, message }) => {
                     let why = format!("it speaks CQL but is no ScyllaDB ({message})");
                     return Err(ReadFailure::Refused(why));
                 }

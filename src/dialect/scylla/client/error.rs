@@ -3,7 +3,7 @@
 use cassandra_protocol::frame::message_error::ErrorType;
 use std::time::Duration;
 
-/// A failure outside of CQL, which has [its own](Failure).
+/// A failure outside of CQL, which has [its own](CqlFailure).
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Error {
     /// Nothing was sent.
@@ -56,7 +56,7 @@ impl From<Error> for crate::dialect::scylla::readiness::verdict::ReadFailure {
 
 /// The reason why a node did not return rows.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Failure {
+pub enum CqlFailure {
     /// There is no connection, or the answer took too long.
     #[error("{0}")]
     Unreachable(String),
@@ -79,7 +79,7 @@ pub enum Failure {
     Foreign(String),
 }
 
-impl Failure {
+impl CqlFailure {
     /// Whether the node's release lacks the table or the column.
     pub(crate) const fn is_missing(&self) -> bool {
         matches!(self, Self::Refused { code: ErrorType::Invalid, .. })

@@ -2,7 +2,7 @@
 
 use super::{
     ask::Session,
-    cql::{Cell, Failure},
+    cql::{Cell, CqlFailure},
 };
 use crate::dialect::scylla::{
     placement::{Placement, Range, TabletTable},
@@ -25,13 +25,13 @@ pub(crate) enum PlacementError {
     #[error("{0}")]
     Node(ReadFailure),
     #[error("tablets and tokens cannot be read: {0}")]
-    Ranges(#[from] Failure),
+    Ranges(#[from] CqlFailure),
     #[error("the cluster has more than {RANGES_MAX} tablets and tokens")]
     TooMany,
 }
 
 /// Takes a table that the release lacks for an empty one.
-pub(super) fn missing_is_empty(scanned: Result<(), Failure>) -> Result<(), Failure> {
+pub(super) fn missing_is_empty(scanned: Result<(), CqlFailure>) -> Result<(), CqlFailure> {
     scanned.or_else(|failure| if failure.is_missing() { Ok(()) } else { Err(failure) })
 }
 
@@ -72,7 +72,7 @@ impl Session {
         &mut self,
         placement: &mut Placement,
         count: &mut usize,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), CqlFailure> {
         let Placement { with_tablets, tables, .. } = placement;
         let note = |[name, initial]: [Cell<'_>; 2]| {
             with_tablets.extend(name.text().filter(|_| !initial.is_null()).map(kept));

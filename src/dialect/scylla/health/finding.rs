@@ -7,7 +7,7 @@ use uuid::Uuid;
 /// A finding. Only `evidence` changes while the cluster stays as it is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Finding {
+pub(crate) struct ExplainedFinding {
     pub code: Code,
     pub severity: Severity,
     /// The hosts at fault.
@@ -42,7 +42,7 @@ pub(crate) enum Remedy {
     Rest(&'static str, &'static str),
 }
 
-impl Finding {
+impl ExplainedFinding {
     pub(super) fn new(code: Code, severity: Severity, message: impl Into<String>) -> Self {
         Self {
             code,

@@ -16,10 +16,10 @@ use crate::model::{
     finding::{self as readiness, Code, Outcome, Severity},
     text::{listed, printable, shortened},
 };
-use finding::Finding;
+use finding::ExplainedFinding;
 use k8s_openapi::jiff::SignedDuration;
 use members::Member;
-pub(crate) use rules::{operations::Operation, voters::Voters};
+pub(crate) use rules::{operations::Operation, voters::VoterCount};
 use serde::Serialize;
 use survey::Survey;
 
@@ -42,8 +42,8 @@ impl Status {
         format!("{self:?}").to_lowercase()
     }
 
-    pub fn of<'a>(findings: impl Iterator<Item = &'a Finding>) -> Self {
-        let of = |finding: &Finding| match finding.severity {
+    pub fn of<'a>(findings: impl Iterator<Item = &'a ExplainedFinding>) -> Self {
+        let of = |finding: &ExplainedFinding| match finding.severity {
             Severity::Problem => Self::Unhealthy,
             _ if finding.is_doubt => Self::Unknown,
             _ => Self::Healthy,
@@ -57,10 +57,10 @@ pub(crate) struct Health {
     /// Empty if no node can be read.
     pub members: Vec<Member>,
     /// `None` without a group 0.
-    pub voters: Option<Voters>,
+    pub voters: Option<VoterCount>,
     pub operations: Vec<Operation>,
     /// The most severe first, and each cause before its consequences.
-    pub findings: Vec<Finding>,
+    pub findings: Vec<ExplainedFinding>,
     /// Whether the cluster is ready for its next release. With a problem it never is.
     pub readiness: Verdict,
 }
@@ -101,7 +101,7 @@ impl Health {
         const FINDINGS_MAX: usize = 16;
         const HOSTS_MAX: usize = 16;
         const MESSAGE_CHARS_MAX: usize = 1000;
-        let shown = |it: &Finding| {
+        let shown = |it: &ExplainedFinding| {
             let about = if it.nodes.is_empty() { String::new() } else { listed(&it.nodes) + ": " };
             HealthFinding {
                 code: it.code.name().into(),

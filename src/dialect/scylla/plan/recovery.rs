@@ -23,7 +23,9 @@ use crate::{
         finding::RefusalCode,
         journal::{DatabaseRecovery, DatabaseTask, Journal, approval_hash},
         observe::{GroupId, HostId, Part, Pod, PodName, PodState},
+        outline,
         plan::{DatabaseRecoveryReport, Plan},
+        text::shell_word,
         timing::fresh,
     },
 };
@@ -114,11 +116,10 @@ fn end(input: &PlanInput<'_>, situation: &RecoveryInput) -> Outcome {
         let loss = recovery.loss.as_deref();
         let lines = recovery.led.as_ref().map_or_else(
             || {
-                [
-                    recovery::remaining_work(situation, namespace),
-                    exposure::to_restore(loss.unwrap_or_default()),
-                ]
-                .concat()
+                let place = namespace.map(|it| ("kubectl".to_owned(), shell_word(it)));
+                let (tasks, commands) = recovery::remaining(situation, place);
+                let commands = commands.iter().map(outline::command).collect();
+                [tasks, commands, exposure::to_restore(loss.unwrap_or_default())].concat()
             },
             |led| recovery::leader::afterwards(loss, led),
         );

@@ -7,7 +7,7 @@ use super::{
     verdict::{Next, Node, ReadFailure, Verdict},
 };
 use crate::{
-    cli::check::{report::Report, shell::Shell},
+    cli::check::{report::CheckReport, shell::Shell},
     model::{
         finding::{Code, Outcome},
         quorum::Quorum,
@@ -141,7 +141,7 @@ fn the_quorum_counts_voters_that_are_up() {
 
 #[test]
 fn the_report_has_a_row_for_each_node_and_the_next_command() {
-    let report = |nodes: &[Node]| Report::new(nodes, judge(nodes), 10000, &Shell::Machine);
+    let report = |nodes: &[Node]| CheckReport::new(nodes, judge(nodes), 10000, &Shell::Machine);
     expect![[r"
         cluster peer
 

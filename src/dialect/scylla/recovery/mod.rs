@@ -35,7 +35,6 @@ use crate::model::{
     finding::RefusalCode,
     journal::{DatabaseRecovery, LeaderPlan, TableLoss},
     observe::Claim,
-    text::shell_word,
 };
 use leader::LeaderRecovery;
 use losses::ReplicaLoss;
@@ -206,17 +205,10 @@ pub fn is_on_raft(situation: &RecoveryInput) -> bool {
         .all(|node| has_moved(&node.facts.host_id) && node.facts.voters.iter().all(has_moved))
 }
 
-/// Returns instructions for the manual work that remains once [`is_over`] is true. They end with
-/// the commands that replace one lost pod, provided that `namespace` is given and every remaining
-/// member answers. While a member does not answer, a pod that seems lost could belong to a survivor
-/// or a joining node, and the commands would delete its data.
-pub fn remaining_work(situation: &RecoveryInput, namespace: Option<&str>) -> Vec<String> {
-    let place = namespace.map(|namespace| ("kubectl".to_owned(), shell_word(namespace)));
-    let (tasks, commands) = remaining(situation, place);
-    [tasks, commands].concat()
-}
-
-/// The same, with the commands apart. `place` has `kubectl` with its options, and the namespace.
+/// Returns the manual work that remains once [`is_over`] is true, and the commands that replace one
+/// lost pod. `place` has `kubectl` with its options, and the namespace. There are commands only if it
+/// is given and every remaining member answers. While a member does not answer, a pod that seems lost
+/// could belong to a survivor or a joining node, and the commands would delete its data.
 pub(crate) fn remaining(
     situation: &RecoveryInput,
     place: Option<(String, String)>,

@@ -18,9 +18,6 @@ pub fn is_pod(name: &str) -> bool {
 
 /// Returns the command that creates a NetworkPolicy to block all traffic to and from a pod. The
 /// policy takes effect only if the network plugin enforces such policies.
-///
-/// The command still works if a terminal wraps it inside the policy's JSON. For that purpose, the
-/// JSON comes last and contains spaces at which the line can break.
 pub fn isolation(namespace: &str, pod: &str) -> String {
     isolation_by("kubectl", &shell_word(namespace), pod)
 }
@@ -76,14 +73,13 @@ pub(crate) fn ignore_setting(hosts: &[Uuid]) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::terminal::wrapped;
 
     #[test]
     fn a_lost_pod_is_cut_off_in_both_directions() {
-        let command = wrapped(&isolation("scylla", "db-1"), "", "  ", 60);
+        let command = isolation("scylla", "db-1");
         let text = command.strip_prefix("kubectl apply -n scylla -f - <<<'").unwrap();
         let policy: serde_json::Value =
-            serde_json::from_str(text.strip_suffix("'\n").unwrap()).unwrap();
+            serde_json::from_str(text.strip_suffix('\'').unwrap()).unwrap();
         assert_eq!(policy["spec"]["policyTypes"], serde_json::json!(["Ingress", "Egress"]));
         let labels = &policy["spec"]["podSelector"]["matchLabels"];
         assert_eq!(labels["statefulset.kubernetes.io/pod-name"], "db-1", "{command}");

@@ -11,7 +11,6 @@ use crate::{
     dialect::scylla::readiness::{
         facts::{Member, Migration},
         quorum::{self, Gossip, is_settled},
-        release::{Behavior, Release},
         verdict::{Node, ReadFailure},
     },
     model::{finding::RefusalCode, quorum::Quorum},
@@ -101,9 +100,6 @@ const WAY_BACK: &str = "These nodes are in recovery mode, or will enter it at th
                         statement on each node: UPDATE system.scylla_local SET value = \
                         'use_post_raft_procedures' WHERE key = 'group0_upgrade_state' IF value = \
                         'recovery'; then restart them, one after the other.";
-
-/// The first release that recovers with the setting `recovery_leader`.
-pub const RECOVERY_LEADER_FROM: Release = Behavior::RecoveryLeader.since();
 
 /// Returns the procedure that fits, or all reasons against a recovery.
 pub(super) fn procedure(

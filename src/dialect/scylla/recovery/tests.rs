@@ -246,12 +246,13 @@ fn the_approver_sees_every_keyspace_and_the_isolation_of_every_pod() {
 
 #[test]
 fn one_lost_pod_is_replaced_while_every_member_answers() {
+    let left = |it: &_| format!("{:?}", remaining(it, Some(("kubectl".into(), "prod".into()))));
     let mut over = RecoveryInput { lost: LOST.into(), ..situation("five-4-recovered") };
     let down = recorded("r0-majority-lost").into_iter().filter(|node| node.answer.is_err());
     over.nodes.extend(down.zip(3..).map(|(node, n)| Node { name: format!("db-{n}"), ..node }));
-    let text = remaining_work(&over, Some("prod")).join("\n");
+    let text = left(&over);
     assert!(text.contains("-n prod pvc/data-db-3 pod/db-3") && !text.contains("db-4"), "{text}");
     over.nodes[0].answer = over.nodes.last().unwrap().answer.clone();
-    let text = remaining_work(&over, Some("prod")).join("\n");
+    let text = left(&over);
     assert!(text.contains("Repair") && !text.contains("kubectl delete"), "{text}");
 }

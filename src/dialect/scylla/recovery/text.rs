@@ -1,5 +1,5 @@
 //! Writes a plan for people. `recovery-plan` and `status.recovery.plan` show the same lines, each
-//! with its own commands and its own layout.
+//! with its own commands. [`crate::model::outline`] defines their form.
 
 use super::{
     Procedure, RecoveryPlan, exposure,
@@ -8,29 +8,23 @@ use super::{
     steps::{NodeRequest, Request, StepKind, repair_arguments},
     writes::{exclusion_path, removal_path},
 };
-use crate::model::observe::HostId;
+use crate::model::{
+    observe::HostId,
+    outline::{command, item},
+};
 use uuid::Uuid;
 
 /// The number of keyspaces in one line. A line of the status has room for so many names of the
 /// maximum length.
 const NAMED_MAX: usize = 6;
 
-/// A part of the text of a plan.
-pub(crate) enum Line<'a> {
-    /// A paragraph, or the title of a step.
-    Heading(String),
-    /// An item of a list under the last heading.
-    Item(String),
-    /// A remark on the present step.
-    Note(&'a str),
-    /// The replicas that are lost.
-    Losses(&'a [ReplicaLoss]),
-    Order(&'a NodeRequest),
-}
-
-/// Returns the text of a plan. A step that is done has only its title.
-pub(crate) fn lines(plan: &RecoveryPlan) -> Vec<Line<'_>> {
-    let heading = |text: &str| Line::Heading(text.into());
+/// Returns the text of a plan. `order` writes the lines for one request. A step that is done has only
+/// its title.
+pub(crate) fn lines(
+    plan: &RecoveryPlan,
+    order: impl Fn(&NodeRequest) -> Vec<String>,
+) -> Vec<String> {
+    let heading = str::to_owned;
     let mut lines = vec![heading(match plan.procedure {
         Procedure::RecoveryState => {
             "Group 0 has lost its majority. The survivors can form a new group 0: they enter \
@@ -59,27 +53,28 @@ pub(crate) fn lines(plan: &RecoveryPlan) -> Vec<Line<'_>> {
                 Some(_) => "  is removed".into(),
                 None => String::new(),
             };
-        lines.extend(
-            plan.lost.iter().map(|(host, at)| Line::Item(format!("{host}  {at}{}", fate(host)))),
-        );
+        lines
+            .extend(plan.lost.iter().map(|(host, at)| item(format!("{host}  {at}{}", fate(host)))));
         if let Some(data) = &plan.data {
             lines.push(heading("The data that lay on them:"));
-            lines.extend(exposure::lines(data).into_iter().map(Line::Item));
+            lines.extend(exposure::lines(data).iter().map(item));
         } else if !plan.losses.is_empty() {
             lines.push(heading(
                 "The replicas that are lost at worst, and the strongest consistency level that \
                  works for all data:",
             ));
-            lines.push(Line::Losses(&plan.losses));
+            for it in &plan.losses {
+                lines.extend(
+                    it.keyspaces.chunks(NAMED_MAX).map(|names| loss(it, &names.join(", "))),
+                );
+            }
         }
     }
     let former = plan.group.filter(|group| !group.is_nil());
-    lines.extend(former.map(|group| {
-        Line::Heading(format!("This plan is valid only for the former group 0 {group}."))
-    }));
     lines.extend(
-        plan.led.as_ref().map(|led| Line::Heading(format!("The leader is host {}.", led.leader))),
+        former.map(|group| format!("This plan is valid only for the former group 0 {group}.")),
     );
+    lines.extend(plan.led.as_ref().map(|led| format!("The leader is host {}.", led.leader)));
     if plan.led.is_some() && plan.steps.iter().all(|step| step.kind != StepKind::ExcludeHosts) {
         lines.push(heading("This plan is advice: it has never run on a release before 2026.1."));
     }
@@ -95,51 +90,36 @@ pub(crate) fn lines(plan: &RecoveryPlan) -> Vec<Line<'_>> {
             lines.push(heading(text));
         }
         let done = if step.is_done() { "  [done]" } else { "" };
-        lines.push(Line::Heading(format!("{}. {}{done}", index + 1, step.title)));
+        lines.push(format!("{}. {}{done}", index + 1, step.title));
         if !step.is_done() {
-            lines.extend((!step.note.is_empty()).then_some(Line::Note(&step.note)));
-            lines.extend(step.orders.iter().map(Line::Order));
+            lines.extend((!step.note.is_empty()).then(|| item(&step.note)));
+            lines.extend(step.orders.iter().flat_map(&order));
         }
     }
     lines.push(heading("Afterwards:"));
-    lines.extend(plan.afterwards.iter().cloned().map(Line::Item));
+    lines.extend(plan.afterwards.iter().map(item));
     lines
 }
 
 /// Returns the plan for `status.recovery.plan`. `namespace` is that of the pods, and empty on machines.
 /// `is_managed` says that they are scylla-operator's.
 pub(crate) fn status_lines(plan: &RecoveryPlan, namespace: &str, is_managed: bool) -> Vec<String> {
-    let mut shown = Vec::new();
-    for line in lines(plan) {
-        match line {
-            Line::Heading(text) => shown.push(text),
-            Line::Item(text) => shown.push(format!("  {text}")),
-            Line::Note(text) => shown.push(format!("  {text}")),
-            Line::Losses(losses) => shown.extend(losses.iter().flat_map(|it| {
-                it.keyspaces.chunks(NAMED_MAX).map(|names| loss(it, &names.join(", ")))
-            })),
-            Line::Order(order) if order.done => {}
-            Line::Order(NodeRequest { node, request, .. }) => {
-                shown.push(format!("  {node}: {}", in_words(request)));
-                let commands = match request {
-                    _ if namespace.is_empty() || !pods::is_pod(node) => Vec::new(),
-                    Request::Isolate => vec![pods::isolation(namespace, node)],
-                    Request::Restart if is_managed => {
-                        vec![pods::container_restart(namespace, node)]
-                    }
-                    Request::Replace { host, .. } => {
-                        let fate = plan.led.as_ref().and_then(|led| led.fates.get(&HostId(*host)));
-                        let claims =
-                            fate.iter().flat_map(|it| &it.claims).map(|it| it.name.as_str());
-                        pods::emptying("kubectl", namespace, node, claims)
-                    }
-                    _ => Vec::new(),
-                };
-                shown.extend(commands.iter().map(|command| format!("    {command}")));
+    lines(plan, |NodeRequest { node, request, done, .. }| {
+        let commands = match request {
+            _ if *done => return Vec::new(),
+            _ if namespace.is_empty() || !pods::is_pod(node) => Vec::new(),
+            Request::Isolate => vec![pods::isolation(namespace, node)],
+            Request::Restart if is_managed => vec![pods::container_restart(namespace, node)],
+            Request::Replace { host, .. } => {
+                let fate = plan.led.as_ref().and_then(|led| led.fates.get(&HostId(*host)));
+                let claims = fate.iter().flat_map(|it| &it.claims).map(|it| it.name.as_str());
+                pods::emptying("kubectl", namespace, node, claims)
             }
-        }
-    }
-    shown
+            _ => Vec::new(),
+        };
+        let words = item(format!("{node}: {}", in_words(request)));
+        [words].into_iter().chain(commands.iter().map(command)).collect()
+    })
 }
 
 fn loss(loss: &ReplicaLoss, names: &str) -> String {
@@ -153,10 +133,10 @@ fn loss(loss: &ReplicaLoss, names: &str) -> String {
         Level::None => "some rows are lost, so restore them from a backup".to_owned(),
         now => format!("{}; while a node restarts, {}", works(now), works(loss.during_restart)),
     };
-    format!(
-        "  data of {names}{place}: at worst {} of {} replicas are lost; {works}",
-        loss.lost, loss.replicas
-    )
+    let ReplicaLoss { lost, replicas, .. } = loss;
+    item(format!(
+        "data of {names}{place}: at worst {lost} of {replicas} replicas are lost; {works}"
+    ))
 }
 
 fn in_words(request: &Request) -> String {

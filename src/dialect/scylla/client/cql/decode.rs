@@ -1,7 +1,7 @@
 //! Decodes the bodies of CQL responses. It trusts no count and no length in them, and does not
 //! recurse, so that no answer can exhaust memory or stack.
 
-use super::{Cell, ERROR, Failure, Frame, RESULT, unexpected};
+use super::{Cell, CqlFailure, ERROR, Frame, RESULT, unexpected};
 use crate::{dialect::scylla::readiness::facts::Row, model::text::shortened};
 use cassandra_protocol::frame::{
     FromCursor as _, Version,
@@ -114,17 +114,17 @@ fn body(frame: &Frame) -> Decoded<Bytes<'_>> {
     Ok(bytes)
 }
 
-fn garbled(why: &str) -> Failure {
-    Failure::Foreign(format!("its answer is not valid CQL: {why}"))
+fn garbled(why: &str) -> CqlFailure {
+    CqlFailure::Foreign(format!("its answer is not valid CQL: {why}"))
 }
 
 /// Returns the server's error, if this frame is one.
-pub(super) fn refusal(frame: &Frame) -> Option<Failure> {
+pub(super) fn refusal(frame: &Frame) -> Option<CqlFailure> {
     let read = || {
         let mut bytes = body(frame)?;
         let (code, message) = (bytes.int()?, shortened(bytes.string()?, MESSAGE_CHARS_MAX));
         let code = error_type(code, bytes).unwrap_or(ErrorType::Server);
-        Ok(Failure::Refused { code, message })
+        Ok(CqlFailure::Refused { code, message })
     };
     (frame.opcode == ERROR).then(|| read().unwrap_or_else(garbled))
 }
@@ -156,7 +156,7 @@ struct Head<'a> {
 }
 
 impl Page {
-    pub fn read(frame: Frame) -> Result<Self, Failure> {
+    pub fn read(frame: Frame) -> Result<Self, CqlFailure> {
         if frame.opcode != RESULT {
             return Err(refusal(&frame).unwrap_or_else(|| unexpected(frame.opcode)));
         }
@@ -174,7 +174,7 @@ impl Page {
     pub fn each_row<const N: usize>(
         &self,
         visit: &mut impl FnMut([Cell<'_>; N]),
-    ) -> Result<(), Failure> {
+    ) -> Result<(), CqlFailure> {
         let Head { columns, rows, mut cells, .. } = self.head().map_err(garbled)?;
         for _ in 0..rows {
             let mut row = [Cell::default(); N];

@@ -6,7 +6,7 @@ mod decode;
 #[cfg(test)]
 mod tests;
 
-pub use super::error::Failure;
+pub use super::error::CqlFailure;
 use super::{route::Stream, tls};
 use crate::dialect::scylla::readiness::facts::Row;
 use cassandra_protocol::{
@@ -71,7 +71,7 @@ pub struct Connection {
     /// which nobody waits, and is skipped.
     last_id: i16,
     /// Why the connection cannot be used, if it ended within a frame.
-    broken: Option<Failure>,
+    broken: Option<CqlFailure>,
     /// The most bytes of the answers that are expected now.
     bytes_max: usize,
 }
@@ -87,16 +87,16 @@ struct Frame {
 
 /// The undecoded answers to several statements. Decoded rows need ten times the memory, so a caller
 /// keeps this value while it waits, and decodes last.
-pub(crate) struct Results(Vec<Result<Vec<Page>, Failure>>);
+pub(crate) struct Results(Vec<Result<Vec<Page>, CqlFailure>>);
 
 impl Results {
     /// Returns the first `most` rows of each statement, or why there are none.
-    pub fn rows(&self, most: impl Fn(usize) -> usize) -> Vec<Result<Vec<Row>, Failure>> {
+    pub fn rows(&self, most: impl Fn(usize) -> usize) -> Vec<Result<Vec<Row>, CqlFailure>> {
         let mut budget = Budget::default();
         let each = self.0.iter().enumerate().map(|(number, pages)| {
-            let pages = pages.as_ref().map_err(Failure::clone)?;
+            let pages = pages.as_ref().map_err(CqlFailure::clone)?;
             decode::rows(pages, most(number), &mut budget)
-                .map_err(|why| Failure::Foreign(format!("its rows cannot be read: {why}")))
+                .map_err(|why| CqlFailure::Foreign(format!("its rows cannot be read: {why}")))
         });
         each.collect()
     }
@@ -104,7 +104,7 @@ impl Results {
     /// Whether the node has failed within while it read the rows of this statement.
     pub fn has_read_failure(&self, number: usize) -> bool {
         let failure = self.0.get(number).and_then(|result| result.as_ref().err());
-        matches!(failure, Some(Failure::Refused { code: ErrorType::ReadFailure(_), .. }))
+        matches!(failure, Some(CqlFailure::Refused { code: ErrorType::ReadFailure(_), .. }))
     }
 
     /// Adds the answers to further statements.
@@ -119,7 +119,7 @@ impl Connection {
         stream: Stream,
         login: Option<&Login>,
         limit: Duration,
-    ) -> Result<Self, Failure> {
+    ) -> Result<Self, CqlFailure> {
         let mut connection = Self {
             stream: BufReader::new(stream),
             limit,
@@ -134,9 +134,9 @@ impl Connection {
         }
     }
 
-    async fn log_in(mut self, login: Option<&Login>) -> Result<Self, Failure> {
+    async fn log_in(mut self, login: Option<&Login>) -> Result<Self, CqlFailure> {
         let Login { user, password } = login.ok_or_else(|| {
-            Failure::Login(
+            CqlFailure::Login(
                 "the server asks for a login: give --user and --password-file, or set \
                  spec.clusterRef.scylla.credentialsSecretRef in the Group0Upgrade"
                     .into(),
@@ -148,8 +148,8 @@ impl Connection {
         match self.call(Envelope::new_req_auth_response(token, Version::V4)).await {
             Ok(AUTH_SUCCESS) => Ok(self),
             Ok(other) => Err(unexpected(other)),
-            Err(Failure::Refused { code: ErrorType::Authentication, message }) => {
-                Err(Failure::Login(format!(
+            Err(CqlFailure::Refused { code: ErrorType::Authentication, message }) => {
+                Err(CqlFailure::Login(format!(
                     "the login of '{user}' was refused: {message}. Check the role and its password"
                 )))
             }
@@ -158,13 +158,13 @@ impl Connection {
     }
 
     /// Runs a SELECT and returns its rows.
-    pub async fn select(&mut self, statement: &str) -> Result<Vec<Row>, Failure> {
+    pub async fn select(&mut self, statement: &str) -> Result<Vec<Row>, CqlFailure> {
         self.select_all(&[statement]).await.rows(|_| usize::MAX).swap_remove(0)
     }
 
     /// Runs a statement that writes. The result does not tell whether the statement's condition was
     /// met.
-    pub async fn execute(&mut self, statement: &str) -> Result<(), Failure> {
+    pub async fn execute(&mut self, statement: &str) -> Result<(), CqlFailure> {
         let query = BodyReqQuery { query: statement.to_owned(), ..BodyReqQuery::default() };
         match self.call(Envelope::new_query(query, Flags::empty(), Version::V4)).await? {
             RESULT => Ok(()),
@@ -198,7 +198,7 @@ impl Connection {
             match (Page::read(frame), &mut *result) {
                 (Ok(_), Ok(pages)) if pages.len() >= PAGES_MAX => {
                     let why = format!("its answer has more than {PAGES_MAX} pages");
-                    *result = Err(Failure::Foreign(why));
+                    *result = Err(CqlFailure::Foreign(why));
                 }
                 (Ok(page), Ok(pages)) => {
                     due.extend(page.next().map(|state| (number, Some(state))));
@@ -223,7 +223,7 @@ impl Connection {
         columns: [&str; N],
         optional: usize,
         mut visit: impl FnMut([Cell<'_>; N]),
-    ) -> Result<(), Failure> {
+    ) -> Result<(), CqlFailure> {
         let (mut count, mut state) = (N, None);
         for _ in 0..PAGES_MAX {
             let statement = format!("SELECT {} FROM {table}", columns[..count].join(", "));
@@ -231,7 +231,9 @@ impl Connection {
             let frame = self.exchange(page_request(&statement, state.clone())).await;
             self.bytes_max = BYTES_MAX;
             match Page::read(frame?) {
-                Err(Failure::Refused { code: ErrorType::Invalid, .. }) if count + optional > N => {
+                Err(CqlFailure::Refused { code: ErrorType::Invalid, .. })
+                    if count + optional > N =>
+                {
                     count -= 1;
                 }
                 page => {
@@ -244,7 +246,7 @@ impl Connection {
                 }
             }
         }
-        Err(Failure::Foreign(format!("its answer has more than {PAGES_MAX} pages")))
+        Err(CqlFailure::Foreign(format!("its answer has more than {PAGES_MAX} pages")))
     }
 
     /// Whether a further request could be answered.
@@ -258,12 +260,12 @@ impl Connection {
     }
 
     /// Sends one request, and returns the opcode of its answer.
-    async fn call(&mut self, request: Envelope) -> Result<u8, Failure> {
+    async fn call(&mut self, request: Envelope) -> Result<u8, CqlFailure> {
         let frame = self.exchange(request).await?;
         decode::refusal(&frame).map_or(Ok(frame.opcode), Err)
     }
 
-    async fn exchange(&mut self, request: Envelope) -> Result<Frame, Failure> {
+    async fn exchange(&mut self, request: Envelope) -> Result<Frame, CqlFailure> {
         let (id, end) = (self.next_id(), after(self.limit));
         let mut requests = vec![Envelope { stream_id: id, ..request }];
         loop {
@@ -282,9 +284,9 @@ impl Connection {
         requests: &[Envelope],
         held: usize,
         end: Instant,
-    ) -> Result<Frame, Failure> {
+    ) -> Result<Frame, CqlFailure> {
         let seconds = self.limit.as_secs_f32();
-        let late = || Failure::Unreachable(format!("no answer within {seconds} s"));
+        let late = || CqlFailure::Unreachable(format!("no answer within {seconds} s"));
         if let Some(failure) = &self.broken {
             return Err(failure.clone());
         }
@@ -301,19 +303,19 @@ impl Connection {
         frame.unwrap_or_else(|_| Err(late())).inspect_err(|it| self.broken = Some(it.clone()))
     }
 
-    async fn send(&mut self, requests: &[Envelope]) -> Result<(), Failure> {
+    async fn send(&mut self, requests: &[Envelope]) -> Result<(), CqlFailure> {
         let mut bytes = Vec::new();
         for request in requests {
             bytes.extend(request.encode_with(Compression::None).map_err(|error| {
-                Failure::Foreign(format!("the request cannot be encoded: {error}"))
+                CqlFailure::Foreign(format!("the request cannot be encoded: {error}"))
             })?);
         }
         self.stream.write_all(&bytes).await.map_err(|error| broken(&error))?;
         self.stream.flush().await.map_err(|error| broken(&error))
     }
 
-    async fn receive(&mut self, held: usize) -> Result<Frame, Failure> {
-        let foreign = |why: &str| Err(Failure::Foreign(why.into()));
+    async fn receive(&mut self, held: usize) -> Result<Frame, CqlFailure> {
+        let foreign = |why: &str| Err(CqlFailure::Foreign(why.into()));
         match self.stream.read_u8().await.map_err(|error| broken(&error))? {
             RESPONSE => {}
             TLS_ALERT => {
@@ -359,14 +361,14 @@ fn page_request(statement: &str, state: Option<Vec<u8>>) -> Envelope {
     Envelope::new_query(query, Flags::empty(), Version::V4)
 }
 
-fn broken(error: &io::Error) -> Failure {
+fn broken(error: &io::Error) -> CqlFailure {
     // With TLS 1.3, a server refuses the client's certificate only after the handshake.
     tls::refusal(error).map_or_else(
-        || Failure::Broken(format!("the connection broke: {error}")),
-        |why| Failure::Login(format!("TLS: {why}")),
+        || CqlFailure::Broken(format!("the connection broke: {error}")),
+        |why| CqlFailure::Login(format!("TLS: {why}")),
     )
 }
 
-fn unexpected(opcode: u8) -> Failure {
-    Failure::Foreign(format!("the server's answer does not fit the request: opcode {opcode}"))
+fn unexpected(opcode: u8) -> CqlFailure {
+    CqlFailure::Foreign(format!("the server's answer does not fit the request: opcode {opcode}"))
 }

@@ -66,7 +66,7 @@ async fn connect(mut answer: impl FnMut(&[u8]) -> Answer + Send + 'static) -> Co
     Connection::open(stream, None, LIMIT).await.unwrap()
 }
 
-async fn select(answer: (u8, Vec<u8>)) -> Result<Vec<Row>, Failure> {
+async fn select(answer: (u8, Vec<u8>)) -> Result<Vec<Row>, CqlFailure> {
     connect(move |_| Some(answer.clone())).await.select("SELECT").await
 }
 
@@ -84,14 +84,14 @@ async fn a_login_that_is_missing_or_wrong_is_named() {
         });
         Connection::open(stream, login, LIMIT)
     };
-    let why = |opened: Result<Connection, Failure>| opened.err().unwrap().to_string();
+    let why = |opened: Result<Connection, CqlFailure>| opened.err().unwrap().to_string();
     assert!(why(open(None).await).starts_with("the server asks for a login: give --user"));
     let [wrong, right] =
         ["other", "secret"].map(|it| Login { user: "ops".into(), password: it.into() });
     let refused = "the login of 'ops' was refused: Username and/or password are incorrect";
     assert!(why(open(Some(&wrong)).await).starts_with(refused));
     let refused = open(Some(&right)).await.unwrap().select("SELECT").await;
-    assert!(matches!(refused, Err(Failure::Refused { code: ErrorType::Unauthorized, .. })));
+    assert!(matches!(refused, Err(CqlFailure::Refused { code: ErrorType::Unauthorized, .. })));
 }
 
 #[tokio::test]
@@ -103,15 +103,15 @@ async fn what_speaks_no_cql_is_named() {
         let (ours, mut theirs) = duplex(1 << 10);
         theirs.write_all(first.as_bytes()).await.unwrap();
         let failure = Connection::open(Box::new(ours), None, LIMIT).await.err().unwrap();
-        assert!(matches!(&failure, Failure::Foreign(why) if why.contains(words)), "{failure}");
+        assert!(matches!(&failure, CqlFailure::Foreign(why) if why.contains(words)), "{failure}");
     }
-    assert!(matches!(select((77, vec![1, 2, 3])).await, Err(Failure::Foreign(_))));
+    assert!(matches!(select((77, vec![1, 2, 3])).await, Err(CqlFailure::Foreign(_))));
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_server_that_says_nothing_is_given_up() {
     let failure = Connection::open(server(|_, _| None), None, LIMIT).await.err().unwrap();
-    assert_eq!(failure, Failure::Unreachable("no answer within 5 s".into()));
+    assert_eq!(failure, CqlFailure::Unreachable("no answer within 5 s".into()));
 }
 
 #[tokio::test(start_paused = true)]
@@ -124,7 +124,10 @@ async fn a_statement_that_fails_or_hangs_leaves_the_others() {
     .await;
     let results = connection.select_all(&["hangs", "fails", "works"]).await.rows(|_| usize::MAX);
     let [hung, failed, Ok(rows)] = results.as_slice() else { panic!("{results:?}") };
-    assert!(matches!((hung, failed), (Err(Failure::Unreachable(_)), Err(Failure::Refused { .. }))));
+    assert!(matches!(
+        (hung, failed),
+        (Err(CqlFailure::Unreachable(_)), Err(CqlFailure::Refused { .. }))
+    ));
     assert_eq!(json!(rows), json!([{"v": "x"}]));
     assert!(connection.select("works").await.is_ok());
 }
@@ -145,11 +148,11 @@ async fn pages_are_followed_to_their_end_or_their_limit() {
 #[tokio::test]
 async fn an_error_with_a_long_or_unfinished_string_is_reported() {
     let long = select(error(0x2200, &"x".repeat(40_000))).await;
-    assert!(matches!(long, Err(Failure::Refused { code: ErrorType::Invalid, .. })));
+    assert!(matches!(long, Err(CqlFailure::Refused { code: ErrorType::Invalid, .. })));
     for length in [[0, 9], [0xff, 0xff]] {
         let (opcode, body) = error(0x1100, "late");
         let cut = select((opcode, [&body[..], &[0, 1], &int(0), &int(1), &length].concat())).await;
-        assert!(matches!(cut, Err(Failure::Refused { message, .. }) if message == "late"));
+        assert!(matches!(cut, Err(CqlFailure::Refused { message, .. }) if message == "late"));
     }
 }
 

@@ -8,7 +8,7 @@ mod pem;
 mod tests;
 mod verify;
 
-use super::{error::Failure, route::Stream};
+use super::{error::CqlFailure, route::Stream};
 use error::SetupError;
 use std::{io, sync::Arc, time::Duration};
 use tokio::time::timeout;
@@ -123,8 +123,8 @@ impl Tls {
         stream: Stream,
         names: &[String],
         limit: Duration,
-    ) -> Result<Stream, Failure> {
-        let refused = |why: String| Failure::Login(format!("TLS: {why}"));
+    ) -> Result<Stream, CqlFailure> {
+        let refused = |why: String| CqlFailure::Login(format!("TLS: {why}"));
         let own = names.iter().filter_map(|text| name(text).ok());
         let names: Vec<_> = match &self.server_name {
             Some(given) => vec![given.clone()],
@@ -137,10 +137,10 @@ impl Tls {
         match timeout(limit, TlsConnector::from(Arc::new(config)).connect(name, stream)).await {
             Ok(Ok(stream)) => Ok(Box::new(stream)),
             Ok(Err(error)) => Err(refusal(&error).map_or_else(
-                || Failure::Broken(format!("the TLS handshake broke: {error}")),
+                || CqlFailure::Broken(format!("the TLS handshake broke: {error}")),
                 refused,
             )),
-            Err(_) => Err(Failure::Unreachable(format!(
+            Err(_) => Err(CqlFailure::Unreachable(format!(
                 "TLS: no handshake within {} s",
                 limit.as_secs_f32()
             ))),

@@ -4,7 +4,7 @@ use super::Cluster;
 use crate::{
     dialect::scylla::{
         health::{
-            finding::{Finding, Remedy},
+            finding::{ExplainedFinding, Remedy},
             members::State,
         },
         readiness::{
@@ -20,24 +20,24 @@ use uuid::Uuid;
 /// Group 0 may list a host that has left for this time after the last change.
 const LEAVES_GROUP_WITHIN: SignedDuration = SignedDuration::from_mins(1);
 
-fn convert(finding: &readiness::Finding, severity: Severity) -> Finding {
-    Finding {
+fn convert(finding: &readiness::Finding, severity: Severity) -> ExplainedFinding {
+    ExplainedFinding {
         nodes: finding.nodes.clone(),
         is_doubt: finding.outcome == Outcome::Unknown,
-        ..Finding::new(finding.code, severity, &finding.message)
+        ..ExplainedFinding::new(finding.code, severity, &finding.message)
     }
 }
 
 /// Returns the findings about a cluster of which no node can be read.
-pub(super) fn unread(verdict: &Verdict) -> Vec<Finding> {
-    let nothing = Finding::new(Code::NoAnswer, Severity::Risk, "The cluster has no node.");
+pub(super) fn unread(verdict: &Verdict) -> Vec<ExplainedFinding> {
+    let nothing = ExplainedFinding::new(Code::NoAnswer, Severity::Risk, "The cluster has no node.");
     let all = verdict.findings.iter().map(|finding| convert(finding, Severity::Risk));
     let all = all.chain(verdict.findings.is_empty().then_some(nothing));
-    all.map(|finding| Finding { is_doubt: true, ..finding }).collect()
+    all.map(|finding| ExplainedFinding { is_doubt: true, ..finding }).collect()
 }
 
 impl Cluster<'_> {
-    pub(super) fn adopted(&self, verdict: &Verdict) -> Vec<Finding> {
+    pub(super) fn adopted(&self, verdict: &Verdict) -> Vec<ExplainedFinding> {
         let all = verdict.findings.iter().chain(&verdict.notes);
         let adopted = all.filter_map(|it| Some(convert(it, self.severity(it, verdict)?)));
         adopted.map(|finding| self.complete(finding)).collect()
@@ -97,7 +97,7 @@ impl Cluster<'_> {
     }
 
     /// Adds the hosts of a finding, and the command that its message asks for.
-    fn complete(&self, mut finding: Finding) -> Finding {
+    fn complete(&self, mut finding: ExplainedFinding) -> ExplainedFinding {
         for name in &finding.nodes {
             let node = self.survey.nodes.iter().find(|node| node.name == *name);
             let member = self.members.iter().find(|member| member.node == *name);
@@ -115,18 +115,21 @@ impl Cluster<'_> {
         let remove =
             |host: &Uuid| Some((first_up.clone()?, Remedy::Nodetool(format!("removenode {host}"))));
         match finding.code {
-            Code::TopologyNotOnRaft => Finding {
+            Code::TopologyNotOnRaft => ExplainedFinding {
                 message: "The topology is on gossip, which works up to release 2026.1. \
                           `group0-operator check` shows how to move it to Raft."
                     .into(),
-                ..Finding::new(finding.code, finding.severity, "")
+                ..ExplainedFinding::new(finding.code, finding.severity, "")
             },
-            Code::TopologyMoving => Finding { hosts: vec![], nodes: vec![], ..finding },
+            Code::TopologyMoving => ExplainedFinding { hosts: vec![], nodes: vec![], ..finding },
             Code::OtherHost | Code::Removed if finding.severity == Severity::Problem => {
                 finding.on_each(&Remedy::Stop)
             }
             Code::GhostInGroup0 if self.reference.stored_topology == Migration::NotYet => {
-                Finding { operations: finding.hosts.iter().filter_map(remove).collect(), ..finding }
+                ExplainedFinding {
+                    operations: finding.hosts.iter().filter_map(remove).collect(),
+                    ..finding
+                }
             }
             _ => finding,
         }

@@ -3,7 +3,7 @@
 use super::{Cluster, about, each};
 use crate::{
     dialect::scylla::health::{
-        finding::{Finding, Remedy},
+        finding::{ExplainedFinding, Remedy},
         members::{Member, State},
         survey::{Barrier, Vitals},
     },
@@ -21,7 +21,7 @@ use std::collections::BTreeMap;
 const READ_BARRIER: Remedy = Remedy::Rest("POST", "/raft/read_barrier?timeout=5");
 
 impl Cluster<'_> {
-    pub(super) fn of_logs(&self) -> impl Iterator<Item = Finding> {
+    pub(super) fn of_logs(&self) -> impl Iterator<Item = ExplainedFinding> {
         [self.halted(), self.behind(), self.schemas(), self.unread(), self.without_rest()]
             .into_iter()
             .flatten()
@@ -36,7 +36,7 @@ impl Cluster<'_> {
         nodes.any(|node| node.host_id == Some(member.host_id) && node.api.mode.is_some())
     }
 
-    fn halted(&self) -> Option<Finding> {
+    fn halted(&self) -> Option<ExplainedFinding> {
         let halted = self.in_state(State::Halted);
         let message = "The node's Raft server has stopped after an error. The node still serves \
                        clients, with a schema and a topology that no longer change.";
@@ -52,7 +52,7 @@ impl Cluster<'_> {
         Some(finding.shown_by(each(&halted, error)).remedy(remedy).on_each(&Remedy::Restart))
     }
 
-    fn behind(&self) -> Option<Finding> {
+    fn behind(&self) -> Option<ExplainedFinding> {
         let behind = self.in_state(State::Behind);
         let message = "The node is behind in group 0, and does not catch up. It serves clients with \
                        an old schema and topology.";
@@ -77,7 +77,7 @@ impl Cluster<'_> {
     }
 
     /// Returns a finding about nodes that have applied the same changes, but keep other schemas.
-    fn schemas(&self) -> Option<Finding> {
+    fn schemas(&self) -> Option<ExplainedFinding> {
         let mut by_version = BTreeMap::<_, Vec<&Member>>::new();
         for member in self.in_state(State::Up) {
             let before = self.survey.earlier.get(&member.host_id);
@@ -111,25 +111,25 @@ impl Cluster<'_> {
         )
     }
 
-    fn unread(&self) -> Option<Finding> {
+    fn unread(&self) -> Option<ExplainedFinding> {
         let failure = |it: &Member| self.vitals(it).and_then(|it| it.failure.clone());
         let unread = self.those(|it| failure(it).is_some());
         let message = "The node answers, but does not say which changes it has applied.";
         let finding = about(&unread, Code::TableUnreadable, Risk, message)?;
         let finding = finding.shown_by(each(&unread, |it| failure(it).unwrap_or_default()));
-        Some(Finding {
+        Some(ExplainedFinding {
             is_doubt: true,
             ..finding.remedy("Try again, and then read the node's log.")
         })
     }
 
-    fn without_rest(&self) -> Option<Finding> {
+    fn without_rest(&self) -> Option<ExplainedFinding> {
         let without = self.those(|it| it.failure.is_none() && !self.has_rest(it));
         let message = format!(
             "The REST API of {} cannot be reached from here; by default it listens on 127.0.0.1. \
              Without it, a halted node shows as behind, and a stuck barrier has no host.",
             counted(without.len(), "node")
         );
-        (!without.is_empty()).then(|| Finding::new(Code::NoRestApi, Note, message))
+        (!without.is_empty()).then(|| ExplainedFinding::new(Code::NoRestApi, Note, message))
     }
 }

@@ -9,7 +9,7 @@ pub(super) mod voters;
 
 use super::{
     Health,
-    finding::Finding,
+    finding::ExplainedFinding,
     members::{self, Member, State},
     survey::{Survey, Vitals},
 };
@@ -87,9 +87,9 @@ const fn causes(code: Code) -> &'static [Code] {
 }
 
 /// Sorts by severity, and puts each consequence behind its cause.
-fn by_cause(mut findings: Vec<Finding>) -> Vec<Finding> {
+fn by_cause(mut findings: Vec<ExplainedFinding>) -> Vec<ExplainedFinding> {
     findings.sort_by_key(|finding| Reverse((finding.severity, finding.is_doubt)));
-    let is_problem = |it: &&Finding| it.severity == Severity::Problem;
+    let is_problem = |it: &&ExplainedFinding| it.severity == Severity::Problem;
     let problems: Vec<_> = findings.iter().filter(is_problem).map(|it| it.code).collect();
     for finding in &mut findings {
         finding.caused_by = causes(finding.code).iter().copied().find(|it| problems.contains(it));
@@ -131,11 +131,16 @@ impl Cluster<'_> {
 }
 
 /// Returns a finding about these members, if there are any.
-fn about(members: &[&Member], code: Code, severity: Severity, message: &str) -> Option<Finding> {
-    (!members.is_empty()).then(|| Finding {
+fn about(
+    members: &[&Member],
+    code: Code,
+    severity: Severity,
+    message: &str,
+) -> Option<ExplainedFinding> {
+    (!members.is_empty()).then(|| ExplainedFinding {
         hosts: members.iter().map(|member| member.host_id).collect(),
         nodes: members.iter().map(|member| member.node.clone()).collect(),
-        ..Finding::new(code, severity, message)
+        ..ExplainedFinding::new(code, severity, message)
     })
 }
 

@@ -4,7 +4,7 @@ use super::{Cluster, about, each};
 use crate::{
     dialect::scylla::{
         health::{
-            finding::{Finding, Remedy},
+            finding::{ExplainedFinding, Remedy},
             members::{Member, RESTART_MAX, State},
             survey::{Barrier, Probe},
         },
@@ -26,7 +26,7 @@ use uuid::Uuid;
 const ASKS_TO_JOIN_WITHIN: SignedDuration = SignedDuration::from_secs(15);
 
 impl Cluster<'_> {
-    pub(super) fn of_nodes(&self) -> impl Iterator<Item = Finding> {
+    pub(super) fn of_nodes(&self) -> impl Iterator<Item = ExplainedFinding> {
         let restarting = format!(
             "The node stops or starts, which is normal. It counts as down if it has not started \
              {} min after its stop.",
@@ -65,7 +65,7 @@ impl Cluster<'_> {
         signs.join("; ")
     }
 
-    fn down(&self) -> Option<Finding> {
+    fn down(&self) -> Option<ExplainedFinding> {
         // A node of another cluster at its address has a finding of its own.
         let down = self.those(|it| {
             it.state == State::Down && !matches!(it.failure, Some(ReadFailure::OtherHost { .. }))
@@ -82,7 +82,7 @@ impl Cluster<'_> {
         Some(finding.remedy(remedy).on_each(&Remedy::Start))
     }
 
-    fn excluded(&self) -> Option<Finding> {
+    fn excluded(&self) -> Option<ExplainedFinding> {
         let message = "The member is permanently down: it was excluded, or group 0 was recovered \
                        without it. Its replicas are missing, and no new node can join.";
         let remedy = "Keep it off. Replace it, or ask `group0-operator ok-to-remove HOST`.";
@@ -92,7 +92,7 @@ impl Cluster<'_> {
         )
     }
 
-    fn frozen(&self) -> Option<Finding> {
+    fn frozen(&self) -> Option<ExplainedFinding> {
         let frozen = self.in_state(State::Frozen);
         let message = "The node accepts connections, but answers nobody. Its process is stopped, or \
                        its disk or its memory holds it up.";
@@ -102,7 +102,7 @@ impl Cluster<'_> {
         Some(finding.remedy(remedy).on_each(&Remedy::Kill))
     }
 
-    fn unreachable(&self) -> Option<Finding> {
+    fn unreachable(&self) -> Option<ExplainedFinding> {
         // A node that refuses the login has a finding of its own.
         let unread = self.those(|it| {
             it.state == State::Unreadable && matches!(it.failure, Some(ReadFailure::Other(_)))
@@ -112,11 +112,11 @@ impl Cluster<'_> {
                       its CQL port, or give an address at which it answers.";
         let finding = about(&unread, Code::NoAnswer, Risk, message)?;
         let finding = finding.shown_by(each(&unread, |it| self.absence(it))).remedy(remedy);
-        Some(Finding { is_doubt: true, ..finding })
+        Some(ExplainedFinding { is_doubt: true, ..finding })
     }
 
     /// Returns a finding about nodes that answer, but that other nodes see down in both samples.
-    fn unseen(&self) -> Option<Finding> {
+    fn unseen(&self) -> Option<ExplainedFinding> {
         let survey = self.survey;
         let is_settled = |host: &Uuid| {
             let started = survey.vitals.get(host).and_then(|it| it.started);
@@ -142,7 +142,7 @@ impl Cluster<'_> {
         Some(finding.remedy("Check the network between these nodes, and their clocks."))
     }
 
-    fn would_be_joiners(&self) -> Option<Finding> {
+    fn would_be_joiners(&self) -> Option<ExplainedFinding> {
         let survey = self.survey;
         let lacks_quorum = survey.vitals.values().any(|it| it.barrier == Some(Barrier::NoQuorum));
         let is_overdue = |host: &Uuid| {
@@ -157,10 +157,10 @@ impl Cluster<'_> {
                            system.cluster_status fails on every node, and reading it ends a node \
                            that has abort_on_internal_error.";
             let remedy = "Stop that host, and read its log. It has no data yet.";
-            Finding::new(Code::WouldBeJoiner, Problem, message).remedy(remedy)
+            ExplainedFinding::new(Code::WouldBeJoiner, Problem, message).remedy(remedy)
         } else {
             let message = "A new host is about to join the cluster, which is normal.";
-            hosts.first().map(|_| Finding::new(Code::WouldBeJoiner, Note, message))?
+            hosts.first().map(|_| ExplainedFinding::new(Code::WouldBeJoiner, Note, message))?
         };
         let known = || survey.nodes.iter().flat_map(|node| &node.answer).flat_map(|it| &it.joiners);
         for host in hosts.into_iter().filter(|host| !host.is_nil()) {

@@ -6,7 +6,7 @@ use crate::{
     dialect::scylla::{
         health::{
             STUCK_AFTER,
-            finding::{Finding, Remedy},
+            finding::{ExplainedFinding, Remedy},
             members::{Member, State},
             survey::{Activity, TabletMove, TopologyRequest},
         },
@@ -114,14 +114,14 @@ impl Cluster<'_> {
             && self.before.is_some_and(|it| (it.topology_version, &it.transition) == now)
     }
 
-    pub(super) fn of_operations(&self, operations: &[Operation]) -> Vec<Finding> {
+    pub(super) fn of_operations(&self, operations: &[Operation]) -> Vec<ExplainedFinding> {
         let held_up = self.blocked(operations).or_else(|| self.stuck_barrier(operations));
         let tablets = || self.slow_tablet().or_else(|| self.moving_tablets());
         held_up.or_else(tablets).into_iter().chain(self.failures()).collect()
     }
 
     /// Returns a finding if an operation waits for a member that cannot answer its barrier.
-    fn blocked(&self, operations: &[Operation]) -> Option<Finding> {
+    fn blocked(&self, operations: &[Operation]) -> Option<ExplainedFinding> {
         let is_subject = |it: &Member| operations.iter().any(|op| op.host == Some(it.host_id));
         let blockers = self.those(|it| {
             matches!(it.state, State::Down | State::Frozen | State::Halted | State::Behind)
@@ -147,7 +147,7 @@ impl Cluster<'_> {
         Some(finding)
     }
 
-    fn stuck_barrier(&self, operations: &[Operation]) -> Option<Finding> {
+    fn stuck_barrier(&self, operations: &[Operation]) -> Option<ExplainedFinding> {
         let survey = self.survey;
         let since = self.now.changed().filter(|at| self.age(*at) >= BARRIER_MAX)?;
         // A barrier fails at once while a node restarts, and is repeated.
@@ -192,9 +192,9 @@ impl Cluster<'_> {
         );
         let ask = Remedy::Rest("GET", "/storage_service/raft_topology/cmd_rpc_status");
         let voters = self.those(|it| it.voter && it.leader != Some(false));
-        (needs_barrier && version > fence).then(|| Finding {
+        (needs_barrier && version > fence).then(|| ExplainedFinding {
             operations: voters.iter().map(|it| (it.node.clone(), ask.clone())).collect(),
-            ..Finding::new(Code::BarrierStuck, Problem, message)
+            ..ExplainedFinding::new(Code::BarrierStuck, Problem, message)
                 .shown_by(format!("{age}; its version is {version}, and the fence {fence}"))
                 .remedy(remedy)
         })
@@ -202,7 +202,7 @@ impl Cluster<'_> {
 
     /// Returns a finding about moves that stand still. A slow move looks the same as a stuck one, so
     /// only its age decides. A repair may take any time.
-    fn slow_tablet(&self) -> Option<Finding> {
+    fn slow_tablet(&self) -> Option<ExplainedFinding> {
         let age = |it: &TabletMove| it.began.map_or(SignedDuration::ZERO, |at| self.age(at));
         // Other tablets can keep the version growing while one never arrives.
         let stands = |it: &&TabletMove| {
@@ -233,12 +233,12 @@ impl Cluster<'_> {
         })
     }
 
-    fn moving_tablets(&self) -> Option<Finding> {
+    fn moving_tablets(&self) -> Option<ExplainedFinding> {
         let message = "Tablets are moving, which is normal.";
-        self.moves().first().map(|_| Finding::new(Code::TabletsMoving, Note, message))
+        self.moves().first().map(|_| ExplainedFinding::new(Code::TabletsMoving, Note, message))
     }
 
-    fn failures(&self) -> impl Iterator<Item = Finding> {
+    fn failures(&self) -> impl Iterator<Item = ExplainedFinding> {
         let finding = |request: &TopologyRequest| {
             let (error, ended) = request.error.as_ref().zip(request.ended)?;
             let message = format!(
@@ -247,10 +247,10 @@ impl Cluster<'_> {
             );
             let is_gone = request.host.is_some_and(|host| self.reference.removed.contains(&host));
             let remedy = if is_gone { "To try again, wipe the new node first." } else { "" };
-            Some(Finding {
+            Some(ExplainedFinding {
                 hosts: request.host.into_iter().collect(),
                 nodes: request.host.iter().map(|host| self.name(*host)).collect(),
-                ..Finding::new(Code::OperationFailed, Note, message)
+                ..ExplainedFinding::new(Code::OperationFailed, Note, message)
                     .shown_by(format!("{} ago: {error}", self.ago(ended)))
                     .remedy(remedy)
             })

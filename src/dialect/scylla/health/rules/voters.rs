@@ -4,7 +4,7 @@ use super::{Cluster, about};
 use crate::{
     dialect::scylla::{
         health::{
-            finding::Finding,
+            finding::ExplainedFinding,
             members::{Member, State},
             survey::{Barrier, Vitals},
         },
@@ -26,7 +26,7 @@ use uuid::Uuid;
 /// The voters of group 0, and the failures that they can bear.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Voters {
+pub(crate) struct VoterCount {
     pub up: usize,
     pub total: usize,
     /// How many more may fail. `None` without a majority.
@@ -76,7 +76,7 @@ impl Cluster<'_> {
         voters.into_iter().filter(|(_, hosts)| fails(hosts)).map(|(place, _)| place).collect()
     }
 
-    pub(super) fn voters(&self) -> Option<Voters> {
+    pub(super) fn voters(&self) -> Option<VoterCount> {
         let quorum = self.count(Member::takes_part);
         let critical = |place: fn(&Member) -> String| {
             let places: BTreeSet<_> = self.members.iter().map(place).collect();
@@ -86,7 +86,7 @@ impl Cluster<'_> {
                 Vec::new()
             }
         };
-        (quorum.voters > 0).then(|| Voters {
+        (quorum.voters > 0).then(|| VoterCount {
             up: quorum.up,
             total: quorum.voters,
             may_fail: quorum.spare(),
@@ -95,7 +95,7 @@ impl Cluster<'_> {
         })
     }
 
-    pub(super) fn of_voters(&self, voters: &Voters) -> impl Iterator<Item = Finding> {
+    pub(super) fn of_voters(&self, voters: &VoterCount) -> impl Iterator<Item = ExplainedFinding> {
         let others = self.those(|it| !it.voter && it.state == State::Up);
         let normal = format!(
             "Group 0 has {} without a vote, which is normal: ScyllaDB keeps an odd number of \
@@ -103,11 +103,11 @@ impl Cluster<'_> {
             counted(others.len(), "member")
         );
         let non_voters = (!others.is_empty() && !self.reference.is_group0_node())
-            .then(|| Finding::new(Code::NonVoters, Note, normal));
+            .then(|| ExplainedFinding::new(Code::NonVoters, Note, normal));
         [self.lost_quorum(voters), self.in_one_place(), non_voters].into_iter().flatten()
     }
 
-    fn lost_quorum(&self, voters: &Voters) -> Option<Finding> {
+    fn lost_quorum(&self, voters: &VoterCount) -> Option<ExplainedFinding> {
         let survey = self.survey;
         let has = |barrier| survey.vitals.values().any(|it| it.barrier.as_ref() == Some(barrier));
         if voters.may_fail.is_none() {
@@ -123,8 +123,8 @@ impl Cluster<'_> {
             );
             let away = self.those(|it| it.voter && !it.takes_part());
             let finding = about(&away, Code::QuorumLost, Problem, &message);
-            let finding =
-                finding.unwrap_or_else(|| Finding::new(Code::QuorumLost, Problem, message));
+            let finding = finding
+                .unwrap_or_else(|| ExplainedFinding::new(Code::QuorumLost, Problem, message));
             return Some(finding.remedy(remedy));
         }
         let is_leaderless = |all: &BTreeMap<Uuid, Vitals>| {
@@ -144,12 +144,16 @@ impl Cluster<'_> {
                        cannot change.";
         let remedy =
             "Check the network between the voters, and their logs. Do not recover group 0.";
-        Some(Finding::new(Code::QuorumLost, Problem, message).shown_by(evidence).remedy(remedy))
+        Some(
+            ExplainedFinding::new(Code::QuorumLost, Problem, message)
+                .shown_by(evidence)
+                .remedy(remedy),
+        )
     }
 
     /// Returns a finding if the cluster spans several places, but needs one of them for its
     /// majority even while all nodes are up.
-    fn in_one_place(&self) -> Option<Finding> {
+    fn in_one_place(&self) -> Option<ExplainedFinding> {
         let finding = |code, noun: &str, place: fn(&Member) -> String| {
             let known = self.those(|it| it.state != State::Joining);
             let places: BTreeSet<_> = known.into_iter().map(place).collect();
