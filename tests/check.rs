@@ -3,10 +3,11 @@
 
 use group0_testkit::{
     cluster::{Cluster, Start},
+    running::until_exit,
     subnet::Subnet,
 };
 use serde_json::Value;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::{io::AsyncWriteExt as _, net::TcpListener, process::Command};
 
 const NODES: usize = 3;
@@ -40,31 +41,22 @@ fn codes(report: &Value) -> Vec<&str> {
 #[tokio::test]
 async fn a_cluster_is_followed_from_gossip_to_raft() {
     let mut cluster = Cluster::new(NODES);
-    let start = Start { flag_and_hold: true, scylla_release: Some("6.0.4"), ..Start::default() };
-    for index in 0..NODES {
-        cluster.node(index).start(&start);
-    }
-    cluster.settled().await;
+    let start = Start { scylla_release: Some("6.0.4"), ..Start::held() };
+    cluster.start(&start).await;
     let host = cluster.nodes()[1].address().to_string();
     let (code, report) = check(&["--hosts", &host]).await;
     assert_eq!((code, report["nodes"].as_array().map(Vec::len)), (TODO, Some(NODES)), "{report}");
     assert!(codes(&report).contains(&"SchemaNotOnRaft") && report["next"].is_null(), "{report}");
 
-    for node in cluster.nodes() {
-        node.proceed().await.expect("a settled node proceeds");
-    }
-    cluster.complete().await;
+    cluster.upgrade().await;
     let (code, report) = check(&["--hosts", &host]).await;
     assert_eq!((code, codes(&report)), (TODO, vec!["TopologyNotOnRaft"]), "{report}");
     let next = report["next"].as_str().expect("nothing stands in the way");
     let path = next.split_once(":10000").expect("it names the port").1;
     assert_eq!(cluster.nodes()[0].post(path).await.0, 200);
 
-    let until = Instant::now() + group0_testkit::cluster::WAIT_MAX;
-    let (mut code, mut report) = check(&["--hosts", &host]).await;
-    while code != READY && Instant::now() < until {
-        (code, report) = check(&["--hosts", &host]).await;
-    }
+    until(READY, &["check", "--hosts", &host]).await;
+    let (code, report) = check(&["--hosts", &host]).await;
     assert_eq!((code, codes(&report)), (READY, vec![]), "{report}");
 
     cluster.node(2).stop().await;
@@ -74,31 +66,17 @@ async fn a_cluster_is_followed_from_gossip_to_raft() {
 
 /// Runs a command until it ends with this exit code, and returns its output.
 async fn until(code: i32, arguments: &[&str]) -> String {
-    let end = Instant::now() + group0_testkit::cluster::WAIT_MAX;
-    loop {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_group0-operator"));
-        let output = command.args(arguments).args(["--gap", "1"]).output().await.expect("it runs");
-        let text = String::from_utf8_lossy(&output.stdout).into_owned();
-        if output.status.code() == Some(code) {
-            return text;
-        }
-        assert!(Instant::now() < end, "{arguments:?}: {text}");
-    }
+    let mut command = Command::new(env!("CARGO_BIN_EXE_group0-operator"));
+    until_exit(code, command.args(arguments).args(["--gap", "1"])).await
 }
 
 #[tokio::test]
 async fn the_health_of_group0_node_is_judged() {
     let mut cluster = Cluster::new(NODES);
-    for index in 0..NODES {
-        cluster.node(index).start(&Start { flag_and_hold: true, ..Start::default() });
-    }
-    cluster.settled().await;
+    cluster.start(&Start::held()).await;
     let [first, second] = [0, 1].map(|index| cluster.nodes()[index].address().to_string());
     assert!(until(0, &["health", "--hosts", &first]).await.contains("note SchemaNotOnRaft"));
-    for node in cluster.nodes() {
-        node.proceed().await.expect("a settled node proceeds");
-    }
-    cluster.complete().await;
+    cluster.upgrade().await;
     until(READY, &["check", "--hosts", &first]).await;
     assert!(
         until(0, &["health", "--hosts", &first]).await.contains("3 of 3 take part; 1 may fail")

@@ -3,58 +3,17 @@
 
 #![expect(clippy::unwrap_used, reason = "in tests a panic reports a failure")]
 
-use std::{
-    fs,
-    net::TcpListener,
-    path::{Path, PathBuf},
-    process::{Command, Output},
-};
-use tempfile::TempDir;
+use group0_testkit::local::{Folder, UPGRADE};
+use std::{fs, net::TcpListener, path::Path};
 
-const UPGRADE: &str = "\
-apiVersion: group0.dev/v1alpha1
-kind: Group0Upgrade
-metadata:
-  name: demo
-spec:
-  clusterRef:
-    statefulSets: [db]
-";
-
-struct Scene {
-    folder: TempDir,
-}
-
-impl Scene {
-    fn new(upgrade: &str) -> Self {
-        let folder = TempDir::new().unwrap();
-        fs::write(folder.path().join("upgrade.yaml"), upgrade).unwrap();
-        Self { folder }
-    }
-
-    fn dir(&self) -> PathBuf {
-        self.folder.path().join("cluster")
-    }
-
-    /// Runs the command with a program that ends at once instead of a node.
-    fn local(&self, arguments: &[&str]) -> Output {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_group0-operator"));
-        command
-            .arg("local")
-            .arg("--file")
-            .arg(self.folder.path().join("upgrade.yaml"))
-            .arg("--dir")
-            .arg(self.dir());
-        command.args(["--node-binary", "/bin/false"]).args(arguments).output().unwrap()
-    }
-
-    fn refused(&self, arguments: &[&str], code: i32, says: &str) -> String {
-        let output = self.local(arguments);
-        let text = String::from_utf8(output.stderr).unwrap();
-        assert!(text.contains(says), "expected '{says}', it said: {text}");
-        assert_eq!(output.status.code(), Some(code), "{text}");
-        text
-    }
+/// Runs the command with a program that ends at once instead of a node. Returns its error.
+fn refused(folder: &Folder, arguments: &[&str], code: i32, says: &str) -> String {
+    let mut command = folder.command(env!("CARGO_BIN_EXE_group0-operator"), "/bin/false");
+    let output = command.args(arguments).output().unwrap();
+    let text = String::from_utf8(output.stderr).unwrap();
+    assert!(text.contains(says), "expected '{says}', it said: {text}");
+    assert_eq!(output.status.code(), Some(code), "{text}");
+    text
 }
 
 #[test]
@@ -75,63 +34,63 @@ fn an_invalid_file_is_refused_before_anything_is_created() {
         ),
     ];
     for (upgrade, says) in cases {
-        let scene = Scene::new(&upgrade);
-        scene.refused(&[], 2, says);
-        assert!(!scene.dir().exists());
+        let folder = Folder::new(&upgrade);
+        refused(&folder, &[], 2, says);
+        assert!(!folder.dir().exists());
     }
 }
 
 #[test]
 fn a_folder_is_locked_by_one_run() {
-    let scene = Scene::new(UPGRADE);
-    fs::create_dir(scene.dir()).unwrap();
-    let lock = fs::File::create(scene.dir().join("lock")).unwrap();
+    let folder = Folder::new(UPGRADE);
+    fs::create_dir(folder.dir()).unwrap();
+    let lock = fs::File::create(folder.dir().join("lock")).unwrap();
     lock.lock().unwrap();
-    scene.refused(&[], 2, "the folder is in use by another group0-operator local");
+    refused(&folder, &[], 2, "the folder is in use by another group0-operator local");
 }
 
 #[test]
 fn a_port_in_use_is_named() {
-    let scene = Scene::new(UPGRADE);
+    let folder = Folder::new(UPGRADE);
     let _taken = TcpListener::bind("127.201.7.2:7001").unwrap();
     let says =
-        scene.refused(&["--subnet", "127.201.7"], 2, "port 7001 of 127.201.7.2 cannot be used");
+        refused(&folder, &["--subnet", "127.201.7"], 2, "port 7001 of 127.201.7.2 cannot be used");
     assert!(says.contains("choose other addresses with --subnet"), "{says}");
-    assert!(!scene.dir().join("nodes").exists());
-    fs::write(scene.dir().join("subnet"), "127.201.7\n").unwrap();
-    let says = scene.refused(&[], 2, "port 7001 of 127.201.7.2 cannot be used");
+    assert!(!folder.dir().join("nodes").exists());
+    fs::write(folder.dir().join("subnet"), "127.201.7\n").unwrap();
+    let says = refused(&folder, &[], 2, "port 7001 of 127.201.7.2 cannot be used");
     assert!(!says.contains("--subnet"), "the folder has one already: {says}");
 }
 
 #[test]
 fn a_node_that_cannot_start_is_named_with_its_last_log_line() {
-    let scene = Scene::new(UPGRADE);
-    scene.refused(&[], 1, "does not run (exit status: 1). The last line of its log: (none)");
-    let pid = fs::read_to_string(scene.dir().join("nodes/0/pid")).unwrap();
+    let folder = Folder::new(UPGRADE);
+    refused(&folder, &[], 1, "does not run (exit status: 1). The last line of its log: (none)");
+    let pid = fs::read_to_string(folder.dir().join("nodes/0/pid")).unwrap();
     let pid = pid.split(' ').next().unwrap();
     assert!(!Path::new("/proc").join(pid).exists(), "it has left process {pid} behind");
 }
 
 #[test]
 fn a_folder_of_another_upgrade_is_refused() {
-    let scene = Scene::new(UPGRADE);
-    fs::create_dir(scene.dir()).unwrap();
-    fs::write(scene.dir().join("status.yaml"), UPGRADE.replace("name: demo", "name: other"))
+    let folder = Folder::new(UPGRADE);
+    fs::create_dir(folder.dir()).unwrap();
+    fs::write(folder.dir().join("status.yaml"), UPGRADE.replace("name: demo", "name: other"))
         .unwrap();
-    scene.refused(&[], 2, "the Group0Upgrade demo, but the folder belongs to other");
+    refused(&folder, &[], 2, "the Group0Upgrade demo, but the folder belongs to other");
     fs::write(
-        scene.dir().join("status.yaml"),
+        folder.dir().join("status.yaml"),
         UPGRADE.replace("[db]", "[db]\n    adminPort: 7002"),
     )
     .unwrap();
-    scene.refused(&[], 2, "spec.clusterRef has changed since the folder was last used");
-    fs::write(scene.dir().join("status.yaml"), "half: [written").unwrap();
-    scene.refused(&[], 1, "cannot be understood");
+    refused(&folder, &[], 2, "spec.clusterRef has changed since the folder was last used");
+    fs::write(folder.dir().join("status.yaml"), "half: [written").unwrap();
+    refused(&folder, &[], 1, "cannot be understood");
 }
 
 #[test]
 fn a_number_of_nodes_is_checked() {
-    let scene = Scene::new(UPGRADE);
-    scene.refused(&["--nodes", "0"], 2, "--nodes 0: must be from 1 to 100");
-    scene.refused(&["--nodes", "101"], 2, "--nodes 101: must be from 1 to 100");
+    let folder = Folder::new(UPGRADE);
+    refused(&folder, &["--nodes", "0"], 2, "--nodes 0: must be from 1 to 100");
+    refused(&folder, &["--nodes", "101"], 2, "--nodes 101: must be from 1 to 100");
 }

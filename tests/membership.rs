@@ -36,7 +36,7 @@ async fn nodes_can_leave_be_removed_and_join_again() {
     workload.each_acknowledged(CHANGES_MIN).await;
 
     // The dead node comes back and learns that it was removed.
-    cluster.node(3).start(&Start { flag_and_hold: true, ..Start::default() });
+    cluster.node(3).start(&Start::held());
     let is_out = |status: &group0_api::v1::Status| {
         !status.ready && status.not_ready_reason.contains("has permanently left the cluster")
     };
@@ -46,7 +46,7 @@ async fn nodes_can_leave_be_removed_and_join_again() {
     // Without its data it is a new host with the same address.
     cluster.node(3).kill().await;
     cluster.node(3).wipe();
-    cluster.node(3).start(&Start { flag_and_hold: true, ..Start::default() });
+    cluster.node(3).start(&Start::held());
     let fresh = cluster.nodes()[3]
         .until("to come in anew", |status| status.ready && status.bootstrapped)
         .await
@@ -63,10 +63,7 @@ async fn nodes_can_leave_be_removed_and_join_again() {
 #[tokio::test(flavor = "multi_thread")]
 async fn dead_nodes_are_removed_before_the_upgrade_of_the_others() {
     let mut cluster = Cluster::new(4);
-    for index in 0..4 {
-        cluster.node(index).start(&Start { flag_and_hold: true, ..Start::default() });
-    }
-    cluster.settled().await;
+    cluster.start(&Start::held()).await;
     let workload = Workload::start(&cluster.nodes()[..2]).await;
     let dead = [host(&cluster, 2).await, host(&cluster, 3).await];
     for index in [2, 3] {
@@ -94,10 +91,7 @@ async fn dead_nodes_are_removed_before_the_upgrade_of_the_others() {
     }
     ring_is(&cluster, &[]).await;
     workload.each_acknowledged(CHANGES_MIN).await;
-    let acknowledged = workload.stop().await;
-    for node in &cluster.nodes()[..2] {
-        acknowledged.assert_on(node).await;
-    }
+    workload.assert_kept(&cluster.nodes()[..2]).await;
 }
 
 /// A host without its disk is permanently lost. A new node at the same address must be able to
@@ -108,11 +102,7 @@ async fn a_lost_node_can_be_replaced_at_its_address() {
     let lost = host(&cluster, 2).await;
     cluster.node(2).kill().await;
     cluster.node(2).wipe();
-    cluster.node(2).start(&Start {
-        replaces: Some(lost.clone()),
-        flag_and_hold: true,
-        ..Start::default()
-    });
+    cluster.node(2).start(&Start { replaces: Some(lost.clone()), ..Start::held() });
     let fresh = cluster.nodes()[2]
         .until("to take the place", |status| status.ready && status.bootstrapped)
         .await
@@ -120,10 +110,7 @@ async fn a_lost_node_can_be_replaced_at_its_address() {
     assert_ne!(fresh, lost);
     ring_is(&cluster, std::slice::from_ref(&fresh)).await;
     workload.each_acknowledged(CHANGES_MIN).await;
-    let acknowledged = workload.stop().await;
-    for node in cluster.nodes() {
-        acknowledged.assert_on(node).await;
-    }
+    workload.assert_kept(cluster.nodes()).await;
 }
 
 /// A person uses CQL statements and restarts to put a node into recovery mode and take it out
@@ -150,7 +137,7 @@ async fn a_node_enters_and_leaves_recovery_by_cql() {
     );
 
     cluster.node(2).stop().await;
-    cluster.node(2).start(&Start { flag_and_hold: true, ..Start::default() });
+    cluster.node(2).start(&Start::held());
     cluster.nodes()[2]
         .until("to be in recovery", |status| status.ready && status.upgrade_state == "recovery")
         .await;
@@ -166,7 +153,7 @@ async fn a_node_enters_and_leaves_recovery_by_cql() {
         .expect("it is taken back");
 
     cluster.node(2).stop().await;
-    cluster.node(2).start(&Start { flag_and_hold: true, ..Start::default() });
+    cluster.node(2).start(&Start::held());
     cluster.complete().await;
     let acknowledged = workload.stop().await;
     for node in cluster.nodes() {
@@ -188,7 +175,7 @@ async fn a_node_that_has_left_does_not_start_again() {
         group0_testkit::cluster::brief(&status)
     );
     cluster.node(2).stop().await;
-    cluster.node(2).start(&Start { flag_and_hold: true, ..Start::default() });
+    cluster.node(2).start(&Start::held());
     let code = cluster.node(2).exited().await;
     assert_eq!(code, Some(1), "{}", cluster.nodes()[2].log_tail());
     assert!(

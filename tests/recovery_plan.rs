@@ -4,7 +4,10 @@
 #![allow(clippy::unwrap_used)]
 
 use group0_node::cql::client::{Answer, CqlClient};
-use group0_testkit::cluster::{Cluster, FINAL, Start, WAIT_MAX};
+use group0_testkit::{
+    cluster::{Cluster, FINAL, Start, WAIT_MAX},
+    running::until_exit,
+};
 use serde_json::{Value, json};
 use std::{
     path::Path,
@@ -71,15 +74,9 @@ async fn carry_out(cluster: &mut Cluster, order: &Value, start: &Start) {
 /// Starts a cluster whose schema is on Raft. Returns it with the ids of all hosts but the survivor.
 async fn founded() -> (Cluster, Start, String) {
     let mut cluster = Cluster::new(NODES);
-    let start = Start { flag_and_hold: true, scylla_release: Some("6.0.4"), ..Start::default() };
-    for index in 0..NODES {
-        cluster.node(index).start(&start);
-    }
-    let hosts = cluster.settled().await;
-    for node in cluster.nodes() {
-        node.proceed().await.expect("a settled node proceeds");
-    }
-    cluster.complete().await;
+    let start = Start { scylla_release: Some("6.0.4"), ..Start::held() };
+    let hosts = cluster.start(&start).await;
+    cluster.upgrade().await;
     (cluster, start, format!("{},{}", hosts[1].host_id, hosts[2].host_id))
 }
 
@@ -99,41 +96,29 @@ fn on_machines(cluster: &Cluster, folder: &Path, arguments: &[&str]) -> Command 
     command
 }
 
-/// Runs a command until it has this exit code, and returns its output. Nodes see a change late.
-async fn until_exit(code: i32, mut command: Command) -> String {
-    let until = Instant::now() + WAIT_MAX;
-    loop {
-        let output = timeout(WAIT_MAX, command.output()).await.unwrap().unwrap();
-        if output.status.code() == Some(code) {
-            return String::from_utf8(output.stdout).unwrap();
-        }
-        assert!(Instant::now() < until, "{output:?}");
-        tokio::time::sleep(PAUSE).await;
-    }
-}
-
 #[tokio::test]
 async fn the_topology_moves_only_after_a_confirmation() {
     let ((cluster, ..), folder) = (founded().await, tempfile::tempdir().unwrap());
     let command = |arguments| on_machines(&cluster, folder.path(), arguments);
     let is_left = async || {
-        until_exit(1, command(&["check", "-o", "json"])).await.contains("TopologyNotOnRaft")
+        until_exit(1, &mut command(&["check", "-o", "json"])).await.contains("TopologyNotOnRaft")
     };
-    assert!(until_exit(3, command(&["move-topology"])).await.contains("Not confirmed"));
+    assert!(until_exit(3, &mut command(&["move-topology"])).await.contains("Not confirmed"));
     assert!(is_left().await);
     // It ends only a minute after the move.
     let _moves = command(&["move-topology", "--yes"]).spawn().unwrap();
-    until_exit(0, command(&["check"])).await;
+    until_exit(0, &mut command(&["check"])).await;
 }
 
 #[tokio::test]
 async fn recover_says_what_to_do_and_continues_after_a_kill() {
     let ((mut cluster, start, lost), folder) = (founded().await, tempfile::tempdir().unwrap());
     let former = cluster.complete().await;
-    until_exit(1, on_machines(&cluster, folder.path(), &["recover"])).await;
+    until_exit(1, &mut on_machines(&cluster, folder.path(), &["recover"])).await;
     lose_majority(&mut cluster).await;
     let asked =
-        until_exit(3, on_machines(&cluster, folder.path(), &["recover", "--lost", &lost])).await;
+        until_exit(3, &mut on_machines(&cluster, folder.path(), &["recover", "--lost", &lost]))
+            .await;
     assert!(asked.contains("no way back") && asked.contains("Not confirmed"), "{asked}");
 
     let (mut arguments, mut restarts) = (vec!["recover", "--yes", "--lost", &lost], 0);

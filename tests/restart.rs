@@ -7,7 +7,7 @@ use group0_operator::{
     dialect::group0::client::admin::Admin,
     model::act::{Failure, Order},
 };
-use group0_testkit::cluster::{Cluster, Node, Start};
+use group0_testkit::cluster::{Cluster, Node, Start, WAIT_MAX};
 use std::{fs, net::SocketAddr};
 
 /// The maximum number of attempts. On a busy machine an answer may get lost, but not this often in
@@ -43,12 +43,7 @@ impl Same {
 }
 
 async fn connect(node: &Node) -> Result<Admin, String> {
-    Admin::connect(
-        SocketAddr::from((node.address(), 7001)),
-        group0_testkit::cluster::WAIT_MAX,
-        None,
-    )
-    .await
+    Admin::connect(SocketAddr::from((node.address(), 7001)), WAIT_MAX, None).await
 }
 
 async fn claim(node: &Node, epoch: u64) -> Result<(), Failure> {
@@ -86,10 +81,7 @@ async fn started_again(node: &Node, before: &Status) -> Status {
 #[tokio::test]
 async fn a_node_is_restarted_in_place() {
     let mut cluster = Cluster::new(2);
-    for index in 0..2 {
-        cluster.node(index).start(&Start { flag_and_hold: true, ..Start::default() });
-    }
-    let before = cluster.settled().await.remove(0);
+    let before = cluster.start(&Start::held()).await.remove(0);
     let node = &cluster.nodes()[0];
     let same = Same::of(node);
     claim(node, 5).await.expect("nobody has claimed one");
@@ -122,8 +114,7 @@ async fn a_node_is_restarted_in_place() {
 #[tokio::test]
 async fn a_claimed_epoch_is_durable_before_the_reply() {
     let mut cluster = Cluster::new(1);
-    cluster.node(0).start(&Start::default());
-    cluster.settled().await;
+    cluster.start(&Start::default()).await;
     claim(&cluster.nodes()[0], 7).await.expect("nobody has claimed one");
     cluster.node(0).kill().await;
     cluster.node(0).start(&Start::default());

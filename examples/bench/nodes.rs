@@ -1,10 +1,8 @@
 //! Three nodes, which `group0-operator local` starts, upgrades and leaves running.
 
-use crate::{Why, setup::program};
-use group0_operator::{
-    dialect::group0::client::admin::Admin,
-    model::{act::Order, crd::Group0Upgrade},
-};
+use crate::Why;
+use group0_examples::cluster::{program, status_in};
+use group0_operator::{dialect::group0::client::admin::Admin, model::act::Order};
 use rustix::process::{Pid, Signal, kill_process};
 use std::{
     fs::{self, File},
@@ -115,13 +113,10 @@ impl Nodes {
 
     /// How long the nodes refused schema changes during the upgrade, as the operator reports it.
     pub fn synchronize_window(&self) -> Result<Duration, Why> {
-        let path = self.folder.join("status.yaml");
-        let text = fs::read_to_string(&path).map_err(|error| error.to_string())?;
-        let object: Group0Upgrade =
-            serde_saphyr::from_str(&text).map_err(|error| error.to_string())?;
-        let millis = object.status.and_then(|status| status.synchronize_window_millis);
+        let millis = status_in(&self.folder).and_then(|status| status.synchronize_window_millis);
         let millis = millis.and_then(|millis| u64::try_from(millis).ok());
-        let missing = || format!("{}: no synchronizeWindowMillis", path.display());
+        let missing =
+            || format!("{}: the status has no synchronizeWindowMillis", self.folder.display());
         millis.map(Duration::from_millis).ok_or_else(missing)
     }
 

@@ -98,7 +98,7 @@ pub fn errors(load: &Outcome) -> Result<(), Why> {
 /// the system load before the first measurement.
 pub fn end(load_average: &str) -> Result<(), Why> {
     let cores = thread::available_parallelism().map_or(0, usize::from);
-    let build = if cfg!(debug_assertions) { "debug" } else { "release" };
+    let build = if cfg!(debug_assertions) { "debug" } else { "optimised" };
     print(&format!(
         "\n{cores} cores, load average {load_average} before the start; {build} build, {}",
         commit().unwrap_or_else(|| format!("version {}", env!("CARGO_PKG_VERSION")))

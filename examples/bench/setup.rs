@@ -6,10 +6,8 @@ use crate::{
     nodes::Nodes,
     turns::Targets,
 };
-use std::{
-    env, fs,
-    path::{Path, PathBuf},
-};
+use group0_examples::cluster::program;
+use std::{fs, path::Path};
 use tempfile::TempDir;
 
 /// Everything that must be gone when this program ends.
@@ -23,7 +21,7 @@ impl Setup {
     /// Creates a new folder in `parent`, by default in Cargo's build folder. The system's temporary
     /// folder is unsuitable: it is often in memory, where a write to disk costs nothing.
     pub fn new(parent: Option<&Path>) -> Result<Self, Why> {
-        let parent = parent.map_or_else(build_folder, |parent| Ok(parent.to_owned()))?;
+        let parent = parent.map_or_else(|| program(""), |parent| Ok(parent.to_owned()))?;
         let made = fs::create_dir_all(&parent)
             .and_then(|()| parent.canonicalize())
             .and_then(|parent| tempfile::Builder::new().prefix("bench-").tempdir_in(parent));
@@ -78,16 +76,4 @@ impl Setup {
         let removed = self.folder.close().map_err(|error| format!("{folder}: {error}"));
         stopped.and(removed)
     }
-}
-
-/// The folder with the programs of this build.
-fn build_folder() -> Result<PathBuf, Why> {
-    let example = env::current_exe().map_err(|error| error.to_string())?;
-    let folder = example.parent().and_then(Path::parent).map(Path::to_owned);
-    folder.ok_or_else(|| "this program is not in Cargo's build folder".into())
-}
-
-/// The path of another program of this project, from the same build.
-pub fn program(name: &str) -> Result<PathBuf, Why> {
-    build_folder().map(|folder| folder.join(name))
 }

@@ -3,10 +3,10 @@
 use crate::{
     Why,
     cluster::Cluster,
-    workload::{Changes, tables},
+    workload::{Changes, everywhere},
 };
 use group0_operator::model::crd::Run;
-use std::{collections::BTreeSet, fmt, net::SocketAddr};
+use std::fmt;
 
 /// The expected number of recoveries.
 const RECOVERIES: usize = 2;
@@ -30,14 +30,7 @@ impl Verdict {
         changes: &[Changes],
         refused: Vec<String>,
     ) -> Result<Self, Why> {
-        let mut everywhere: Option<BTreeSet<String>> = None;
-        for address in cluster.addresses() {
-            let there = tables(SocketAddr::new(*address, 9042)).await?;
-            everywhere = Some(
-                everywhere.map_or(there.clone(), |all| all.intersection(&there).cloned().collect()),
-            );
-        }
-        let everywhere = everywhere.unwrap_or_default();
+        let everywhere = everywhere(cluster.addresses()).await?;
         let acknowledged: Vec<_> = changes
             .iter()
             .flat_map(|changes| &changes.acknowledged)

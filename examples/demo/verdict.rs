@@ -3,14 +3,13 @@
 use crate::{
     Why,
     cluster::Cluster,
-    workload::{Changes, tables},
+    workload::{Changes, everywhere},
 };
 use group0_api::v1;
 use group0_operator::{dialect::group0::client::admin::Admin, model::crd::Phase};
 use std::{
     collections::BTreeSet,
     fmt,
-    net::SocketAddr,
     time::{Duration, Instant},
 };
 use tokio::time::sleep;
@@ -41,14 +40,7 @@ impl Verdict {
         for admin in &admins {
             statuses.push(admin.status().await?);
         }
-        let mut everywhere: Option<BTreeSet<String>> = None;
-        for address in cluster.addresses() {
-            let there = tables(SocketAddr::new(*address, 9042)).await?;
-            everywhere = Some(
-                everywhere.map_or(there.clone(), |all| all.intersection(&there).cloned().collect()),
-            );
-        }
-        let everywhere = everywhere.unwrap_or_default();
+        let everywhere = everywhere(cluster.addresses()).await?;
         let acknowledged =
             changes.iter().flat_map(|changes| &changes.acknowledged).map(|(table, _)| table);
         let lost = acknowledged.filter(|table| !everywhere.contains(*table)).cloned().collect();

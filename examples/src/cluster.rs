@@ -1,7 +1,5 @@
 //! Runs the operator and its cluster as child processes. Both demos use this file.
 
-#![allow(dead_code, reason = "each demo takes the part that it needs")]
-
 use crate::{Why, screen};
 use group0_operator::{
     dialect::group0::client::admin::Admin,
@@ -178,7 +176,8 @@ impl Cluster {
     }
 }
 
-fn status_in(folder: &Path) -> Option<Group0UpgradeStatus> {
+/// The status that the operator of this folder wrote last.
+pub fn status_in(folder: &Path) -> Option<Group0UpgradeStatus> {
     let text = fs::read_to_string(folder.join("status.yaml")).ok()?;
     serde_saphyr::from_str::<Group0Upgrade>(&text).ok()?.status
 }

@@ -5,8 +5,6 @@
 //! but continues with a new table name. At the end, `make demo` reports how many unanswered
 //! statements took effect.
 
-#![allow(dead_code, reason = "each demo takes the part that it needs")]
-
 use crate::Why;
 use group0_core::value::Value;
 use group0_node::cql::client::{ClientError, CqlClient};
@@ -216,8 +214,16 @@ fn judge(code: i32, message: String) -> Outcome {
     }
 }
 
-/// The names of the demo's tables, read from this node.
-pub async fn tables(address: SocketAddr) -> Result<BTreeSet<String>, Why> {
+/// The names of the demo's tables that all these nodes have.
+pub async fn everywhere(nodes: &[IpAddr]) -> Result<BTreeSet<String>, Why> {
+    let mut each = Vec::new();
+    for node in nodes {
+        each.push(tables(SocketAddr::new(*node, 9042)).await?);
+    }
+    Ok(each.into_iter().reduce(|all, one| &all & &one).unwrap_or_default())
+}
+
+async fn tables(address: SocketAddr) -> Result<BTreeSet<String>, Why> {
     let why = |error| format!("{address}: {error}");
     let mut client = CqlClient::connect(address).await.map_err(why)?;
     let query =

@@ -6,9 +6,7 @@ mod cql_toy;
 
 use cql_toy::Toy;
 use group0_core::{
-    cql::frame::{
-        Bound, ErrorBody, Event, Header, Parameters, Request, Response, RowsBody, read_response,
-    },
+    cql::frame::{Bound, ErrorBody, Event, Header, Parameters, Request, Response, RowsBody},
     io::{ClientReply, ClientRequest, CqlError, ResultSet},
     value::{CqlType, Value},
 };
@@ -43,12 +41,7 @@ async fn start() -> (SocketAddr, Arc<Counts>, CancellationToken) {
 /// Sends bytes and returns one response.
 async fn exchange(socket: &mut TcpStream, bytes: &[u8]) -> (Header, Response) {
     socket.write_all(bytes).await.unwrap();
-    let mut head = [0; 9];
-    socket.read_exact(&mut head).await.unwrap();
-    let header = Header::read(&head).unwrap();
-    let mut body = vec![0; header.length];
-    socket.read_exact(&mut body).await.unwrap();
-    (header, read_response(&header, &body).unwrap())
+    group0_testkit::running::response(socket).await
 }
 
 async fn rows(client: &mut CqlClient, request: &Request) -> RowsBody {

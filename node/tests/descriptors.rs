@@ -4,11 +4,12 @@
 //!
 //! The tests are skipped with a message if the machine has no `prlimit`.
 
-mod skipped;
-
 use group0_core::cql::frame::{Header, Request, Response, read_response};
 use group0_node::cql::client::CqlClient;
-use group0_testkit::http;
+use group0_testkit::{
+    http,
+    running::{self, WAIT_MAX, eventually, skip, until},
+};
 use std::{
     fs::{self, File},
     net::{Ipv4Addr, SocketAddr},
@@ -23,8 +24,6 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-const WAIT_MAX: Duration = Duration::from_mins(1);
-
 struct Node {
     address: Ipv4Addr,
     process: Child,
@@ -36,21 +35,15 @@ impl Node {
     /// `prlimit`.
     async fn start(address: Ipv4Addr, soft: u32, hard: u32) -> Option<Self> {
         if Command::new("prlimit").arg("--version").stdout(Stdio::null()).status().await.is_err() {
-            skipped::tell("there is no prlimit on this machine");
+            skip("there is no prlimit on this machine");
             return None;
         }
         let folder = tempfile::tempdir().expect("a directory");
         let log = File::create(folder.path().join("log")).expect("a file");
-        let mut command = Command::new("prlimit");
-        command
-            .arg(format!("--nofile={soft}:{hard}"))
-            .arg(env!("CARGO_BIN_EXE_group0-node"))
-            .kill_on_drop(true)
-            .env_clear();
-        command
-            .env("GROUP0_LISTEN_ADDRESS", address.to_string())
-            .env("GROUP0_WORKDIR", folder.path());
-        let process = command.stdout(Stdio::null()).stderr(log).spawn().expect("it starts");
+        let line =
+            ["prlimit", &format!("--nofile={soft}:{hard}"), env!("CARGO_BIN_EXE_group0-node")];
+        let process =
+            running::node(&line, address, folder.path()).stderr(log).spawn().expect("it starts");
         let node = Self { address, process, folder };
         node.serves().await;
         Some(node)
@@ -62,20 +55,8 @@ impl Node {
 
     /// Waits until the node answers a CQL query.
     async fn serves(&self) {
-        let asked = async {
-            loop {
-                match CqlClient::connect(self.at(9042)).await {
-                    Ok(mut client) => {
-                        break client
-                            .query("SELECT key FROM system.local")
-                            .await
-                            .expect("an answer");
-                    }
-                    Err(_) => sleep(Duration::from_millis(10)).await,
-                }
-            }
-        };
-        timeout(WAIT_MAX, asked).await.expect("it serves in time");
+        let mut client = eventually(async || CqlClient::connect(self.at(9042)).await).await;
+        client.query("SELECT key FROM system.local").await.expect("an answer");
     }
 
     async fn connect(&self, port: u16, times: usize) -> Vec<TcpStream> {
@@ -117,12 +98,8 @@ impl Node {
 async fn clients_get_half_of_what_the_hard_limit_allows() {
     let Some(node) = Node::start(Ipv4Addr::new(127, 28, 0, 1), 64, 200).await else { return };
     let _clients = node.connect(9042, 150).await;
-    let are_served = async {
-        while !node.metrics().await.contains("group0_cql_connections 100\n") {
-            sleep(Duration::from_millis(10)).await;
-        }
-    };
-    timeout(WAIT_MAX, are_served).await.expect("half of 200");
+    until("half of 200", async || node.metrics().await.contains("group0_cql_connections 100\n"))
+        .await;
 }
 
 #[tokio::test]
@@ -169,12 +146,7 @@ async fn clients_that_do_not_start_give_their_places_to_others() {
 async fn a_node_without_descriptors_says_so_waits_and_recovers() {
     let Some(node) = Node::start(Ipv4Addr::new(127, 28, 0, 2), 64, 64).await else { return };
     let peers = node.connect(7000, 100).await;
-    let complained = async {
-        while !node.log().contains("accepting a connection failed") {
-            sleep(Duration::from_millis(10)).await;
-        }
-    };
-    timeout(WAIT_MAX, complained).await.expect("it says so");
+    until("it says so", async || node.log().contains("accepting a connection failed")).await;
     let before = node.ticks();
     sleep(Duration::from_secs(1)).await;
     let computed = node.ticks() - before;

@@ -8,10 +8,11 @@
 
 #![expect(clippy::panic, reason = "a test fails by a panic that says what it saw")]
 
-mod skipped;
-
 use group0_node::cql::client::{Answer, CqlClient};
-use group0_testkit::http;
+use group0_testkit::{
+    http,
+    running::{self, WAIT_MAX, eventually, skip, until},
+};
 use std::{
     fs::{self, File},
     io::Write as _,
@@ -27,7 +28,6 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-const WAIT_MAX: Duration = Duration::from_mins(1);
 /// A schema change that is not answered within this time is stuck: any working disk is faster.
 const ANSWER_MAX: Duration = Duration::from_secs(5);
 /// The maximum number of schema changes that a test sends while it waits for the disk to fail. The
@@ -56,15 +56,9 @@ impl Node {
     /// Starts a node. Its log is appended to the file `log` in the folder `logs`.
     fn start(through: &[&str], address: Ipv4Addr, workdir: &Path, logs: &Path) -> Self {
         let log = File::options().create(true).append(true).open(logs.join("log")).expect("a file");
-        let mut command = command(through, env!("CARGO_BIN_EXE_group0-node"));
-        command
-            .env("GROUP0_LISTEN_ADDRESS", address.to_string())
-            .env("GROUP0_WORKDIR", workdir)
-            .current_dir(logs);
-        Self {
-            address,
-            process: command.stdout(Stdio::null()).stderr(log).spawn().expect("it starts"),
-        }
+        let line = [through, &[env!("CARGO_BIN_EXE_group0-node")]].concat();
+        let process = running::node(&line, address, workdir).current_dir(logs).stderr(log).spawn();
+        Self { address, process: process.expect("it starts") }
     }
 
     async fn readyz(&self) -> Option<String> {
@@ -73,15 +67,7 @@ impl Node {
 
     /// Connects a client as soon as the node accepts connections.
     async fn client(&self) -> CqlClient {
-        let connected = async {
-            loop {
-                match CqlClient::connect((self.address, 9042).into()).await {
-                    Ok(client) => break client,
-                    Err(_) => sleep(Duration::from_millis(10)).await,
-                }
-            }
-        };
-        timeout(WAIT_MAX, connected).await.expect("it serves in time")
+        eventually(async || CqlClient::connect((self.address, 9042).into()).await).await
     }
 
     async fn stop(mut self) {
@@ -208,7 +194,7 @@ impl SmallDisk {
 async fn a_node_whose_disk_is_full_says_so_and_goes_on_when_there_is_space() {
     let disk = match SmallDisk::mount(16).await {
         Ok(disk) => disk,
-        Err(why) => return skipped::tell(&format!("the test of a full disk: {why}")),
+        Err(why) => return skip(&format!("the test of a full disk: {why}")),
     };
     let address = Ipv4Addr::new(127, 25, 0, 1);
     let node = disk.start(address);
@@ -220,12 +206,7 @@ async fn a_node_whose_disk_is_full_says_so_and_goes_on_when_there_is_space() {
     let ready = node.readyz().await.expect("it does not restart while the disk is full");
     assert!(ready.contains("no space left") && !disk.log().contains("restarting"), "{ready}");
     disk.free();
-    let restarts = async {
-        while !node.readyz().await.is_some_and(|ready| ready.starts_with("HTTP/1.1 200")) {
-            sleep(Duration::from_millis(50)).await;
-        }
-    };
-    timeout(WAIT_MAX, restarts).await.expect("it restarts by itself");
+    until("it restarts by itself", async || http::is_ready((address, 10_000).into()).await).await;
     nothing_is_lost(&node, confirmed).await;
 }
 
@@ -233,7 +214,7 @@ async fn a_node_whose_disk_is_full_says_so_and_goes_on_when_there_is_space() {
 async fn a_node_does_not_start_on_a_full_disk_and_says_why() {
     let disk = match SmallDisk::mount(16).await {
         Ok(disk) => disk,
-        Err(why) => return skipped::tell(&format!("the test of a full disk: {why}")),
+        Err(why) => return skip(&format!("the test of a full disk: {why}")),
     };
     disk.fill();
     let address = Ipv4Addr::new(127, 25, 0, 2);
@@ -275,7 +256,7 @@ async fn can_make_calls_fail() -> bool {
 #[tokio::test]
 async fn a_node_whose_disk_fails_says_so_and_has_lost_nothing_that_it_confirmed() {
     if !can_make_calls_fail().await {
-        return skipped::tell(
+        return skip(
             "the test of a failing disk: this machine has no strace, or strace may not trace",
         );
     }
@@ -297,7 +278,7 @@ async fn a_node_whose_disk_fails_says_so_and_has_lost_nothing_that_it_confirmed(
 #[tokio::test]
 async fn a_node_whose_disk_hangs_says_so_and_ends_all_the_same() {
     if !can_make_calls_fail().await {
-        return skipped::tell(
+        return skip(
             "the test of a hanging disk: this machine has no strace, or strace may not trace",
         );
     }

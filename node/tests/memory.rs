@@ -6,11 +6,9 @@ use group0_core::{
     schema::{RowKey, Rows, Schema},
 };
 use group0_node::{cql::client::CqlClient, disk::Disk};
-use std::{fs, net::SocketAddr, path::Path, time::Duration};
-use tokio::{
-    process::{Child, Command},
-    time::{sleep, timeout},
-};
+use group0_testkit::running::{self, eventually};
+use std::{fs, net::SocketAddr, path::Path};
+use tokio::process::Child;
 
 const TABLES: usize = 10_000;
 /// The memory limit of the container, in KiB.
@@ -18,10 +16,9 @@ const MEMORY: u64 = 512 << 10;
 const ADDRESS: &str = "127.23.1.1";
 
 fn start(workdir: &Path) -> Child {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_group0-node"));
-    command.kill_on_drop(true).env_clear();
-    command.env("GROUP0_LISTEN_ADDRESS", ADDRESS).env("GROUP0_WORKDIR", workdir);
-    command.spawn().expect("it starts")
+    running::node(&[env!("CARGO_BIN_EXE_group0-node")], ADDRESS, workdir)
+        .spawn()
+        .expect("it starts")
 }
 
 /// The most memory that a process has had so far, in KiB.
@@ -33,15 +30,7 @@ fn peak(process: &Child) -> Option<u64> {
 
 async fn client() -> CqlClient {
     let address = SocketAddr::new(ADDRESS.parse().expect("an address"), 9042);
-    let connect = async {
-        loop {
-            match CqlClient::connect(address).await {
-                Ok(client) => return client,
-                Err(_) => sleep(Duration::from_millis(50)).await,
-            }
-        }
-    };
-    timeout(Duration::from_mins(2), connect).await.expect("it serves clients")
+    eventually(async || CqlClient::connect(address).await).await
 }
 
 /// Adds copies of the table `t0`, with other names.

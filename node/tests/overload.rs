@@ -3,7 +3,7 @@
 #![allow(clippy::unwrap_used, clippy::panic)]
 
 use group0_core::{
-    cql::frame::{Event, Header, Parameters, Request, Response, read_response},
+    cql::frame::{Event, Parameters, Request, Response},
     io::{ClientReply, ClientRequest, ResultSet},
     value::{CqlType, Value},
 };
@@ -11,9 +11,10 @@ use group0_node::cql::{
     Backend, CqlServer,
     client::{Answer, CqlClient},
 };
+use group0_testkit::running::response;
 use std::{net::SocketAddr, time::Duration};
 use tokio::{
-    io::{AsyncReadExt as _, AsyncWriteExt as _},
+    io::AsyncWriteExt as _,
     net::{TcpListener, TcpSocket, TcpStream},
     sync::broadcast,
     time::sleep,
@@ -49,15 +50,6 @@ async fn start() -> SocketAddr {
     address
 }
 
-async fn read(socket: &mut TcpStream) -> Response {
-    let mut head = [0; 9];
-    socket.read_exact(&mut head).await.unwrap();
-    let header = Header::read(&head).unwrap();
-    let mut body = vec![0; header.length];
-    socket.read_exact(&mut body).await.unwrap();
-    read_response(&header, &body).unwrap()
-}
-
 /// Connects a client that sends 60 large queries at once and reads no answer. The buffers of its
 /// socket are small.
 async fn slow(address: SocketAddr) -> TcpStream {
@@ -66,11 +58,26 @@ async fn slow(address: SocketAddr) -> TcpStream {
     let mut socket = socket.connect(address).await.unwrap();
     let options = [("CQL_VERSION".to_owned(), "3.0.0".to_owned())];
     socket.write_all(&Request::Startup(options.into()).write(0)).await.unwrap();
-    assert!(matches!(read(&mut socket).await, Response::Ready));
+    assert!(matches!(response(&mut socket).await.1, Response::Ready));
     let query = Request::Query { text: LARGE.to_owned(), parameters: Parameters::default() };
     let all: Vec<u8> = (1..=60).flat_map(|stream| query.write(stream)).collect();
     socket.write_all(&all).await.unwrap();
     socket
+}
+
+/// Reads the answers of a [`slow`] client, and counts those that are refused for this reason.
+async fn refusals(socket: &mut TcpStream, reason: &str) -> usize {
+    let mut refused = 0;
+    for _ in 0..60 {
+        match response(socket).await.1 {
+            Response::Rows(_) => {}
+            Response::Error(it) if it.code() == OVERLOADED && it.message().contains(reason) => {
+                refused += 1;
+            }
+            other => panic!("{other:?}"),
+        }
+    }
+    refused
 }
 
 #[tokio::test]
@@ -78,18 +85,8 @@ async fn what_one_client_does_not_read_is_limited_and_answered_as_overloaded() {
     let address = start().await;
     let mut socket = slow(address).await;
     sleep(Duration::from_millis(500)).await;
-    let (mut results, mut refused) = (0, 0);
-    for _ in 0..60 {
-        match read(&mut socket).await {
-            Response::Rows(_) => results += 1,
-            Response::Error(error) if error.code() == OVERLOADED => {
-                assert!(error.message().contains("take 32 MiB, which is the limit"), "{error:?}");
-                refused += 1;
-            }
-            other => panic!("{other:?}"),
-        }
-    }
-    assert!((30..45).contains(&results), "{results} results, {refused} refused");
+    let results = 60 - refusals(&mut socket, "take 32 MiB, which is the limit").await;
+    assert!((30..45).contains(&results), "{results} results");
     let mut again = CqlClient::connect(address).await.unwrap();
     assert!(matches!(again.query(LARGE).await, Ok(Answer::Rows(_))));
 }
@@ -105,17 +102,7 @@ async fn what_all_clients_do_not_read_is_limited_and_small_answers_still_pass() 
     // The buffers of the sockets take a few answers, so some of the last client's fit, too.
     let mut last = slow(address).await;
     sleep(Duration::from_millis(500)).await;
-    let mut refused = 0;
-    for _ in 0..60 {
-        match read(&mut last).await {
-            Response::Rows(_) => {}
-            Response::Error(error) if error.code() == OVERLOADED => {
-                assert!(error.message().contains("take 192 MiB"), "{error:?}");
-                refused += 1;
-            }
-            other => panic!("{other:?}"),
-        }
-    }
+    let refused = refusals(&mut last, "take 192 MiB").await;
     assert!(refused > 30, "{refused} refused");
     let mut other = CqlClient::connect(address).await.unwrap();
     assert!(matches!(other.query(SMALL).await, Ok(Answer::Rows(_))));

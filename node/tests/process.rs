@@ -4,22 +4,28 @@
 mod nodetool;
 
 use group0_api::v1::{GetStatusRequest, RestartRequest, Status, admin_client::AdminClient};
-use group0_testkit::http;
+use group0_node::cql::client::CqlClient;
+use group0_testkit::{
+    http,
+    running::{self, eventually},
+};
 use std::{
     fs,
     net::{SocketAddr, TcpListener},
     process::{Command, Output, Stdio},
     time::Duration,
 };
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 use tonic::transport::Channel;
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_group0-node");
 
 fn run(config: &str) -> Output {
     let directory = tempfile::tempdir().expect("a directory");
     let path = directory.path().join("node.yaml");
     let text = config.replace("WORKDIR", &directory.path().join("data").display().to_string());
     std::fs::write(&path, text).expect("written");
-    let mut command = Command::new(env!("CARGO_BIN_EXE_group0-node"));
+    let mut command = Command::new(PROGRAM);
     command.arg("--config").arg(&path).env_clear().output().expect("it starts")
 }
 
@@ -85,30 +91,19 @@ fn a_damaged_database_says_what_to_do() {
 
 /// Connects to the Admin service as soon as it listens, and returns the client and the status.
 async fn admin(address: &str) -> (AdminClient<Channel>, Status) {
-    loop {
-        if let Ok(mut client) = AdminClient::connect(format!("http://{address}:7001")).await {
-            let status = client
-                .get_status(GetStatusRequest {})
-                .await
-                .expect("it listens once it can answer")
-                .into_inner();
-            return (client, status);
-        }
-        sleep(Duration::from_millis(10)).await;
-    }
+    let mut client =
+        eventually(async || AdminClient::connect(format!("http://{address}:7001")).await).await;
+    let status =
+        client.get_status(GetStatusRequest {}).await.expect("it listens once it can answer");
+    (client, status.into_inner())
 }
 
 #[tokio::test]
 async fn a_program_that_is_gone_cannot_begin_anew_and_says_so() {
     let directory = tempfile::tempdir().expect("a directory");
     let program = directory.path().join("group0-node");
-    fs::copy(env!("CARGO_BIN_EXE_group0-node"), &program).expect("copied");
-    let mut command = tokio::process::Command::new(&program);
-    let process = command
-        .kill_on_drop(true)
-        .env_clear()
-        .env("GROUP0_LISTEN_ADDRESS", "127.23.0.4")
-        .env("GROUP0_WORKDIR", directory.path());
+    fs::copy(PROGRAM, &program).expect("copied");
+    let mut process = running::node(&[&program], "127.23.0.4", directory.path());
     let process = process.stderr(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("it starts");
     let (mut client, status) =
         timeout(Duration::from_secs(20), admin("127.23.0.4")).await.expect("it starts in time");
@@ -119,32 +114,14 @@ async fn a_program_that_is_gone_cannot_begin_anew_and_says_so() {
     says(&output, 1, &format!("cannot execute {} again: No such file", program.display()));
 }
 
-/// Sends a request to the REST API as soon as it listens.
-async fn rest(method: &str, path: &str) -> String {
-    loop {
-        if let Ok(answer) =
-            http::ask(method, SocketAddr::from(([127, 23, 0, 5], 10_000)), path).await
-        {
-            return answer;
-        }
-        sleep(Duration::from_millis(10)).await;
-    }
-}
-
 #[tokio::test]
 async fn more_is_logged_when_it_is_asked_for() {
     let directory = tempfile::tempdir().expect("a directory");
-    let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_group0-node"));
-    command
-        .kill_on_drop(true)
-        .env_clear()
-        .env("GROUP0_LISTEN_ADDRESS", "127.23.0.5")
-        .env("GROUP0_WORKDIR", directory.path());
+    let mut command = running::node(&[PROGRAM], "127.23.0.5", directory.path());
     let _process = command.stderr(Stdio::null()).spawn().expect("it starts");
     let ask = async |method: &str, path: &str| {
-        timeout(Duration::from_secs(20), rest(method, &format!("/system/logger{path}")))
-            .await
-            .expect("in time")
+        let (api, path) = (([127, 23, 0, 5], 10_000).into(), format!("/system/logger{path}"));
+        eventually(async || http::ask(method, api, &path).await).await
     };
     assert!(ask("GET", "").await.contains(r#""raft_group0","raft_group0_upgrade""#));
     assert!(ask("GET", "/raft_group0").await.ends_with(r#""info""#));
@@ -161,16 +138,9 @@ async fn more_is_logged_when_it_is_asked_for() {
 async fn the_metrics_port_changes_nothing_and_the_log_names_who_began_a_recovery() {
     let directory = tempfile::tempdir().expect("a directory");
     let at = |port| SocketAddr::from(([127, 23, 0, 8], port));
-    let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_group0-node"));
-    command.kill_on_drop(true).env_clear().stderr(Stdio::piped());
-    command.env("GROUP0_LISTEN_ADDRESS", "127.23.0.8").env("GROUP0_WORKDIR", directory.path());
-    let mut process = command.spawn().expect("it starts");
-    let mut client = loop {
-        match group0_node::cql::client::CqlClient::connect(at(9042)).await {
-            Ok(client) => break client,
-            Err(_) => sleep(Duration::from_millis(10)).await,
-        }
-    };
+    let mut command = running::node(&[PROGRAM], "127.23.0.8", directory.path());
+    let mut process = command.stderr(Stdio::piped()).spawn().expect("it starts");
+    let mut client = eventually(async || CqlClient::connect(at(9042)).await).await;
     for path in ["/storage_service/drain/", "/system/logger/cql?level=off"] {
         let answer = http::ask("POST", at(9180), path).await.expect("an answer");
         assert!(answer.starts_with("HTTP/1.1 403") && answer.contains("api_port"), "{answer}");

@@ -76,10 +76,7 @@ async fn clients_before_during_and_after() {
     let Some(shells) = had(environment::set_up()) else { return };
     let go = had(Go::build());
     let mut cluster = Cluster::new(NODES);
-    for index in 0..NODES {
-        cluster.node(index).start(&Start::default());
-    }
-    cluster.settled().await;
+    cluster.start(&Start::default()).await;
     let addresses: Vec<String> =
         cluster.nodes().iter().map(|node| node.address().to_string()).collect();
     let (apache, scylla) = (Cqlsh::apache(&shells), Cqlsh::scylla(&shells));
@@ -95,11 +92,7 @@ async fn clients_before_during_and_after() {
         cluster
             .roll(
                 index,
-                &Start {
-                    flag_and_hold: true,
-                    injection: Some("before_group0_final".to_owned()),
-                    ..Start::default()
-                },
+                &Start { injection: Some("before_group0_final".to_owned()), ..Start::held() },
             )
             .await;
     }
@@ -113,7 +106,7 @@ async fn clients_before_during_and_after() {
     let up: Vec<usize> = (0..NODES).filter(|index| *index != down).collect();
     for &index in &up {
         cluster.node(index).kill().await;
-        cluster.node(index).start(&Start { flag_and_hold: true, ..Start::default() });
+        cluster.node(index).start(&Start::held());
     }
     for &index in &up {
         cluster.nodes()[index]
@@ -133,7 +126,7 @@ async fn clients_before_during_and_after() {
         tell(&format!("synchronize: {}: schema changes refused, reads answered", shell.name()));
     }
 
-    cluster.node(down).start(&Start { flag_and_hold: true, ..Start::default() });
+    cluster.node(down).start(&Start::held());
     cluster.complete().await;
     cluster.settled().await;
     let mut driver = Driver::connect(shells.apache("python"), &addresses).await;
@@ -150,10 +143,7 @@ async fn clients_before_during_and_after() {
 async fn no_driver_repeats_a_change_while_nodes_restart() {
     let programs: Vec<_> = drivers::install().into_iter().filter_map(had).collect();
     let mut cluster = Cluster::new(NODES);
-    for index in 0..NODES {
-        cluster.node(index).start(&Start::default());
-    }
-    cluster.settled().await;
+    cluster.start(&Start::default()).await;
     workload::create_keyspace(&cluster.nodes()[0]).await;
     let addresses: Vec<String> =
         cluster.nodes().iter().map(|node| node.address().to_string()).collect();
@@ -161,16 +151,13 @@ async fn no_driver_repeats_a_change_while_nodes_restart() {
         join_all(programs.into_iter().map(|program| Application::start(program, &addresses))).await;
     let go_on = || join_all(applications.iter().map(|one| one.acknowledged(CHANGES_BETWEEN)));
 
-    let flagged = Start { flag_and_hold: true, ..Start::default() };
+    let flagged = Start::held();
     for index in 0..NODES {
         go_on().await;
         cluster.roll(index, &flagged).await;
     }
     go_on().await;
-    for node in cluster.nodes() {
-        node.proceed().await.expect("a held node takes Proceed");
-    }
-    cluster.complete().await;
+    cluster.upgrade().await;
     for index in 0..NODES {
         go_on().await;
         cluster.roll(index, &flagged).await;

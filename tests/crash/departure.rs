@@ -17,10 +17,7 @@ const LEFT: &str = "has permanently left the cluster";
 
 async fn nothing_is_lost(cluster: &Cluster, workload: Workload) {
     workload.each_acknowledged(CHANGES_MIN).await;
-    let acknowledged = workload.stop().await;
-    for node in &cluster.nodes()[..2] {
-        acknowledged.assert_on(node).await;
-    }
+    workload.assert_kept(&cluster.nodes()[..2]).await;
 }
 
 /// The node that carries out the removal crashes, starts again, and receives the same request
@@ -39,7 +36,7 @@ async fn host_removed(crash_time: CrashTime) {
     let answer = cluster.nodes()[0].try_post(&path).await;
     assert!(answer.is_err(), "it dies before it can tell: {answer:?}");
     cluster.node(0).killed().await;
-    cluster.node(0).start(&Start { flag_and_hold: true, ..Start::default() });
+    cluster.node(0).start(&Start::held());
     cluster.nodes()[0].until("to serve again", |status| status.ready).await;
     assert_eq!(cluster.nodes()[0].post(&path).await, (200, String::new()));
     ring_is(&cluster, &[]).await;
@@ -55,7 +52,7 @@ async fn left(crash_time: CrashTime) {
     let answer = cluster.nodes()[2].try_post("/storage_service/decommission").await;
     assert!(answer.is_err(), "it dies before it can tell: {answer:?}");
     cluster.node(2).killed().await;
-    cluster.node(2).start(&Start { flag_and_hold: true, ..Start::default() });
+    cluster.node(2).start(&Start::held());
     if crash_time == CrashTime::After {
         assert_eq!(cluster.node(2).exited().await, Some(1), "{}", cluster.nodes()[2].log_tail());
         assert!(cluster.nodes()[2].log_tail().contains(LEFT), "{}", cluster.nodes()[2].log_tail());
@@ -67,22 +64,4 @@ async fn left(crash_time: CrashTime) {
     nothing_is_lost(&cluster, workload).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_removal_survives_a_crash_before_it_is_durable() {
-    host_removed(CrashTime::Before).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_removal_survives_a_crash_after_it_is_durable() {
-    host_removed(CrashTime::After).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_decommission_survives_a_crash_before_it_is_durable() {
-    left(CrashTime::Before).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_decommission_survives_a_crash_after_it_is_durable() {
-    left(CrashTime::After).await;
-}
+before_and_after!(host_removed, left);

@@ -2,6 +2,23 @@
 //! and once afterwards. The procedures are an [`upgrade`], the [`departure`] of a host, and a
 //! [`recovery`]. Clients change the schema continuously, and no acknowledged change may be lost.
 
+/// Defines a module with two tests for each of these functions, one for each [`CrashTime`].
+macro_rules! before_and_after {
+    ($($name:ident),+) => {$(
+        mod $name {
+            #[tokio::test(flavor = "multi_thread")]
+            async fn survives_a_crash_before_it_is_durable() {
+                super::$name(crate::CrashTime::Before).await;
+            }
+
+            #[tokio::test(flavor = "multi_thread")]
+            async fn survives_a_crash_after_it_is_durable() {
+                super::$name(crate::CrashTime::After).await;
+            }
+        }
+    )+};
+}
+
 mod departure;
 mod recovery;
 mod upgrade;

@@ -5,14 +5,10 @@
 use crate::CrashTime;
 use group0_api::v1::{PrepareFenceRequest, RecoveryOrder, RecoveryPlan, admin_client::AdminClient};
 use group0_core::io::Point;
-use group0_node::cql::client::CqlClient;
 use group0_testkit::cluster::{
     Cluster, FINAL, Start,
     members::{host, is_down, upgraded},
-    workload::Workload,
 };
-use std::time::Duration;
-use tokio::time::{sleep, timeout};
 
 pub const TESTED: &[Point] = &[Point::Recovery, Point::Plan, Point::GroupForgotten];
 
@@ -35,22 +31,11 @@ async fn is_in(cluster: &Cluster, index: usize, state: &str) {
 }
 
 async fn write(cluster: &Cluster, index: usize, statement: &str) -> bool {
-    let address = cluster.nodes()[index].cql();
-    // A node opens its port for clients a moment after it has reported that it is ready.
-    let connect = async {
-        loop {
-            match CqlClient::connect(address).await {
-                Ok(client) => return client,
-                Err(_) => sleep(Duration::from_millis(20)).await,
-            }
-        }
-    };
-    let mut client = timeout(Duration::from_secs(10), connect).await.expect("it takes clients");
-    client.query(statement).await.is_ok()
+    cluster.nodes()[index].client().await.query(statement).await.is_ok()
 }
 
 fn start(cluster: &mut Cluster, index: usize) {
-    cluster.node(index).start(&Start { flag_and_hold: true, ..Start::default() });
+    cluster.node(index).start(&Start::held());
 }
 
 async fn restart(cluster: &mut Cluster, index: usize) {
@@ -78,13 +63,6 @@ async fn write_and_crash(
     }
 }
 
-async fn nothing_is_lost(cluster: &Cluster, workload: Workload) {
-    let acknowledged = workload.stop().await;
-    for node in cluster.nodes() {
-        acknowledged.assert_on(node).await;
-    }
-}
-
 async fn recovery(crash_time: CrashTime) {
     let (mut cluster, workload) = upgraded(3).await;
     for (statement, before, after) in [(ENTER, FINAL, RECOVERY), (LEAVE, RECOVERY, FINAL)] {
@@ -95,7 +73,7 @@ async fn recovery(crash_time: CrashTime) {
         is_in(&cluster, VICTIM, after).await;
     }
     cluster.complete().await;
-    nothing_is_lost(&cluster, workload).await;
+    workload.assert_kept(cluster.nodes()).await;
 }
 
 /// Deletes the group on all three nodes by CQL statements. They must form a new one.
@@ -118,7 +96,7 @@ async fn group_forgotten(crash_time: CrashTime) {
         restart(&mut cluster, index).await;
     }
     assert_ne!(cluster.complete().await, former);
-    nothing_is_lost(&cluster, workload).await;
+    workload.assert_kept(cluster.nodes()).await;
 }
 
 /// Kills a node while it stores a recovery plan, before or after the plan is durable. After the
@@ -153,35 +131,7 @@ async fn plan(crash_time: CrashTime) {
     assert_eq!(lifted.is_ok(), crash_time == CrashTime::After, "{lifted:?}");
     start(&mut cluster, dead);
     cluster.complete().await;
-    nothing_is_lost(&cluster, workload).await;
+    workload.assert_kept(cluster.nodes()).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_recovery_survives_a_crash_before_it_is_durable() {
-    recovery(CrashTime::Before).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_recovery_survives_a_crash_after_it_is_durable() {
-    recovery(CrashTime::After).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn the_deletion_of_the_group_survives_a_crash_before_it_is_durable() {
-    group_forgotten(CrashTime::Before).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn the_deletion_of_the_group_survives_a_crash_after_it_is_durable() {
-    group_forgotten(CrashTime::After).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_recovery_plan_survives_a_crash_before_it_is_durable() {
-    plan(CrashTime::Before).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_recovery_plan_survives_a_crash_after_it_is_durable() {
-    plan(CrashTime::After).await;
-}
+before_and_after!(recovery, group_forgotten, plan);

@@ -62,7 +62,7 @@ async fn crash(point: Point, crash_time: CrashTime, round: usize) {
     let victim = if at_first_boot { None } else { Some(victim_of(&cluster, point, round).await) };
     for index in 0..NODES {
         let injection = (victim == Some(index)).then(|| injection.clone());
-        cluster.roll(index, &Start { flag_and_hold: true, injection, ..Start::default() }).await;
+        cluster.roll(index, &Start { injection, ..Start::held() }).await;
         log("rolled a node");
     }
     proceed(&mut cluster, victim).await;
@@ -119,7 +119,7 @@ async fn proceed(cluster: &mut Cluster, victim: Option<usize>) {
     }
     if let Some(victim) = victim {
         cluster.node(victim).killed().await;
-        cluster.node(victim).start(&Start { flag_and_hold: true, ..Start::default() });
+        cluster.node(victim).start(&Start::held());
         cluster.nodes()[victim].until("to serve again", |status| status.bootstrapped).await;
         cluster.nodes()[victim].proceed().await.expect("a node that runs takes Proceed, again too");
     }

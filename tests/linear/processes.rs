@@ -11,7 +11,7 @@ use group0_core::{
 };
 use group0_node::cql::client::{Answer, ClientError, CqlClient};
 use group0_testkit::{
-    cluster::{Cluster, Node, Start},
+    cluster::{Cluster, FINAL, Node, Start},
     history::{self, Operation, OperationKind, Reply, Row, Statement},
 };
 use std::{env, net::SocketAddr, ops::Range, time::Duration};
@@ -36,8 +36,6 @@ const DOWNTIME: Range<u64> = 0..150;
 /// clients. The range is smaller than `DOWNTIME`, because answers are slow: a node without a
 /// majority refuses a change only after a timeout.
 const DOWNTIME_OF_TWO: Range<u64> = 0..12;
-/// The upgrade state in which changes go through group 0.
-const FINAL: &str = "use_post_raft_procedures";
 /// The time between two requests of a client.
 const REQUEST_EVERY: Duration = Duration::from_millis(5);
 /// The time limit of an answer: longer than a node may take for a change.
@@ -61,10 +59,7 @@ fn number(name: &str) -> Option<u64> {
 async fn run(seed: u64) {
     println!("run {seed}: to repeat it, set GROUP0_LINEAR_SEED={seed}");
     let mut cluster = Cluster::new(NODES);
-    for index in 0..NODES {
-        cluster.node(index).start(&Start { flag_and_hold: true, ..Start::default() });
-    }
-    cluster.settled().await;
+    cluster.start(&Start::held()).await;
     let clients = Clients::start(seed, &cluster);
     for node in cluster.nodes() {
         node.proceed().await.expect("a settled node proceeds");
@@ -96,7 +91,7 @@ async fn kill_some(cluster: &mut Cluster, clients: &Clients, random: &mut Random
     }
     clients.answered(random.within(if both { DOWNTIME_OF_TWO } else { DOWNTIME })).await;
     for victim in victims {
-        cluster.node(victim).start(&Start { flag_and_hold: true, ..Start::default() });
+        cluster.node(victim).start(&Start::held());
     }
 }
 
@@ -113,8 +108,7 @@ async fn order(cluster: &Cluster) -> Vec<Row> {
 }
 
 async fn history_of(node: &Node) -> Vec<Row> {
-    let mut client =
-        CqlClient::connect(node.cql()).await.expect("a complete cluster takes clients");
+    let mut client = node.client().await;
     let query = "SELECT state_id, description FROM system.group0_history";
     let set = client.query(query).await.expect("a complete cluster answers").into_rows();
     let row = |row: Vec<Option<Value>>| match row.as_slice() {

@@ -3,7 +3,7 @@
 //! Scenario numbers refer to `tests/scenarios.md`.
 
 use crate::{
-    search::Search,
+    search::holds,
     traces::{
         joining_node_before_the_upgrade, joining_node_beside_an_unlisted_one,
         joining_node_with_hold, lost_joining_node, node_lost_while_joining,
@@ -11,23 +11,7 @@ use crate::{
     },
     world::Setup,
 };
-use stateright::{Checker, HasDiscoveries, Model};
 use std::collections::BTreeSet;
-
-/// Checks that every property holds and that the goal can be reached from every state.
-fn holds(name: &str, setup: Setup) {
-    let checker = Search::new(setup).checker().spawn_bfs().join();
-    println!("{name}: {} states", checker.unique_state_count());
-    checker.assert_properties();
-    if let Some(search) = checker.model().for_the_stuck() {
-        search
-            .checker()
-            .finish_when(HasDiscoveries::AnyFailures)
-            .spawn_bfs()
-            .join()
-            .assert_properties();
-    }
-}
 
 /// Two nodes upgrade. A node crashes at any moment, and a client changes the schema through gossip.
 /// Nodes may receive outdated answers. Both nodes must complete the upgrade.
@@ -46,10 +30,7 @@ fn two_nodes_with_a_crash() {
         "crash in the early finish",
         "restart in synchronize",
     ];
-    holds(
-        "two nodes with a crash",
-        Setup { crashes: 1, gossip_ddls: 1, stale_answers: true, reaches, ..Setup::of(2) },
-    );
+    holds(Setup { crashes: 1, gossip_ddls: 1, stale_answers: true, reaches, ..Setup::of(2) });
 }
 
 /// Two nodes upgrade. One call between them times out, and clients change the schema through gossip
@@ -57,15 +38,14 @@ fn two_nodes_with_a_crash() {
 #[test]
 fn two_nodes_with_a_timeout() {
     let reaches = vec!["all are final", "rows deferred", "command twice in the log"];
-    let setup = Setup {
+    holds(Setup {
         timeouts: 1,
         gossip_ddls: 1,
         logged_ddl: true,
         stale_answers: true,
         reaches,
         ..Setup::of(2)
-    };
-    holds("two nodes with a timeout", setup);
+    });
 }
 
 /// The first node knows no other node, so it founds group 0 alone and completes the upgrade at
@@ -75,7 +55,7 @@ fn two_nodes_with_a_timeout() {
 fn an_unlisted_node_joins() {
     let peers = vec![BTreeSet::new(), BTreeSet::from([0])];
     let reaches = vec!["all are final", "missing rows merged", "crash in the early finish"];
-    let setup = Setup {
+    holds(Setup {
         peers,
         crashes: 1,
         timeouts: 1,
@@ -83,8 +63,7 @@ fn an_unlisted_node_joins() {
         has_unlisted: true,
         reaches,
         ..Setup::default()
-    };
-    holds("an unlisted node joins", setup);
+    });
 }
 
 /// The first node completes the upgrade alone. Then a second node joins, with schema rows that
@@ -94,15 +73,14 @@ fn an_unlisted_node_joins() {
 fn an_unlisted_node_joins_during_schema_changes() {
     let peers = vec![BTreeSet::new(), BTreeSet::from([0])];
     let reaches = vec!["all are final", "missing rows merged"];
-    let setup = Setup {
+    holds(Setup {
         peers,
         gossip_ddls: 1,
         logged_ddl: true,
         has_unlisted: true,
         reaches,
         ..Setup::default()
-    };
-    holds("an unlisted node joins during schema changes", setup);
+    });
 }
 
 /// Three nodes that know each other form group 0. The founding node crashes up to twice, at any
@@ -111,17 +89,14 @@ fn an_unlisted_node_joins_during_schema_changes() {
 #[test]
 fn three_nodes_join_group_0() {
     let unbreakable = 0b110;
-    holds(
-        "three nodes join group 0",
-        Setup {
-            crashes: 2,
-            unbreakable,
-            skips_equivalent_orders: true,
-            has_asked: true,
-            until_joined: true,
-            ..Setup::of(3)
-        },
-    );
+    holds(Setup {
+        crashes: 2,
+        unbreakable,
+        skips_equivalent_orders: true,
+        has_asked: true,
+        until_joined: true,
+        ..Setup::of(3)
+    });
 }
 
 /// The node with the smallest host id normally founds group 0. Here no other node knows that this
@@ -130,17 +105,14 @@ fn three_nodes_join_group_0() {
 #[test]
 fn three_nodes_discover_each_other() {
     let peers = vec![BTreeSet::from([1]), BTreeSet::from([2]), BTreeSet::from([1])];
-    holds(
-        "three nodes discover each other",
-        Setup {
-            peers,
-            skips_equivalent_orders: true,
-            has_asked: true,
-            until_joined: true,
-            has_unlisted: true,
-            ..Setup::default()
-        },
-    );
+    holds(Setup {
+        peers,
+        skips_equivalent_orders: true,
+        has_asked: true,
+        until_joined: true,
+        has_unlisted: true,
+        ..Setup::default()
+    });
 }
 
 /// Three nodes are members of group 0, but the first node learns of the third node's membership
@@ -149,25 +121,19 @@ fn three_nodes_discover_each_other() {
 #[test]
 fn a_late_configuration() {
     let peers = vec![BTreeSet::from([1]), BTreeSet::from([0, 2]), BTreeSet::from([0, 1])];
-    holds(
-        "a late configuration",
-        Setup {
-            peers,
-            joined: true,
-            skips_equivalent_orders: true,
-            reaches: vec!["all are final"],
-            ..Setup::default()
-        },
-    );
+    holds(Setup {
+        peers,
+        joined: true,
+        skips_equivalent_orders: true,
+        reaches: vec!["all are final"],
+        ..Setup::default()
+    });
 }
 
 /// Three nodes that are already members of group 0 complete the upgrade, although one crashes.
 #[test]
 fn three_nodes_synchronize() {
-    holds(
-        "three nodes synchronize",
-        Setup { crashes: 1, skips_equivalent_orders: true, joined: true, ..Setup::of(3) },
-    );
+    holds(Setup { crashes: 1, skips_equivalent_orders: true, joined: true, ..Setup::of(3) });
 }
 
 /// Three nodes are members of group 0 and have not completed the upgrade. Meanwhile a client
@@ -176,16 +142,13 @@ fn three_nodes_synchronize() {
 #[test]
 fn three_nodes_synchronize_during_schema_changes() {
     let without_clients = 0b110;
-    holds(
-        "three nodes synchronize during schema changes",
-        Setup {
-            gossip_ddls: 1,
-            without_clients,
-            skips_equivalent_orders: true,
-            joined: true,
-            ..Setup::of(3)
-        },
-    );
+    holds(Setup {
+        gossip_ddls: 1,
+        without_clients,
+        skips_equivalent_orders: true,
+        joined: true,
+        ..Setup::of(3)
+    });
 }
 
 /// Two nodes upgrade. A person puts one of them into recovery mode at any moment and takes it out
@@ -194,15 +157,14 @@ fn three_nodes_synchronize_during_schema_changes() {
 #[test]
 fn two_nodes_with_a_recovery() {
     let reaches = vec!["all are final", "recovery beside a final node"];
-    let setup = Setup {
+    holds(Setup {
         recoveries: 1,
         recoverable: 0b01,
         gossip_ddls: 1,
         joined: true,
         reaches,
         ..Setup::of(2)
-    };
-    holds("two nodes with a recovery", setup);
+    });
 }
 
 /// Checks that no acknowledged schema change is lost when one of two upgraded nodes spends some
@@ -213,7 +175,7 @@ fn two_nodes_with_a_recovery() {
 fn a_recovery_after_the_upgrade() {
     let reaches = vec!["all are final", "missing rows merged", "recovery beside a final node"];
     let (recoveries, recoverable) = (1, 0b01);
-    let setup = Setup {
+    holds(Setup {
         starts_upgraded: true,
         recoveries,
         recoverable,
@@ -222,8 +184,7 @@ fn a_recovery_after_the_upgrade() {
         crashes: 1,
         reaches,
         ..Setup::of(2)
-    };
-    holds("a recovery after the upgrade", setup);
+    });
 }
 
 /// Three nodes have completed the upgrade. One of them enters and leaves recovery mode, and a
@@ -232,38 +193,34 @@ fn a_recovery_after_the_upgrade() {
 /// `tests/scenarios.md`.
 #[test]
 fn a_node_leaves_recovery_beside_a_dead_member() {
-    holds(
-        "a node leaves recovery beside a dead member",
-        Setup { gossip_ddls: 1, without_clients: 0b100, ..recovery_beside_a_dead_member() },
-    );
+    holds(Setup { gossip_ddls: 1, without_clients: 0b100, ..recovery_beside_a_dead_member() });
 }
 
 /// Two of three nodes are in recovery for a while. Afterwards all three must have the same schema
 /// (scenario 75).
 #[test]
 fn two_of_three_nodes_recover() {
-    holds("two of three nodes recover", two_recoveries());
+    holds(two_recoveries());
 }
 
 /// A new node joins while two others upgrade, and a node crashes. All three nodes must complete the
 /// upgrade. Covers scenarios 54 and 76 of `tests/scenarios.md`.
 #[test]
 fn a_node_joins_while_two_upgrade() {
-    let setup = Setup {
+    holds(Setup {
         new_nodes: 0b100,
         crashes: 1,
         gossip_ddls: 1,
         joined: true,
         skips_equivalent_orders: true,
         ..with_peers(&[&[1], &[0], &[]])
-    };
-    holds("a node joins while two upgrade", setup);
+    });
 }
 
 /// A new node joins while three others upgrade. All four must complete the upgrade.
 #[test]
 fn a_node_joins_while_three_upgrade() {
-    holds("a node joins while three upgrade", joining_node_beside_three());
+    holds(joining_node_beside_three());
 }
 
 fn joining_node_beside_three() -> Setup {
@@ -280,8 +237,7 @@ fn joining_node_beside_three() -> Setup {
 /// all four nodes must have completed the upgrade.
 #[test]
 fn a_node_joins_three_with_two_crashes() {
-    let setup = Setup { crashes: 2, unbreakable: 0b0100, ..joining_node_beside_three_upgraded() };
-    holds("a node joins three with two crashes", setup);
+    holds(Setup { crashes: 2, unbreakable: 0b0100, ..joining_node_beside_three_upgraded() });
 }
 
 /// A new node joins three nodes that have completed the upgrade. A person puts one of the three
@@ -300,7 +256,7 @@ fn a_node_joins_three_of_which_one_recovers() {
         unbreakable: 0b0100,
         ..joining_node_beside_three_upgraded()
     };
-    holds("a node joins three of which one recovers", Setup { reaches, ..setup });
+    holds(Setup { reaches, ..setup });
 }
 
 fn joining_node_beside_three_upgraded() -> Setup {
@@ -322,17 +278,14 @@ fn a_node_joins_while_two_upgrade_and_one_recovers() {
         reaches,
         ..Setup::default()
     };
-    holds(
-        "a node joins while two upgrade and one recovers",
-        Setup { peers: with_peers(&[&[1], &[0], &[]]).peers, ..setup },
-    );
+    holds(Setup { peers: with_peers(&[&[1], &[0], &[]]).peers, ..setup });
 }
 
 /// A node is permanently lost while it joins. The others must still complete the upgrade (scenario
 /// 55).
 #[test]
 fn a_joining_node_is_lost() {
-    holds("a joining node is lost", lost_joining_node());
+    holds(lost_joining_node());
 }
 
 /// A new node joins a group with two members. Only one of the two members has completed the
@@ -340,7 +293,7 @@ fn a_joining_node_is_lost() {
 /// `tests/scenarios.md`.
 #[test]
 fn a_node_joins_beside_an_unlisted_one() {
-    holds("a node joins beside an unlisted one", joining_node_beside_an_unlisted_one());
+    holds(joining_node_beside_an_unlisted_one());
 }
 
 /// A new node joins through gossip while the only existing node enables the Raft feature. A node
@@ -349,7 +302,7 @@ fn a_node_joins_beside_an_unlisted_one() {
 #[test]
 fn a_node_joins_one_by_gossip() {
     let reaches = vec!["all are final", "recorded when the feature is enabled"];
-    let setup = Setup {
+    holds(Setup {
         starts_before_feature: true,
         new_nodes: 0b10,
         crashes: 1,
@@ -357,8 +310,7 @@ fn a_node_joins_one_by_gossip() {
         skips_equivalent_orders: true,
         reaches,
         ..with_peers(&[&[], &[0]])
-    };
-    holds("a node joins one by gossip", setup);
+    });
 }
 
 /// A third node joins through gossip while two nodes enable the Raft feature. One of the two may
@@ -366,10 +318,7 @@ fn a_node_joins_one_by_gossip() {
 /// search does not explore the rest of the upgrade.
 #[test]
 fn a_node_joins_two_by_gossip() {
-    holds(
-        "a node joins two by gossip",
-        Setup { until_joined: true, ..joining_node_before_the_upgrade() },
-    );
+    holds(Setup { until_joined: true, ..joining_node_before_the_upgrade() });
 }
 
 /// A new node is permanently lost while it joins through gossip. A person removes the lost node,
@@ -377,12 +326,9 @@ fn a_node_joins_two_by_gossip() {
 /// `tests/scenarios.md`.
 #[test]
 fn a_node_is_lost_while_it_joins_by_gossip() {
-    holds(
-        "a node is lost while it joins by gossip",
-        node_lost_while_joining(with_peers(&[&[], &[0]])),
-    );
+    holds(node_lost_while_joining(with_peers(&[&[], &[0]])));
     let setup = Setup { until_joined: true, ..with_peers(&[&[1], &[0], &[0, 1]]) };
-    holds("a node is lost while it joins by gossip to two", node_lost_while_joining(setup));
+    holds(node_lost_while_joining(setup));
 }
 
 /// A new node is configured with the hold, the setting that keeps a node from starting the upgrade.
@@ -390,27 +336,21 @@ fn a_node_is_lost_while_it_joins_by_gossip() {
 /// Covers scenario 73 of `tests/scenarios.md`.
 #[test]
 fn a_node_with_the_hold_joins() {
-    holds("a node with the hold joins", joining_node_with_hold());
+    holds(joining_node_with_hold());
 }
 
 /// Two nodes upgrade, and two crashes happen at any moment. A client changes the schema through
 /// gossip, and nodes may receive outdated answers. Both nodes must complete the upgrade.
 #[test]
 fn two_nodes_with_two_crashes() {
-    holds(
-        "two nodes with two crashes",
-        Setup { crashes: 2, gossip_ddls: 1, stale_answers: true, ..Setup::of(2) },
-    );
+    holds(Setup { crashes: 2, gossip_ddls: 1, stale_answers: true, ..Setup::of(2) });
 }
 
 /// Three nodes are members of group 0 and have not completed the upgrade. Two crashes happen at any
 /// moment. All three nodes must complete the upgrade.
 #[test]
 fn three_nodes_synchronize_with_two_crashes() {
-    holds(
-        "three nodes synchronize with two crashes",
-        Setup { crashes: 2, skips_equivalent_orders: true, joined: true, ..Setup::of(3) },
-    );
+    holds(Setup { crashes: 2, skips_equivalent_orders: true, joined: true, ..Setup::of(3) });
 }
 
 /// Three members of group 0 upgrade. A person puts one of them into recovery mode at any moment and
@@ -418,26 +358,24 @@ fn three_nodes_synchronize_with_two_crashes() {
 #[test]
 fn three_nodes_synchronize_with_a_recovery() {
     let reaches = vec!["all are final", "recovery beside a final node"];
-    let setup = Setup {
+    holds(Setup {
         recoveries: 1,
         recoverable: 0b001,
         skips_equivalent_orders: true,
         joined: true,
         reaches,
         ..Setup::of(3)
-    };
-    holds("three nodes synchronize with a recovery", setup);
+    });
 }
 
 /// Two nodes upgrade, although two answers or commands are lost.
 #[test]
 fn two_nodes_with_two_timeouts() {
-    let setup = Setup {
+    holds(Setup {
         timeouts: 2,
         gossip_ddls: 1,
         logged_ddl: true,
         stale_answers: true,
         ..Setup::of(2)
-    };
-    holds("two nodes with two timeouts", setup);
+    });
 }

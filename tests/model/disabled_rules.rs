@@ -2,35 +2,17 @@
 //! here deliberately switches one rule off, and the model checker must find a violation.
 
 use crate::{
-    search::Search,
+    search::{Search, finds_violation},
     world::{Rule, Setup},
 };
-use stateright::{Checker, HasDiscoveries, Model};
+use group0_testkit::explore::keeps_its_properties;
 use std::collections::BTreeSet;
-
-/// Checks that this property is violated without the rule.
-pub fn finds_violation(setup: Setup, rule: Rule, property: &'static str) {
-    let search = Search::new(Setup { off: Some(rule), ..setup });
-    let checker = search.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
-    let found: Vec<_> =
-        checker.discoveries().into_iter().map(|(name, path)| (name, path.into_actions())).collect();
-    println!("without {rule:?}: {} states, {found:?}", checker.unique_state_count());
-    assert!(
-        found.iter().any(|(name, _)| name.starts_with(property)),
-        "{property} should not hold without {rule:?}"
-    );
-}
 
 /// Switches a rule off and checks that the upgrade can then no longer complete from some states.
 /// All other properties must still hold.
 pub fn gets_stuck(setup: Setup, rule: Rule) {
-    let checker = Search::new(Setup { off: Some(rule), ..setup }).checker().spawn_bfs().join();
-    checker.assert_properties();
-    println!("without {rule:?}: {} states", checker.unique_state_count());
-    assert!(
-        checker.model().for_the_stuck().is_some(),
-        "the goal should not be reachable from every state without {rule:?}"
-    );
+    let stuck = keeps_its_properties(Search::new(Setup { off: Some(rule), ..setup }));
+    assert!(stuck.is_some(), "the goal should not be reachable from every state without {rule:?}");
 }
 
 #[test]

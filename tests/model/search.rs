@@ -3,10 +3,23 @@
 use crate::{
     person, properties,
     transitions::{self, Transition},
-    world::{Setup, World},
+    world::{Rule, Setup, World},
 };
-use group0_testkit::reach::Reach;
+use group0_testkit::{
+    explore::{self, Explored},
+    reach::Reach,
+};
 use stateright::{Model, Property};
+
+/// Checks that every property holds, and that the goal can be reached from every state.
+pub fn holds(setup: Setup) {
+    explore::holds(Search::new(setup));
+}
+
+/// Checks that this property is violated without the rule.
+pub fn finds_violation(setup: Setup, rule: Rule, property: &str) {
+    explore::violates(Search::new(Setup { off: Some(rule), ..setup }), property);
+}
 
 /// The search over one setup.
 pub struct Search {
@@ -21,13 +34,6 @@ impl Search {
         Self { setup, reach: Reach::default() }
     }
 
-    /// Prepares a second search over the same cluster, which prints the path to a stuck state. In a
-    /// stuck state the upgrade cannot complete, even without further faults. Returns `None` if the
-    /// first search found no such state.
-    pub fn for_the_stuck(&self) -> Option<Self> {
-        Some(Self { reach: self.reach.for_the_stuck()?, ..Self::new(self.setup.clone()) })
-    }
-
     /// Whether the first search found that the goal cannot be reached from this state.
     pub fn is_stuck(&self, world: &World) -> bool {
         self.reach.is_stuck(world)
@@ -39,6 +45,12 @@ impl Search {
         } else {
             properties::is_goal(&self.setup, world)
         }
+    }
+}
+
+impl Explored for Search {
+    fn for_the_stuck(&self) -> Option<Self> {
+        Some(Self { reach: self.reach.for_the_stuck()?, ..Self::new(self.setup.clone()) })
     }
 }
 

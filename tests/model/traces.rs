@@ -3,7 +3,8 @@
 //! test's name is that of the scenario in `tests/scenarios.md`.
 
 use crate::{
-    disabled_rules::{finds_violation, gets_stuck},
+    disabled_rules::gets_stuck,
+    search::finds_violation,
     world::{Rule, Setup},
 };
 use std::collections::BTreeSet;

@@ -3,9 +3,10 @@
 
 use crate::{
     control_plane,
-    scene::{LIMIT, Scene, UPGRADE, is_true},
+    scene::{Scene, UPGRADE},
 };
 use group0_operator::model::crd;
+use group0_testkit::running::{eventually, until};
 use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use kube::{
     Api, Client, Config,
@@ -13,11 +14,7 @@ use kube::{
     config::{KubeConfigOptions, Kubeconfig},
 };
 use serde_json::{Value, json};
-use std::{
-    process::Command,
-    time::{Duration, Instant},
-};
-use tokio::time::sleep;
+use std::process::Command;
 
 const APPROVE: &str = "needs the verb \"approve\"";
 
@@ -87,11 +84,7 @@ impl User {
         let mut config = Config::from_custom_kubeconfig(file, &options).await.unwrap();
         config.auth_info.impersonate = Some(name.into());
         let user = Self(Api::namespaced(Client::try_from(config).unwrap(), &scene.namespace));
-        let begin = Instant::now();
-        while let Err(error) = user.0.get_opt(UPGRADE).await {
-            assert!(begin.elapsed() < LIMIT, "{name}: {error}");
-            sleep(Duration::from_millis(50)).await;
-        }
+        eventually(async || user.0.get_opt(UPGRADE).await).await;
         user
     }
 
@@ -120,11 +113,8 @@ impl User {
     }
 
     async fn eventually(&self, name: &str, object: &Value, reason: &str) {
-        let begin = Instant::now();
-        while !self.tries(name, object).await.is_err_and(|why| why.contains(reason)) {
-            assert!(begin.elapsed() < LIMIT, "{:?}", self.tries(name, object).await);
-            sleep(Duration::from_millis(50)).await;
-        }
+        until(reason, async || self.tries(name, object).await.is_err_and(|it| it.contains(reason)))
+            .await;
     }
 }
 
@@ -225,7 +215,7 @@ async fn an_upgrade_older_than_the_policy_completes_and_records_its_true_approve
     let operator = scene.operator(0);
     scene.upgrade(json!({"mode": "Supervised"})).await;
     let Some(()) = install(&scene).await else { return };
-    let run = scene.until("waiting", |status| is_true(status, "AwaitingApproval")).await.run_id;
+    let run = scene.awaiting_approval().await.run_id;
     let alice = User::with(&scene, "alice", &[patch_sets(&[]), approve()]).await;
     let bob = User::with(&scene, "bob", &[patch_sets(&[])]).await;
     let signed =
@@ -236,16 +226,8 @@ async fn an_upgrade_older_than_the_policy_completes_and_records_its_true_approve
 
     let plugin = |user| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_group0-operator"));
-        command.args([
-            "kubectl",
-            "approve",
-            UPGRADE,
-            "--yes",
-            "-n",
-            &scene.namespace,
-            "--as",
-            user,
-        ]);
+        command.args(["kubectl", "approve", UPGRADE, "--yes"]);
+        command.args(["-n", &scene.namespace, "--as", user]);
         command.env("KUBECONFIG", control_plane::kubeconfig().unwrap()).output().unwrap()
     };
     let refusal = String::from_utf8(plugin("bob").stderr).unwrap();

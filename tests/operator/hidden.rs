@@ -20,7 +20,7 @@ async fn pods_of_a_recreated_stateful_set_are_remembered() {
     let Some(scene) = Scene::new(3).await else { return };
     let operator = scene.operator(0);
     scene.upgrade(json!({"mode": "Supervised"})).await;
-    scene.until("waiting for approval", |status| is_true(status, "AwaitingApproval")).await;
+    scene.awaiting_approval().await;
     let (sets, set) = (scene.api::<StatefulSet>(), scene.set().await);
     let orphan = DeleteParams {
         propagation_policy: Some(PropagationPolicy::Orphan),
@@ -89,8 +89,7 @@ async fn a_deleted_upgrade_does_not_pass_the_point_of_no_return() {
     let Some(scene) = Scene::new(1).await else { return };
     let operator = scene.operator(0);
     scene.upgrade(json!({"mode": "Supervised"})).await;
-    let waiting =
-        scene.until("waiting for approval", |status| is_true(status, "AwaitingApproval")).await;
+    let waiting = scene.awaiting_approval().await;
     let finalizers = |names: &[&str]| Patch::Merge(json!({"metadata": {"finalizers": names}}));
     let upgrades = scene.api::<Group0Upgrade>();
     upgrades

@@ -33,7 +33,6 @@ use std::{
     time::{Duration, Instant},
 };
 use tokio::{
-    io::{AsyncReadExt as _, AsyncWriteExt as _},
     net::TcpStream,
     process::{Child, Command},
     time::{sleep, timeout},
@@ -431,15 +430,6 @@ async fn is_ready(address: Ipv4Addr) -> bool {
     if scylla_program().is_some() {
         return TcpStream::connect(SocketAddr::from((address, 9042))).await.is_ok();
     }
-    let asked = async {
-        let mut stream = TcpStream::connect(SocketAddr::from((address, 10_000))).await.ok()?;
-        stream
-            .write_all(b"GET /readyz HTTP/1.1\r\nHost: node\r\nConnection: close\r\n\r\n")
-            .await
-            .ok()?;
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).await.ok()?;
-        answer.starts_with("HTTP/1.1 200").then_some(())
-    };
-    timeout(Duration::from_millis(500), asked).await.is_ok_and(|answer| answer.is_some())
+    let asked = group0_testkit::http::is_ready((address, 10_000).into());
+    timeout(Duration::from_millis(500), asked).await.unwrap_or(false)
 }

@@ -1,6 +1,6 @@
 //! Runs several operators. Only one of them leads at a time.
 
-use crate::scene::{Scene, is_true};
+use crate::scene::Scene;
 use serde_json::json;
 use std::time::Instant;
 
@@ -26,8 +26,7 @@ async fn the_standby_takes_over_when_the_lease_of_a_killed_leader_expires() {
     let Some(scene) = Scene::new(1).await else { return };
     let first = scene.operator(0);
     scene.upgrade(json!({"mode": "Supervised"})).await;
-    let status =
-        scene.until("waiting for approval", |status| is_true(status, "AwaitingApproval")).await;
+    let status = scene.awaiting_approval().await;
     let second = scene.operator(1);
     first.kill().await;
     scene.edit(json!({"approvedRunID": status.run_id})).await;

@@ -1,5 +1,6 @@
 //! Runs the operator as a process.
 
+use group0_testkit::running::{eventually, terminate};
 use std::{
     fs::{self, File},
     net::SocketAddr,
@@ -10,7 +11,7 @@ use std::{
 use tokio::{
     net::TcpStream,
     process::{Child, Command},
-    time::{sleep, timeout},
+    time::timeout,
 };
 
 /// The settings for one process.
@@ -66,15 +67,8 @@ impl Operator {
 
     /// Sends SIGTERM as soon as the process is up. The process must then end successfully.
     pub async fn terminate(mut self) {
-        while TcpStream::connect(self.http).await.is_err() {
-            sleep(Duration::from_millis(10)).await;
-        }
-        let id = self
-            .process
-            .id()
-            .and_then(|id| rustix::process::Pid::from_raw(id.cast_signed()))
-            .unwrap();
-        rustix::process::kill_process(id, rustix::process::Signal::TERM).unwrap();
+        eventually(async || TcpStream::connect(self.http).await).await;
+        terminate(&self.process);
         let status = timeout(Duration::from_secs(10), self.process.wait())
             .await
             .expect("it ends in time")

@@ -1,6 +1,6 @@
 //! People intervene while a run is in progress.
 
-use crate::scene::{SET, Scene, is_true, uids};
+use crate::scene::{SET, Scene, uids};
 use group0_operator::{
     model::crd::{Group0UpgradeStatus, Phase},
     platform::kubernetes::FIELD_MANAGER,
@@ -58,8 +58,7 @@ async fn a_cancelled_run_is_rolled_back_and_can_start_again() {
     let Some(scene) = Scene::new(3).await else { return };
     let operator = scene.operator(0);
     scene.upgrade(json!({"mode": "Supervised"})).await;
-    let waiting =
-        scene.until("waiting for approval", |status| is_true(status, "AwaitingApproval")).await;
+    let waiting = scene.awaiting_approval().await;
     scene.turn_round(json!({"cancel": true})).await;
     scene.until("cancelled", |status| status.phase == Phase::Cancelled).await;
     assert!(!scene.template_has_the_flag().await, "the flag is left in the template");

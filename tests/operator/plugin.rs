@@ -111,8 +111,7 @@ async fn a_person_steers_an_upgrade_with_the_plugin() {
     assert!(person.does("status").contains("kubectl group0 resume -n"));
     person.does("resume upgrade");
 
-    let waiting =
-        scene.until("waiting for approval", |status| is_true(status, "AwaitingApproval")).await;
+    let waiting = scene.awaiting_approval().await;
     assert!(person.does("status").contains("kubectl group0 approve -n"));
     person.does("plan");
     person.does("check");

@@ -3,7 +3,7 @@
 
 use crate::{
     rights::as_installed,
-    scene::{LIMIT, Scene, is_true},
+    scene::{LIMIT, Scene},
 };
 use group0_operator::model::crd::{Group0UpgradeStatus, NodeStatus, Phase};
 use serde_json::{Value, json};
@@ -116,8 +116,7 @@ async fn a_node_lost_before_group0_exists_is_removed_and_replaced() {
     let mut spec = unattended();
     spec["mode"] = json!("Supervised");
     scene.upgrade(spec).await;
-    let before =
-        scene.until("waiting for approval", |status| is_true(status, "AwaitingApproval")).await;
+    let before = scene.awaiting_approval().await;
     scene.lose_machine(1);
     scene.declare_out_of_service(1).await;
     scene.edit(json!({"mode": "Automatic"})).await;

@@ -6,7 +6,7 @@ use crate::{
     operator::{Operator, Start},
     proxy::{Asked, Fate, Proxy},
     recovery::{lose_a_majority, unattended},
-    scene::{LIMIT, Scene, is_true},
+    scene::{LIMIT, Scene},
 };
 use futures::{StreamExt as _, stream};
 use group0_operator::model::crd::Phase;
@@ -169,7 +169,7 @@ async fn lose_members(scene: &Scene) {
 /// Cancels the first run, so that an event is reported for a second time.
 async fn run_twice(scene: &Scene) {
     scene.upgrade(json!({"mode": "Supervised"})).await;
-    scene.until("waiting for approval", |status| is_true(status, "AwaitingApproval")).await;
+    scene.awaiting_approval().await;
     scene.turn_round(json!({"cancel": true})).await;
     scene.until("cancelled", |status| status.phase == Phase::Cancelled).await;
     scene.turn_round(json!({"cancel": false, "mode": "Automatic"})).await;

@@ -8,7 +8,11 @@ use crate::{
     scylla_operator,
 };
 use group0_operator::model::crd::{self, Group0Upgrade, Group0UpgradeStatus, Phase};
-use group0_testkit::{binary, subnet::Subnet};
+use group0_testkit::{
+    binary,
+    running::{eventually, until},
+    subnet::Subnet,
+};
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
     coordination::v1::Lease,
@@ -77,8 +81,12 @@ impl Scene {
     /// Creates a namespace with a cluster of `replicas` pods, and waits until all pods are Ready.
     /// Returns `None` if the control plane's executable is missing.
     pub async fn new(replicas: usize) -> Option<Self> {
+        Self::of(replicas, |scene| stateful_set(SET, 0, replicas, &[scene.pod])).await
+    }
+
+    async fn of(replicas: usize, set: impl FnOnce(&Self) -> StatefulSet) -> Option<Self> {
         let scene = Self::empty().await?;
-        scene.add_cluster(stateful_set(SET, 0, replicas, &[scene.pod])).await;
+        scene.add_cluster(set(&scene)).await;
         scene.until_ready(replicas).await;
         Some(scene)
     }
@@ -98,12 +106,10 @@ impl Scene {
 
     /// Like [`Self::of_scylla`], but with local volumes, and with a StatefulSet that has no owner.
     pub async fn of_scylla_with_volumes(replicas: usize) -> Option<Self> {
-        let scene = Self::empty().await?;
-        scene
-            .add_cluster(as_scylla(on_volumes(stateful_set(SET, 0, replicas, &[scene.pod]))))
-            .await;
-        scene.until_ready(replicas).await;
-        Some(scene)
+        Self::of(replicas, |it| {
+            as_scylla(on_volumes(stateful_set(SET, 0, replicas, &[it.pod]), None))
+        })
+        .await
     }
 
     /// Sets whether scylla-operator may replace nodes by itself.
@@ -113,26 +119,17 @@ impl Scene {
 
     /// The same as `new`, but with volumes that move with their pods.
     pub async fn with_moving_volumes(replicas: usize) -> Option<Self> {
-        let scene = Self::empty().await?;
-        let mut set = on_volumes(stateful_set(SET, 0, replicas, &scene.pods_at[..replicas]));
-        for claim in
-            set.spec.iter_mut().flat_map(|spec| spec.volume_claim_templates.iter_mut().flatten())
-        {
-            claim.spec.as_mut().unwrap().storage_class_name = Some(NETWORK.into());
-        }
-        scene.add_cluster(set).await;
-        scene.until_ready(replicas).await;
-        Some(scene)
+        Self::on(replicas, Some(NETWORK)).await
     }
 
     /// The same as `new`, but with local volumes.
     pub async fn with_volumes(replicas: usize) -> Option<Self> {
-        let scene = Self::empty().await?;
-        scene
-            .add_cluster(on_volumes(stateful_set(SET, 0, replicas, &scene.pods_at[..replicas])))
-            .await;
-        scene.until_ready(replicas).await;
-        Some(scene)
+        Self::on(replicas, None).await
+    }
+
+    async fn on(replicas: usize, class: Option<&str>) -> Option<Self> {
+        let set = |it: &Self| stateful_set(SET, 0, replicas, &it.pods_at[..replicas]);
+        Self::of(replicas, |scene| on_volumes(set(scene), class)).await
     }
 
     /// Creates a namespace with `count` single-pod clusters, and waits until all pods are Ready.
@@ -342,6 +339,11 @@ impl Scene {
         }
     }
 
+    /// Waits until the run or the recovery waits for an approval.
+    pub async fn awaiting_approval(&self) -> Group0UpgradeStatus {
+        self.until("waiting for approval", |status| is_true(status, "AwaitingApproval")).await
+    }
+
     /// Waits until the operator reports that the upgrade is complete. Then checks that every node
     /// has completed the upgrade, and that all nodes are in the same group 0.
     pub async fn complete(&self) -> Group0UpgradeStatus {
@@ -366,11 +368,7 @@ impl Scene {
     }
 
     async fn until_ready(&self, replicas: usize) {
-        let begin = Instant::now();
-        while self.pods_ready().await < replicas {
-            assert!(begin.elapsed() < LIMIT, "the pods are not Ready");
-            sleep(Duration::from_millis(50)).await;
-        }
+        until("the pods are Ready", async || self.pods_ready().await >= replicas).await;
     }
 
     /// Returns the number of pods that are Ready.
@@ -443,9 +441,7 @@ async fn install(client: &Client, namespace: &str) {
     let object = serde_json::from_value(json!({"metadata": {"name": namespace}})).unwrap();
     Api::<Namespace>::all(client.clone()).create(&PostParams::default(), &object).await.unwrap();
     let upgrades: Api<Group0Upgrade> = Api::namespaced(client.clone(), namespace);
-    while upgrades.list(&ListParams::default()).await.is_err() {
-        sleep(Duration::from_millis(50)).await;
-    }
+    eventually(async || upgrades.list(&ListParams::default()).await).await;
 }
 
 /// Returns a StatefulSet like that of the chart, with additional fields for the simulated kubelet.
@@ -474,12 +470,12 @@ fn stateful_set(name: &str, first: usize, replicas: usize, seeds: &[Ipv4Addr]) -
     .unwrap()
 }
 
-/// The same StatefulSet, with a claim for each pod.
-fn on_volumes(set: StatefulSet) -> StatefulSet {
+/// The same StatefulSet, with a claim of this storage class for each pod.
+fn on_volumes(set: StatefulSet, class: Option<&str>) -> StatefulSet {
     let mut set = serde_json::to_value(set).unwrap();
     set["spec"]["volumeClaimTemplates"] = json!([{
         "metadata": {"name": "data"},
-        "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},
+        "spec": {"storageClassName": class, "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},
     }]);
     set["spec"]["template"]["spec"]["containers"][0]["volumeMounts"] =
         json!([{"name": "data", "mountPath": "/data"}]);

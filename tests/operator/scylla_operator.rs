@@ -3,14 +3,13 @@
 //! StatefulSets.
 
 use crate::scene::SET;
+use group0_testkit::running::eventually;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::{
     Api, Client,
     api::{ApiResource, DynamicObject, GroupVersionKind, Patch, PatchParams},
 };
 use serde_json::{Value, json};
-use std::time::Duration;
-use tokio::time::sleep;
 
 const GROUP: &str = "scylla.scylladb.com";
 
@@ -58,12 +57,9 @@ async fn apply(
     let api = Api::<DynamicObject>::namespaced_with(client.clone(), namespace, &resource);
     let object = json!({"apiVersion": resource.api_version, "kind": kind,
         "metadata": {"name": SET, "ownerReferences": owners}, "spec": spec});
-    loop {
-        // A new definition is served only after a moment.
-        if let Ok(stored) = api.patch(SET, &parameters, &Patch::Apply(&object)).await {
-            return json!([{"apiVersion": resource.api_version, "kind": kind, "name": SET,
-                "uid": stored.metadata.uid, "controller": true}]);
-        }
-        sleep(Duration::from_millis(50)).await;
-    }
+    // A new definition is served only after a moment.
+    let stored =
+        eventually(async || api.patch(SET, &parameters, &Patch::Apply(&object)).await).await;
+    json!([{"apiVersion": resource.api_version, "kind": kind, "name": SET,
+        "uid": stored.metadata.uid, "controller": true}])
 }

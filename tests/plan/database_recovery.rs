@@ -7,13 +7,13 @@ use group0_operator::{
     engine::{audit::audit, plan::plan},
     model::{
         blocker::Blocker,
-        crd::{ClusterRef, ConfirmedDead, Dialect, Group0UpgradeSpec, Phase},
+        crd::{ConfirmedDead, Group0UpgradeSpec, Phase},
         journal::{Action, DatabaseRecovery, DatabaseTask, Journal, Write},
-        observe::GroupId,
+        observe::{GroupId, HostId},
         plan::Plan,
     },
 };
-use group0_testkit::screen;
+use group0_testkit::{observed::scylla_spec, screen};
 use k8s_openapi::jiff::Timestamp;
 
 /// The hosts that were lost in the recorded recoveries.
@@ -25,8 +25,7 @@ fn now() -> Timestamp {
 }
 
 fn spec() -> Group0UpgradeSpec {
-    let cluster = ClusterRef { dialect: Dialect::ScyllaDb, ..ClusterRef::new(vec!["db".into()]) };
-    let mut spec = Group0UpgradeSpec::new_for(cluster);
+    let mut spec = scylla_spec();
     spec.recovery.carry_out = true;
     let dead = |host: &str| ConfirmedDead { host_id: host.into(), reason: "its disk broke".into() };
     spec.recovery.confirm_dead = LOST.map(dead).into();
@@ -62,10 +61,7 @@ fn begun() -> (Group0UpgradeSpec, Journal) {
     let recovery = DatabaseRecovery {
         plan_hash: hash(&begun),
         group,
-        lost: LOST
-            .iter()
-            .map(|host| group0_operator::model::observe::HostId(host.parse().unwrap()))
-            .collect(),
+        lost: LOST.map(|host| HostId(host.parse().unwrap())).into(),
         began_at: now(),
         is_irreversible: false,
         restarted: [].into(),

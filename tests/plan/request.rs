@@ -2,14 +2,10 @@
 //! operator's request, and needs no restart for this. The observations were recorded from a real
 //! ScyllaDB 6.0.4.
 
-use crate::world::parts::{known, new_pod, new_set};
 use group0_operator::{
     dialect::scylla::{
         Heartbeat, HeartbeatPair, Heartbeats, NodeView, Observation, ScyllaNode,
-        readiness::{
-            facts::{Answers, Facts, QUESTIONS, Row},
-            verdict::Api,
-        },
+        readiness::facts::{Facts, QUESTIONS, Row},
     },
     engine::{
         audit::audit,
@@ -18,12 +14,13 @@ use group0_operator::{
     },
     model::{
         act::Failure,
-        crd::{ClusterRef, Dialect, Group0Upgrade, Group0UpgradeSpec, Phase},
+        crd::{Dialect, Group0Upgrade, Group0UpgradeSpec, Phase},
         journal::{Action, Journal, RecoveryStep},
-        observe::{HostId, KubernetesNode, Object, Owner, Part, Pod, PodName, Reach, Set},
+        observe::{HostId, KubernetesNode, Owner, Part, Pod, PodName, Set},
         plan::Plan,
     },
 };
+use group0_testkit::observed::{known, new_pod, new_set, observation, scylla_node, scylla_spec};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
 
@@ -35,11 +32,7 @@ fn now() -> Timestamp {
 }
 
 fn spec(is_approved: bool) -> Group0UpgradeSpec {
-    let cluster = ClusterRef { dialect: Dialect::ScyllaDb, ..ClusterRef::new(vec!["db".into()]) };
-    Group0UpgradeSpec {
-        approved_run_id: is_approved.then(|| RUN.into()),
-        ..Group0UpgradeSpec::new_for(cluster)
-    }
+    Group0UpgradeSpec { approved_run_id: is_approved.then(|| RUN.into()), ..scylla_spec() }
 }
 
 fn journal() -> Journal {
@@ -69,40 +62,19 @@ pub fn seen(state: &str, change: impl Fn(&mut ScyllaNode)) -> Observation {
         let node = all[state].get(&(ordinal + 1).to_string()).map_or_else(
             || Part::Unknown("port 9042: connection refused".into()),
             |tables| {
-                let table =
-                    |question: &group0_operator::dialect::scylla::readiness::facts::Query| {
-                        Some((
-                            question.table,
-                            tables.get(&format!("{:?}", question.table))?.clone(),
-                        ))
-                    };
+                let rows = |table| Some((table, tables.get(&format!("{table:?}"))?.clone()));
                 let facts =
-                    Facts::read(&QUESTIONS.iter().filter_map(table).collect::<Answers>()).unwrap();
-                let api = Api { mode: Some("NORMAL".into()), ..Api::default() };
-                let mut database = ScyllaNode {
-                    samples: group0_operator::dialect::scylla::Samples::default(),
-                    sequence: 1,
-                    heartbeats: Some(heartbeats(&facts)),
-                    facts,
-                    api,
-                    under_way: vec![],
-                    rehearsal: None,
-                    details: None,
-                };
+                    Facts::read(&QUESTIONS.iter().filter_map(|it| rows(it.table)).collect())
+                        .unwrap();
+                let mut database =
+                    ScyllaNode { heartbeats: Some(heartbeats(&facts)), ..scylla_node(facts) };
                 change(&mut database);
                 known(database)
             },
         );
         nodes.insert(PodName::new(0, "db", ordinal), NodeView { pod: known(pod()), node });
     }
-    let object = Object { uid: "own-uid".into(), generation: 1, ..Object::default() };
-    Observation {
-        reach: Reach::default(),
-        object,
-        sets: vec![known(new_set("db", 3))],
-        budgets: known(vec![]),
-        nodes,
-    }
+    observation(new_set("db", 3), nodes)
 }
 
 fn codes(plan: &Plan) -> Vec<&str> {

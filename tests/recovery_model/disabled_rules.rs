@@ -3,27 +3,9 @@
 
 use crate::{
     losses::{another_survivor, approved, forming, the_upgraded_node, two_of_three},
-    search::Search,
+    search::finds_violation,
     world::{Remaining, Rule, Setup},
 };
-use stateright::{Checker, HasDiscoveries, Model};
-
-/// Checks that this property is violated without the rule.
-fn finds_violation(rule: Rule, setup: Setup, property: &'static str) {
-    let search = Search::new(Setup { off: Some(rule), ..setup });
-    let checker =
-        search.checker().finish_when(HasDiscoveries::AllOf([property].into())).spawn_bfs().join();
-    let found: Vec<_> = checker
-        .discoveries()
-        .into_iter()
-        .map(|(name, path)| (name, path.into_actions().len()))
-        .collect();
-    println!("without {rule:?}: {} states, {found:?}", checker.unique_state_count());
-    assert!(
-        found.iter().any(|(name, _)| *name == property),
-        "'{property}' should not hold without {rule:?}"
-    );
-}
 
 fn with(remaining: impl FnOnce(&mut Remaining)) -> Setup {
     let mut setup = the_upgraded_node();
@@ -37,8 +19,8 @@ fn with(remaining: impl FnOnce(&mut Remaining)) -> Setup {
 #[test]
 fn groups_must_not_be_deleted_before_all_are_in_recovery() {
     finds_violation(
-        Rule::DeleteOnlyInRecovery,
         the_upgraded_node(),
+        Rule::DeleteOnlyInRecovery,
         "no survivor deletes its group while another one takes part in it",
     );
 }
@@ -49,8 +31,8 @@ fn groups_must_not_be_deleted_before_all_are_in_recovery() {
 #[test]
 fn a_plan_must_not_be_withdrawn_after_a_group_is_deleted() {
     finds_violation(
-        Rule::NoWithdrawalAfterReset,
         the_upgraded_node(),
+        Rule::NoWithdrawalAfterReset,
         "no plan is withdrawn after a group was deleted under it",
     );
 }
@@ -60,7 +42,7 @@ fn a_plan_must_not_be_withdrawn_after_a_group_is_deleted() {
 /// The model checker must find that the change is lost.
 #[test]
 fn the_log_must_be_applied_to_its_end() {
-    finds_violation(Rule::ApplyWholeLog, the_upgraded_node(), "no acknowledged change is lost");
+    finds_violation(the_upgraded_node(), Rule::ApplyWholeLog, "no acknowledged change is lost");
 }
 
 /// A recovery must take the schema from the survivor with the newest log entry. This test breaks
@@ -70,8 +52,8 @@ fn the_log_must_be_applied_to_its_end() {
 #[test]
 fn the_schema_source_must_have_the_newest_log_entry() {
     finds_violation(
-        Rule::CompareLastEntries,
         the_upgraded_node(),
+        Rule::CompareLastEntries,
         "no acknowledged change is lost",
     );
 }
@@ -81,7 +63,7 @@ fn the_schema_source_must_have_the_newest_log_entry() {
 /// groups with the same incarnation after the lost nodes come back.
 #[test]
 fn a_new_group_must_have_a_new_incarnation() {
-    finds_violation(Rule::NewIncarnation, two_of_three(), "each incarnation has only one group");
+    finds_violation(two_of_three(), Rule::NewIncarnation, "each incarnation has only one group");
 }
 
 /// A new group must get a higher incarnation number than every earlier group, even one that no
@@ -93,8 +75,8 @@ fn a_new_group_must_have_a_new_incarnation() {
 #[test]
 fn the_incarnation_must_exceed_that_of_a_lost_plan() {
     finds_violation(
-        Rule::IncarnationExceedsPlans,
         another_survivor(0b001),
+        Rule::IncarnationExceedsPlans,
         "each incarnation has only one group",
     );
 }
@@ -108,8 +90,8 @@ fn the_incarnation_must_exceed_that_of_a_lost_plan() {
 #[test]
 fn the_incarnation_must_exceed_that_of_a_lost_founder() {
     finds_violation(
-        Rule::IncarnationExceedsPlans,
         forming(0b001),
+        Rule::IncarnationExceedsPlans,
         "each incarnation has only one group",
     );
 }
@@ -121,8 +103,8 @@ fn the_incarnation_must_exceed_that_of_a_lost_founder() {
 fn only_its_own_hash_may_approve_a_plan() {
     let setup = approved(with(|remaining| remaining.mistakes = 1));
     finds_violation(
-        Rule::ApproveByPlanHash,
         setup,
+        Rule::ApproveByPlanHash,
         "no request belongs to a plan that was never approved",
     );
 }
@@ -133,8 +115,8 @@ fn only_its_own_hash_may_approve_a_plan() {
 #[test]
 fn messages_of_removed_hosts_must_be_ignored() {
     finds_violation(
-        Rule::RefuseRemovedHosts,
         with(|remaining| remaining.returns = 1),
+        Rule::RefuseRemovedHosts,
         "no node is in a group with a host that it has removed",
     );
 }

@@ -3,44 +3,13 @@
 //! must still be able to recover. Scenario numbers refer to `tests/scenarios.md`.
 
 use crate::{
-    search::Search,
+    search::holds,
     world::{Remaining, Setup},
 };
-use stateright::{Checker, Expectation, HasDiscoveries, Model};
-use std::time::Instant;
 
-/// Checks that every property holds and that the goal can be reached from every state.
-fn holds(name: &str, setup: Setup) {
-    let begin = Instant::now();
-    let checker =
-        Search::new(setup).checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
-    println!(
-        "{name}: {} states, {:.1} s",
-        checker.unique_state_count(),
-        begin.elapsed().as_secs_f32()
-    );
-    report_violation(&checker);
-    checker.assert_properties();
-    if let Some(search) = checker.model().for_the_stuck() {
-        let checker = search.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
-        report_violation(&checker);
-        checker.assert_properties();
-    }
-}
-
-/// Prints the events that lead to a violation of a property.
-fn report_violation(checker: &impl Checker<Search>) {
-    for property in checker.model().properties() {
-        if let (Expectation::Always, Some(path)) =
-            (&property.expectation, checker.discovery(property.name))
-        {
-            let end = path.last_state().clone();
-            let transitions: Vec<_> =
-                path.into_actions().iter().map(|step| format!("  {step:?}")).collect();
-            panic!("violated: {}\n{}\n{end:#?}", property.name, transitions.join("\n"));
-        }
-    }
-}
+/// What a search must reach if a lost node can come back.
+const RETURNS: [&str; 3] =
+    ["recovered", "the plan is withdrawn and all nodes are back", "a removed node is back"];
 
 /// One of three nodes has completed the upgrade. This node is lost.
 pub fn the_upgraded_node() -> Setup {
@@ -63,7 +32,7 @@ fn one_node_is_lost() {
         "an acknowledged change is only in a log",
         "only some survivors are fenced",
     ];
-    holds("one node is lost", Setup { reaches, ..the_upgraded_node() });
+    holds(Setup { reaches, ..the_upgraded_node() });
 }
 
 /// A lost node comes back at any moment of the recovery, and may be lost again. Either the operator
@@ -80,7 +49,7 @@ fn a_lost_node_returns() {
     ];
     let setup = the_upgraded_node();
     let remaining = Remaining { losses: 2, returns: 1, ..setup.remaining };
-    holds("a lost node returns", Setup { remaining, reaches, ..setup });
+    holds(Setup { remaining, reaches, ..setup });
 }
 
 /// One node is lost, and a survivor crashes at any point of the recovery. The recovery must still
@@ -89,7 +58,7 @@ fn a_lost_node_returns() {
 fn a_survivor_crashes() {
     let setup = the_upgraded_node();
     let remaining = Remaining { crashes: 1, ..setup.remaining };
-    holds("a survivor crashes", Setup { remaining, reaches: vec!["recovered"], ..setup });
+    holds(Setup { remaining, reaches: vec!["recovered"], ..setup });
 }
 
 /// One node is lost. During the recovery another operator takes over, at any moment. Requests from
@@ -99,16 +68,15 @@ fn another_operator_takes_over() {
     let setup = the_upgraded_node();
     let remaining = Remaining { operator_changes: 1, ..setup.remaining };
     let reaches = vec!["recovered", "a request of an earlier operator is pending"];
-    holds("another operator takes over", Setup { remaining, reaches, ..setup });
+    holds(Setup { remaining, reaches, ..setup });
 }
 
 /// Two of three nodes are lost, and may come back. The recovery must keep every acknowledged schema
 /// change that the survivor has.
 #[test]
 fn two_nodes_are_lost() {
-    let reaches =
-        vec!["recovered", "the plan is withdrawn and all nodes are back", "a removed node is back"];
-    holds("two nodes are lost", Setup { reaches, ..two_of_three() });
+    let reaches = RETURNS.into();
+    holds(Setup { reaches, ..two_of_three() });
 }
 
 /// Two of three nodes are lost, and the third one crashes at any point of the recovery. The
@@ -117,7 +85,7 @@ fn two_nodes_are_lost() {
 fn two_nodes_are_lost_and_the_survivor_crashes() {
     let setup = two_of_three();
     let remaining = Remaining { crashes: 1, ..setup.remaining };
-    holds("two nodes are lost and the survivor crashes", Setup { remaining, ..setup });
+    holds(Setup { remaining, ..setup });
 }
 
 /// Two of three nodes are lost, and another operator takes over at any point of the recovery. The
@@ -126,7 +94,7 @@ fn two_nodes_are_lost_and_the_survivor_crashes() {
 fn two_nodes_are_lost_and_another_operator_takes_over() {
     let setup = two_of_three();
     let remaining = Remaining { operator_changes: 1, ..setup.remaining };
-    holds("two nodes are lost and another operator takes over", Setup { remaining, ..setup });
+    holds(Setup { remaining, ..setup });
 }
 
 /// During a recovery, the lost node comes back and a survivor crashes, both at any moment. All
@@ -135,12 +103,8 @@ fn two_nodes_are_lost_and_another_operator_takes_over() {
 fn a_lost_node_returns_and_a_survivor_crashes() {
     let setup = the_upgraded_node();
     let remaining = Remaining { returns: 1, crashes: 1, changes: 0, ..setup.remaining };
-    let reaches =
-        vec!["recovered", "the plan is withdrawn and all nodes are back", "a removed node is back"];
-    holds(
-        "a lost node returns and a survivor crashes",
-        Setup { remaining, terms: 1, reaches, ..setup },
-    );
+    let reaches = RETURNS.into();
+    holds(Setup { remaining, terms: 1, reaches, ..setup });
 }
 
 /// During a recovery, the lost node comes back and another operator takes over, both at any moment.
@@ -149,12 +113,8 @@ fn a_lost_node_returns_and_a_survivor_crashes() {
 fn a_lost_node_returns_and_another_operator_takes_over() {
     let setup = the_upgraded_node();
     let remaining = Remaining { returns: 1, operator_changes: 1, changes: 0, ..setup.remaining };
-    let reaches =
-        vec!["recovered", "the plan is withdrawn and all nodes are back", "a removed node is back"];
-    holds(
-        "a lost node returns and another operator takes over",
-        Setup { remaining, terms: 1, reaches, ..setup },
-    );
+    let reaches = RETURNS.into();
+    holds(Setup { remaining, terms: 1, reaches, ..setup });
 }
 
 /// All three nodes are in `synchronize`, just before the end of the upgrade, when one of them is
@@ -164,9 +124,8 @@ fn a_lost_node_returns_and_another_operator_takes_over() {
 fn one_node_is_lost_in_synchronize() {
     let setup = the_upgraded_node();
     let remaining = Remaining { returns: 1, ..setup.remaining };
-    let reaches =
-        vec!["recovered", "the plan is withdrawn and all nodes are back", "a removed node is back"];
-    holds("one node is lost in synchronize", Setup { remaining, is_final: 0, reaches, ..setup });
+    let reaches = RETURNS.into();
+    holds(Setup { remaining, is_final: 0, reaches, ..setup });
 }
 
 /// One of three nodes is lost and comes back just before the end of the upgrade. Meanwhile a
@@ -181,10 +140,7 @@ fn a_lost_node_returns_while_a_survivor_is_down() {
         operator_changes: 1,
         ..Remaining::default()
     };
-    holds(
-        "a lost node returns while a survivor is down",
-        Setup { is_final: 0, terms: 1, remaining, ..the_upgraded_node() },
-    );
+    holds(Setup { is_final: 0, terms: 1, remaining, ..the_upgraded_node() });
 }
 
 /// In this test, every recovery plan needs the approval of a person. The person may enter a wrong
@@ -194,10 +150,7 @@ fn a_lost_node_returns_while_a_survivor_is_down() {
 fn a_person_approves_the_plan() {
     let setup = approved(the_upgraded_node());
     let remaining = Remaining { mistakes: 2, ..setup.remaining };
-    holds(
-        "a person approves the plan",
-        Setup { remaining, reaches: vec!["recovered", "an invalid hash is approved"], ..setup },
-    );
+    holds(Setup { remaining, reaches: vec!["recovered", "an invalid hash is approved"], ..setup });
 }
 
 /// The lost node comes back, so the first recovery plan is withdrawn. The node is lost again, so
@@ -209,7 +162,7 @@ fn a_person_approves_an_earlier_plan() {
     let remaining = Remaining { losses: 2, returns: 1, mistakes: 1, changes: 0, ..setup.remaining };
     let reaches =
         vec!["recovered", "two recovery plans", "the hash of an earlier plan is approved"];
-    holds("a person approves an earlier plan", Setup { terms: 1, remaining, reaches, ..setup });
+    holds(Setup { terms: 1, remaining, reaches, ..setup });
 }
 
 /// Changes a setup so that a person must approve every plan.
@@ -223,17 +176,14 @@ pub fn approved(setup: Setup) -> Setup {
 #[test]
 fn a_survivor_is_lost_during_the_recovery() {
     let reaches = vec!["recovered", "two recovery plans", "the source of the schema is lost"];
-    holds("a survivor is lost during the recovery", Setup { reaches, ..another_survivor(0b001) });
+    holds(Setup { reaches, ..another_survivor(0b001) });
 }
 
 /// During a recovery, one survivor founds the new group, and the other one joins it. The survivor
 /// that joins is permanently lost. A second recovery must complete.
 #[test]
 fn the_joining_survivor_is_lost_during_the_recovery() {
-    holds(
-        "the joining survivor is lost during the recovery",
-        Setup { reaches: vec!["recovered", "two recovery plans"], ..another_survivor(0b010) },
-    );
+    holds(Setup { reaches: vec!["recovered", "two recovery plans"], ..another_survivor(0b010) });
 }
 
 /// During a recovery, a survivor is permanently lost, and another operator takes over at any point.
@@ -244,10 +194,7 @@ fn a_survivor_is_lost_and_another_operator_takes_over() {
     let remaining = Remaining { operator_changes: 1, changes: 0, ..setup.remaining };
     let reaches =
         vec!["recovered", "two recovery plans", "a request of an earlier operator is pending"];
-    holds(
-        "a survivor is lost and another operator takes over",
-        Setup { terms: 1, remaining, reaches, ..setup },
-    );
+    holds(Setup { terms: 1, remaining, reaches, ..setup });
 }
 
 /// During a recovery, one of the two survivors is permanently lost, and the other one crashes at
@@ -256,10 +203,7 @@ fn a_survivor_is_lost_and_another_operator_takes_over() {
 fn a_survivor_is_lost_and_the_last_one_crashes() {
     let setup = another_survivor(0b001);
     let remaining = Remaining { crashes: 1, changes: 0, ..setup.remaining };
-    holds(
-        "a survivor is lost and the last one crashes",
-        Setup { terms: 1, remaining, reaches: vec!["two recovery plans"], ..setup },
-    );
+    holds(Setup { terms: 1, remaining, reaches: vec!["two recovery plans"], ..setup });
 }
 
 /// During a recovery, one of the two survivors is permanently lost, and the node that was lost
@@ -270,10 +214,7 @@ fn a_survivor_is_lost_and_the_first_lost_node_returns() {
     let remaining = Remaining { returns: 1, changes: 0, ..setup.remaining };
     let reaches =
         vec!["recovered", "two recovery plans", "the plan is withdrawn and all nodes are back"];
-    holds(
-        "a survivor is lost and the first lost node returns",
-        Setup { remaining, terms: 1, reaches, ..setup },
-    );
+    holds(Setup { remaining, terms: 1, reaches, ..setup });
 }
 
 /// During a recovery, one of the two survivors is permanently lost, and another operator takes
@@ -285,10 +226,7 @@ fn the_first_lost_node_returns_and_another_operator_takes_over() {
     let remaining = Remaining { returns: 1, operator_changes: 1, changes: 0, ..setup.remaining };
     let reaches =
         vec!["recovered", "two recovery plans", "the plan is withdrawn and all nodes are back"];
-    holds(
-        "the first lost node returns and another operator takes over",
-        Setup { remaining, terms: 1, reaches, ..setup },
-    );
+    holds(Setup { remaining, terms: 1, reaches, ..setup });
 }
 
 /// During a recovery, one of the two survivors is permanently lost, and the other one crashes. The
@@ -299,10 +237,7 @@ fn the_first_lost_node_returns_and_the_last_survivor_crashes() {
     let remaining = Remaining { returns: 1, crashes: 1, changes: 0, ..setup.remaining };
     let reaches =
         vec!["recovered", "two recovery plans", "the plan is withdrawn and all nodes are back"];
-    holds(
-        "the first lost node returns and the last survivor crashes",
-        Setup { remaining, terms: 1, reaches, ..setup },
-    );
+    holds(Setup { remaining, terms: 1, reaches, ..setup });
 }
 
 /// In this test, every recovery plan needs the approval of a person. A survivor is permanently lost
@@ -314,7 +249,7 @@ fn a_survivor_is_lost_and_a_person_approves() {
     let remaining = Remaining { mistakes: 1, ..setup.remaining };
     let reaches =
         vec!["recovered", "two recovery plans", "the hash of an earlier plan is approved"];
-    holds("a survivor is lost and a person approves", Setup { remaining, reaches, ..setup });
+    holds(Setup { remaining, reaches, ..setup });
 }
 
 /// One node is lost. Later one of the survivors in `lost_later` is permanently lost, too.
@@ -337,7 +272,7 @@ fn one_node_is_lost_before_group_0_exists() {
         "a removed node is back",
         "a node is lost before group 0 exists",
     ];
-    holds("one node is lost before group 0 exists", Setup { remaining, reaches, ..setup });
+    holds(Setup { remaining, reaches, ..setup });
 }
 
 /// The founder of the first group is lost, and a survivor crashes. The recovery must still
@@ -348,7 +283,7 @@ fn the_founder_is_lost() {
     let remaining = Remaining { crashes: 1, ..setup.remaining };
     let reaches =
         vec!["recovered", "a node is lost before group 0 exists", "only lost nodes know the group"];
-    holds("the founder is lost", Setup { remaining, reaches, ..setup });
+    holds(Setup { remaining, reaches, ..setup });
 }
 
 /// One of three nodes is lost before or while they form their first group 0. Another operator takes
@@ -362,10 +297,7 @@ fn one_node_is_lost_before_group_0_exists_and_another_operator_takes_over() {
         "a node is lost before group 0 exists",
         "a request of an earlier operator is pending",
     ];
-    holds(
-        "one node is lost before group 0 exists and another operator takes over",
-        Setup { remaining, reaches, ..setup },
-    );
+    holds(Setup { remaining, reaches, ..setup });
 }
 
 /// Three nodes that have no group yet. The nodes in `lost` will be lost.

@@ -6,22 +6,22 @@ use crate::{
 };
 use group0_core::recovery::{Mode, Record};
 use group0_operator::{
-    dialect::group0::{Group, NodeView, Observation, ObservedNode, Peer},
+    dialect::group0::{NodeView, Observation, ObservedNode, Peer},
     model::{
         crd::{ClusterRef, Group0UpgradeSpec, GuardOverride, RecoveryMode},
         journal::Journal,
         observe::{
-            Evidence, GroupId, HostId, Incarnation, KubernetesNode, Micros, Object, Part, Pod,
-            PodName, PodState, Position, Procedure, Reach, Set, UpgradeState, UpgradeStep,
+            Evidence, GroupId, HostId, Incarnation, KubernetesNode, Micros, Part, Pod, PodName,
+            PodState, Position, Procedure, Set, UpgradeState, UpgradeStep,
         },
     },
 };
-use group0_testkit::observed::{known, new_node, new_pod, new_set};
+use group0_testkit::observed::{self, known, new_node, new_pod, new_set};
 use k8s_openapi::{
     apimachinery::pkg::apis::meta::v1::Time,
     jiff::{SignedDuration, Timestamp},
 };
-use std::{collections::BTreeSet, time::Duration};
+use std::time::Duration;
 
 /// The duration of a phase. A new phase begins when nodes are lost or come back.
 const PHASE: SignedDuration = SignedDuration::from_secs(1000);
@@ -84,13 +84,8 @@ impl ObservedState {
 
     /// Converts the observation to the planner's type.
     pub fn observation(&self) -> Observation {
-        Observation {
-            reach: Reach::default(),
-            object: Object { uid: "own-uid".into(), generation: 1, ..Object::default() },
-            sets: vec![known(set())],
-            budgets: known(vec!["db".into()]),
-            nodes: (0..NODES).map(|at| (name(at), self.view(at))).collect(),
-        }
+        let nodes = (0..NODES).map(|at| (name(at), self.view(at))).collect();
+        Observation { budgets: known(vec!["db".into()]), ..observed::observation(set(), nodes) }
     }
 
     fn view(&self, at: NodeIndex) -> NodeView {
@@ -119,14 +114,13 @@ impl ObservedState {
                 since: Micros(0),
             },
         };
-        let group = status.group.filter(|_| status.takes_part).map(|group| Group {
-            id: id(group),
-            leader: None,
-            voters: indexes(status.members).map(host).collect(),
-            learners: BTreeSet::new(),
-            joint: false,
-            commit: status.commit.into(),
-            state_id: String::new(),
+        let group = status.group.filter(|_| status.takes_part).map(|group| {
+            observed::group(
+                id(group),
+                None,
+                indexes(status.members).map(host).collect(),
+                status.commit.into(),
+            )
         });
         let peers = others(at)
             .filter(|other| status.removed & 1 << other == 0)

@@ -3,29 +3,11 @@
 
 use crate::{archive, release::Programs};
 use group0_api::v1::{Evidence, Status};
-use group0_operator::model::crd::{Group0Upgrade, Group0UpgradeStatus};
-use group0_testkit::{
-    cluster::{Node, WAIT_MAX},
-    subnet::Subnet,
-};
-use rustix::process::{Pid, Signal, kill_process};
-use std::{
-    fmt::Write as _,
-    fs::{self, File},
-    path::{Path, PathBuf},
-    process::{Child, Command, Stdio},
-    thread,
-    time::{Duration, Instant},
-};
-use tempfile::TempDir;
-use tokio::time::sleep;
+use group0_testkit::{cluster::Node, local::Folder, subnet::Subnet};
+use std::{fmt::Write as _, path::Path, process::Child};
 
 /// Nodes of each cluster.
 pub const NODES: usize = 3;
-/// How often the operator's status is read.
-const PAUSE: Duration = Duration::from_millis(5);
-/// The time limit for killed processes to disappear.
-const DEATH_MAX: Duration = Duration::from_secs(10);
 
 /// A folder with a `Group0Upgrade` and its cluster. Dropping it kills the operator and the nodes.
 pub struct Local {
@@ -33,41 +15,31 @@ pub struct Local {
     /// Only for reading statuses: the operator starts the processes.
     nodes: Vec<Node>,
     subnet: String,
-    folder: TempDir,
+    pub folder: Folder,
     _lock: Option<Subnet>,
 }
 
 impl Local {
     /// Creates a folder for a new cluster with this `Group0Upgrade`.
     pub fn new(upgrade: &str) -> Self {
-        let local = Self::taken();
-        fs::write(local.file(), upgrade).expect("the test's folder can be written");
-        local
+        let lock = Subnet::take();
+        let [a, b, c, _] = lock.host(0).octets();
+        Self::on(upgrade, format!("{a}.{b}.{c}"), Some(lock))
     }
 
     /// Unpacks an archived cluster, for a subnet of its own.
     pub fn unpacked(archive: &Path, programs: &Programs) -> Self {
-        Self::taken().with(archive, programs)
+        Self::new("").with(archive, programs)
     }
 
     /// Creates a cluster on the subnet of archives, from an archive or new.
     pub fn to_record(upgrade: &str, archive: Option<&Path>, programs: &Programs) -> Self {
-        let local = Self::on(archive::SUBNET.to_owned(), None);
-        if let Some(archive) = archive {
-            return local.with(archive, programs);
-        }
-        fs::write(local.file(), upgrade).expect("the test's folder can be written");
-        local
+        let local = Self::on(upgrade, archive::SUBNET.to_owned(), None);
+        if let Some(archive) = archive { local.with(archive, programs) } else { local }
     }
 
-    fn taken() -> Self {
-        let lock = Subnet::take();
-        let [a, b, c, _] = lock.host(0).octets();
-        Self::on(format!("{a}.{b}.{c}"), Some(lock))
-    }
-
-    fn on(subnet: String, lock: Option<Subnet>) -> Self {
-        let folder = tempfile::tempdir().expect("a temporary folder");
+    fn on(upgrade: &str, subnet: String, lock: Option<Subnet>) -> Self {
+        let folder = Folder::new(upgrade);
         let node = |index: usize| {
             let address = format!("{subnet}.{}", index + 1).parse().expect("an address");
             Node::new(address, address, folder.path().join("watched").join(index.to_string()), None)
@@ -80,26 +52,6 @@ impl Local {
         self
     }
 
-    /// The whole folder.
-    pub fn folder(&self) -> &Path {
-        self.folder.path()
-    }
-
-    /// The user's file.
-    pub fn file(&self) -> PathBuf {
-        self.folder.path().join("upgrade.yaml")
-    }
-
-    /// The folder that the operator gets as `--dir`.
-    pub fn cluster(&self) -> PathBuf {
-        self.folder.path().join("cluster")
-    }
-
-    /// The folder of one node.
-    pub fn node_folder(&self, index: usize) -> PathBuf {
-        self.cluster().join("nodes").join(index.to_string())
-    }
-
     /// All nodes, running or not.
     pub fn nodes(&self) -> &[Node] {
         &self.nodes
@@ -108,24 +60,9 @@ impl Local {
     /// Starts an operator, which stays when the upgrade is complete.
     pub fn start(&mut self, programs: &Programs) {
         assert!(self.operator.is_none(), "one operator at a time");
-        let log = File::options()
-            .create(true)
-            .append(true)
-            .open(self.log())
-            .expect("the test's folder can be written");
-        let mut command = Command::new(&programs.operator);
-        command.arg("local").arg("--file").arg(self.file()).arg("--dir").arg(self.cluster());
-        command
-            .args(["--stay", "--subnet", &self.subnet, "--node-binary"])
-            .arg(&programs.node)
-            .env("RUST_LOG", "info");
-        self.operator = Some(
-            command
-                .stdout(Stdio::null())
-                .stderr(log)
-                .spawn()
-                .expect("the operator's program starts"),
-        );
+        let mut command = self.folder.command(&programs.operator, &programs.node);
+        command.args(["--stay", "--subnet", &self.subnet]).env("RUST_LOG", "info");
+        self.operator = Some(self.folder.spawn(&mut command));
     }
 
     /// Kills the operator. The nodes continue.
@@ -138,66 +75,7 @@ impl Local {
     /// Kills the operator and then all nodes, like a power failure.
     pub fn kill(&mut self) {
         self.kill_operator();
-        let began = Instant::now();
-        // The databases stay locked until the processes are gone.
-        while began.elapsed() < DEATH_MAX && self.kill_nodes() > 0 {
-            thread::sleep(PAUSE);
-        }
-    }
-
-    /// Kills all node processes of this cluster and returns how many there were. Finds them by the
-    /// path of their configuration file, because the operator may not have recorded every process.
-    fn kill_nodes(&self) -> usize {
-        let configurations = format!("{}/", self.cluster().join("nodes").display());
-        let pids = fs::read_dir("/proc")
-            .into_iter()
-            .flatten()
-            .flatten()
-            .filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-        let is_node = |pid: &i32| {
-            let arguments = fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
-            String::from_utf8_lossy(&arguments).contains(&configurations)
-        };
-        let nodes = pids.filter(is_node).filter_map(Pid::from_raw);
-        nodes.filter(|node| kill_process(*node, Signal::KILL).is_ok()).count()
-    }
-
-    /// Changes a field of spec by `local set`.
-    pub fn set(&self, programs: &Programs, field: &str, value: &str) {
-        let mut command = Command::new(&programs.operator);
-        command.args(["local", "set", "--file"]).arg(self.file()).args([field, value]);
-        assert!(
-            command.status().expect("the operator's program starts").success(),
-            "{field} {value}"
-        );
-    }
-
-    /// The operator's last status.
-    pub fn status(&self) -> Option<Group0UpgradeStatus> {
-        let text = fs::read_to_string(self.cluster().join("status.yaml")).ok()?;
-        serde_saphyr::from_str::<Group0Upgrade>(&text).expect("a Group0Upgrade").status
-    }
-
-    /// Waits for a status that fulfils a condition, and returns it.
-    pub async fn until(
-        &self,
-        what: &str,
-        holds: impl Fn(&Group0UpgradeStatus) -> bool,
-    ) -> Group0UpgradeStatus {
-        let begin = Instant::now();
-        loop {
-            let status = self.status();
-            if let Some(status) = status.as_ref().filter(|status| holds(status)) {
-                return status.clone();
-            }
-            let log = || fs::read_to_string(self.log()).unwrap_or_default();
-            assert!(begin.elapsed() < WAIT_MAX, "not {what}: {status:#?}\n{}", log());
-            sleep(PAUSE).await;
-        }
-    }
-
-    fn log(&self) -> PathBuf {
-        self.folder.path().join("operator.log")
+        self.folder.kill_nodes();
     }
 
     /// The nodes that have their data, with their indexes. A node without data was lost and does
@@ -206,7 +84,7 @@ impl Local {
         self.nodes
             .iter()
             .enumerate()
-            .filter(|(index, _)| self.node_folder(*index).join("data/group0.redb").exists())
+            .filter(|(index, _)| self.folder.node_folder(*index).join("data/group0.redb").exists())
     }
 
     /// The stored state of each node, one line each.

@@ -6,21 +6,9 @@ use crate::{
     release::{Programs, Release},
 };
 use group0_operator::model::crd::Phase;
-use group0_testkit::cluster::{
-    Cluster, Start, members::CHANGES_MIN, same_schema, workload::Workload,
-};
+use group0_testkit::cluster::{Cluster, Start, members::CHANGES_MIN, workload::Workload};
+use group0_testkit::local::UPGRADE;
 use std::path::Path;
-
-const UPGRADE: &str = "\
-apiVersion: group0.dev/v1alpha1
-kind: Group0Upgrade
-metadata:
-  name: mixed
-spec:
-  clusterRef:
-    statefulSets: [db]
-  paused: true
-";
 
 fn with(program: &Path, flag_and_hold: bool) -> Start {
     Start { flag_and_hold, program: Some(program.to_owned()), ..Start::default() }
@@ -34,8 +22,7 @@ async fn nodes(early: usize) {
         let Some(former) = release.programs() else { continue };
         let (former, today) = (former.node, Programs::today().node);
         let mut cluster = Cluster::new(NODES);
-        (0..NODES).for_each(|index| cluster.node(index).start(&with(&former, false)));
-        cluster.settled().await;
+        cluster.start(&with(&former, false)).await;
         let workload = Workload::start(cluster.nodes()).await;
         for index in 0..early {
             cluster.roll(index, &with(&today, false)).await;
@@ -44,56 +31,41 @@ async fn nodes(early: usize) {
         for index in 0..NODES {
             cluster.roll(index, &with(if index < early { &today } else { &former }, true)).await;
         }
-        for node in cluster.nodes() {
-            node.proceed().await.expect("a settled node proceeds");
-        }
-        cluster.complete().await;
+        cluster.upgrade().await;
         workload.each_acknowledged(CHANGES_MIN).await;
         for index in early..NODES {
             cluster.roll(index, &with(&today, true)).await;
             workload.each_acknowledged(CHANGES_MIN).await;
         }
         cluster.complete().await;
-        let acknowledged = workload.stop().await;
-        cluster.same_schema().await;
-        for node in cluster.nodes() {
-            acknowledged.assert_on(node).await;
-        }
-        println!(
-            "{}, {early} nodes replaced before the move: nothing lost of {acknowledged}",
-            release.commit()
-        );
+        workload.finish(cluster.nodes()).await;
     }
 }
 
 /// Kills the first operator when one node has the Raft settings. The second operator must complete
 /// the run.
-async fn operators(release: &Release, first: &Programs, second: &Programs) {
-    let mut local = Local::new(UPGRADE);
+async fn operators(first: &Programs, second: &Programs) {
+    let mut local = Local::new(&format!("{UPGRADE}  paused: true\n"));
     local.start(first);
     for node in local.nodes() {
         node.until("to serve", |status| status.ready && status.bootstrapped).await;
     }
     let workload = Workload::start(local.nodes()).await;
-    local.set(first, "paused", "false");
+    local.folder.set(&first.operator, "paused", "false");
     let begun = local
+        .folder
         .until("rolling", |status| status.phase == Phase::Rolling && status.progress == "1/3")
         .await;
     local.kill_operator();
     local.start(second);
     let ended = local
+        .folder
         .until("complete", |status| status.phase == Phase::Complete && status.blocked_by.is_empty())
         .await;
     assert!(ended.epoch > begun.epoch, "the second operator has an epoch of its own");
     let runs: Vec<_> = ended.history.iter().map(|run| run.run_id.as_str()).collect();
     assert_eq!(runs, [begun.run_id.as_str()], "both operators carried out one run");
-    workload.each_acknowledged(CHANGES_MIN).await;
-    let acknowledged = workload.stop().await;
-    same_schema(local.nodes()).await;
-    for node in local.nodes() {
-        acknowledged.assert_on(node).await;
-    }
-    println!("{}: nothing lost of {acknowledged}", release.commit());
+    workload.finish(local.nodes()).await;
 }
 
 #[tokio::test]
@@ -111,7 +83,7 @@ async fn todays_operator_completes_the_run_of_a_former_one() {
     for release in Release::all() {
         let Some(former) = release.programs() else { continue };
         let today = Programs { operator: Programs::today().operator, node: former.node.clone() };
-        operators(&release, &former, &today).await;
+        operators(&former, &today).await;
     }
 }
 
@@ -124,6 +96,6 @@ async fn a_former_operator_completes_the_run_of_todays() {
         let Some(former) = release.programs() else { continue };
         let today = Programs::today();
         let back = Programs { operator: former.operator, node: today.node.clone() };
-        operators(&release, &today, &back).await;
+        operators(&today, &back).await;
     }
 }

@@ -154,7 +154,7 @@ impl Recorder {
     async fn cluster(&self, from: Option<State>) -> (Local, Watch) {
         let archive = from.map(|state| self.release.path(&state.archive()));
         let mut local = Local::to_record(UPGRADE, archive.as_deref(), &self.programs);
-        let watch = Watch::start(local.cluster().join("status.yaml"), self.kept.clone());
+        let watch = Watch::start(local.folder.dir().join("status.yaml"), self.kept.clone());
         local.start(&self.programs);
         for node in local.nodes() {
             node.until("to serve", |status| status.ready && status.bootstrapped).await;
@@ -168,8 +168,8 @@ impl Recorder {
         what: &str,
         holds: impl Fn(&Group0UpgradeStatus) -> bool,
     ) -> Group0UpgradeStatus {
-        local.set(&self.programs, "paused", "false");
-        local.until(what, holds).await
+        local.folder.set(&self.programs.operator, "paused", "false");
+        local.folder.until(what, holds).await
     }
 
     /// Kills the cluster and archives its folder. Then restarts the cluster from the archive with
@@ -179,10 +179,10 @@ impl Recorder {
         local.kill();
         watch.end();
         let archive = self.release.path(&state.archive());
-        archive::pack(local.folder(), &self.programs, &archive);
+        archive::pack(local.folder.path(), &self.programs, &archive);
         drop(local);
         let mut local = Local::to_record(UPGRADE, Some(&archive), &self.programs);
-        local.set(&self.programs, "paused", "true");
+        local.folder.set(&self.programs.operator, "paused", "true");
         local.start(&self.programs);
         local.stored().await;
         // By then each node has applied its committed log.
@@ -215,7 +215,7 @@ impl Recorder {
 
     async fn held(&self) {
         let (local, watch) = self.cluster(Some(State::Before)).await;
-        local.set(&self.programs, "mode", "Supervised");
+        local.folder.set(&self.programs.operator, "mode", "Supervised");
         self.go_on(&local, "held", |status| status.blocked_by == "AwaitingApproval").await;
         self.store(State::Held, local, watch).await;
     }
@@ -239,36 +239,39 @@ impl Recorder {
     async fn recovering(&self) {
         let (local, watch) = self.cluster(Some(State::Before)).await;
         for index in 0..NODES {
-            let path = local.node_folder(index).join("node.yaml");
+            let path = local.folder.node_folder(index).join("node.yaml");
             let text = fs::read_to_string(&path).expect("each node has a configuration");
             fs::write(path, text + SOON_DOWN + if index == LOST { DIES } else { "" })
                 .expect("the folder can be written");
         }
-        local.set(&self.programs, "mode", "Supervised");
+        local.folder.set(&self.programs.operator, "mode", "Supervised");
         let held =
             self.go_on(&local, "held", |status| status.blocked_by == "AwaitingApproval").await;
         // The process still has its database open, and kills itself soon.
-        fs::create_dir(local.folder().join("lost")).expect("the folder can be written");
-        fs::rename(local.node_folder(LOST).join("data"), local.folder().join("lost/data"))
-            .expect("the folder can be written");
-        let path = local.node_folder(LOST).join("node.yaml");
+        fs::create_dir(local.folder.path().join("lost")).expect("the folder can be written");
+        fs::rename(
+            local.folder.node_folder(LOST).join("data"),
+            local.folder.path().join("lost/data"),
+        )
+        .expect("the folder can be written");
+        let path = local.folder.node_folder(LOST).join("node.yaml");
         let text = fs::read_to_string(&path).expect("each node has a configuration");
         fs::write(path, text.replace(DIES, "")).expect("the folder can be written");
-        local.set(&self.programs, "approvedRunID", &held.run_id);
+        local.folder.set(&self.programs.operator, "approvedRunID", &held.run_id);
         let has_plan = |status: &Group0UpgradeStatus| {
             let plan = status.recovery.as_ref().map_or("", |recovery| &recovery.plan_hash);
             status.blocked_by == "AwaitingApproval" && !plan.is_empty()
         };
-        let planned = local.until("waiting for the approval of a plan", has_plan).await;
+        let planned = local.folder.until("waiting for the approval of a plan", has_plan).await;
         let hash = planned.recovery.expect("there is a plan").plan_hash;
-        local.set(&self.programs, "recovery.approvedPlanHash", &hash);
+        local.folder.set(&self.programs.operator, "recovery.approvedPlanHash", &hash);
         let is_in_recovery = |status: &Group0UpgradeStatus| {
             let is_entering =
                 status.recovery.as_ref().is_some_and(|recovery| recovery.step == "EnterRecovery");
             is_entering
                 && status.nodes.iter().any(|node| node.upgrade_state.as_deref() == Some("recovery"))
         };
-        local.until("in recovery", is_in_recovery).await;
+        local.folder.until("in recovery", is_in_recovery).await;
         self.store(State::Recovering, local, watch).await;
     }
 
@@ -278,17 +281,17 @@ impl Recorder {
     async fn preflight_and_cancelled(&self) {
         let archive = self.release.path(&State::Before.archive());
         let mut local = Local::to_record(UPGRADE, Some(&archive), &self.programs);
-        let watch = Watch::start(local.cluster().join("status.yaml"), self.kept.clone());
-        local.set(&self.programs, "paused", "false");
+        let watch = Watch::start(local.folder.dir().join("status.yaml"), self.kept.clone());
+        local.folder.set(&self.programs.operator, "paused", "false");
         local.start(&self.programs);
-        local.until("rolling", |status| status.phase == Phase::Rolling).await;
+        local.folder.until("rolling", |status| status.phase == Phase::Rolling).await;
         watch.end();
         drop(local);
         let (local, watch) = self.cluster(Some(State::Held)).await;
-        local.set(&self.programs, "cancel", "true");
-        local.until("cancelled", |status| status.phase == Phase::Cancelled).await;
-        local.set(&self.programs, "cancel", "false");
-        local.until("begun again", |status| status.blocked_by == "AwaitingApproval").await;
+        local.folder.set(&self.programs.operator, "cancel", "true");
+        local.folder.until("cancelled", |status| status.phase == Phase::Cancelled).await;
+        local.folder.set(&self.programs.operator, "cancel", "false");
+        local.folder.until("begun again", |status| status.blocked_by == "AwaitingApproval").await;
         watch.end();
     }
 

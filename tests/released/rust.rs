@@ -26,8 +26,7 @@ fn every_released_rust_path_resolves_with_its_signature() {
 #[tokio::test]
 async fn the_programs_of_each_release_work() {
     let mut cluster = Cluster::new(1);
-    cluster.node(0).start(&Start::default());
-    cluster.settled().await;
+    cluster.start(&Start::default()).await;
     let address = (cluster.node(0).address(), 7001).into();
     let first = e0b12b8::admin::status(address).await.expect("the node answers");
     let second = dc952efb::admin::status(address).await.expect("the node answers");

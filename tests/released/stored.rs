@@ -11,7 +11,7 @@ use crate::{
     local::{Local, NODES},
     release::{Programs, Release},
 };
-use group0_node::cql::client::{Answer, CqlClient};
+use group0_node::cql::client::Answer;
 use group0_operator::model::crd::{Group0UpgradeStatus, Phase};
 use group0_testkit::cluster::{Node, WAIT_MAX, same_schema};
 use std::{
@@ -75,19 +75,19 @@ async fn continues(state: State) {
     for release in Release::all() {
         let today = Programs::today();
         let mut local = Local::unpacked(&release.path(&state.archive()), &today);
-        let recorded = local.status().expect("the operator had written a status");
-        local.set(&today, "paused", "true");
+        let recorded = local.folder.status().expect("the operator had written a status");
+        local.folder.set(&today.operator, "paused", "true");
         local.start(&today);
         opens(&local, &release, state).await;
         let starts = starts(&local).await;
         if state == State::Held {
-            local.set(&today, "approvedRunID", &recorded.run_id);
+            local.folder.set(&today.operator, "approvedRunID", &recorded.run_id);
         }
-        local.set(&today, "paused", "false");
+        local.folder.set(&today.operator, "paused", "false");
         let is_over = |status: &Group0UpgradeStatus| {
             status.phase == Phase::Complete && status.blocked_by.is_empty()
         };
-        let ended = local.until("complete", is_over).await;
+        let ended = local.folder.until("complete", is_over).await;
         assert_eq!(ended.run_id, recorded.run_id, "today's operator continues the recorded run");
         let runs: Vec<_> = ended
             .history
@@ -167,8 +167,7 @@ fn restarted_once(before: &[(bool, u64)], after: &[(bool, u64)]) {
 }
 
 async fn takes_changes(local: &Local) {
-    let mut client =
-        CqlClient::connect(local.nodes()[0].cql()).await.expect("a complete cluster takes clients");
+    let mut client = local.nodes()[0].client().await;
     for change in ["ALTER TABLE shop.orders ADD later int", "DROP TABLE shop.customers"] {
         let answer = client.query(change).await;
         assert!(matches!(answer, Ok(Answer::SchemaChange(_))), "{change}: {answer:?}");

@@ -3,30 +3,16 @@
 //! violation.
 
 use crate::{
-    search::Search,
+    search::finds_violation,
     world::{Rule, Setup},
 };
-use stateright::{Checker, HasDiscoveries, Model};
-
-fn notices(setup: Setup, rule: Rule, property: &'static str) {
-    let search = Search::new(Setup { off: Some(rule), lean: true, ..setup });
-    let checker =
-        search.checker().finish_when(HasDiscoveries::AllOf([property].into())).spawn_bfs().join();
-    let found: Vec<_> =
-        checker.discoveries().into_iter().map(|(name, path)| (name, path.into_actions())).collect();
-    println!("without {rule:?}: {} states, {found:?}", checker.unique_state_count());
-    assert!(
-        found.iter().any(|(name, _)| *name == property),
-        "'{property}' should not hold without {rule:?}"
-    );
-}
 
 /// An eviction must fail if the pod has changed since the operator observed it. This test switches
 /// that rule off. The model checker must find a case in which a former operator evicts a pod,
 /// although the journal does not contain this action.
 #[test]
 fn evictions_without_version_check_are_found() {
-    notices(
+    finds_violation(
         Setup { unknowns: 1, elections: 1, ..Setup::default() },
         Rule::PodVersionIsChecked,
         "every harmful action is in the journal",
@@ -45,7 +31,7 @@ fn nodes_without_epoch_check_are_found() {
         from_no_return: true,
         ..Setup::default()
     };
-    notices(setup, Rule::EpochIsChecked, "no node receives Proceed in a cancelled run");
+    finds_violation(setup, Rule::EpochIsChecked, "no node receives Proceed in a cancelled run");
 }
 
 /// An operator may write the `Group0Upgrade` only if nobody has changed it since the operator read
@@ -53,7 +39,7 @@ fn nodes_without_epoch_check_are_found() {
 /// model checker must find an action that takes effect without being in the journal.
 #[test]
 fn status_writes_without_version_check_are_found() {
-    notices(
+    finds_violation(
         Setup { elections: 1, ..Setup::default() },
         Rule::ObjectVersionIsChecked,
         "every harmful action is in the journal",
@@ -65,7 +51,7 @@ fn status_writes_without_version_check_are_found() {
 /// must find an action that takes effect without being in the journal.
 #[test]
 fn unstored_intents_are_found() {
-    notices(
+    finds_violation(
         Setup { elections: 1, ..Setup::default() },
         Rule::IntentsAreWritten,
         "every harmful action is in the journal",
@@ -75,5 +61,5 @@ fn unstored_intents_are_found() {
 /// If pods that went away never come back, the model checker must find that the upgrade never ends.
 #[test]
 fn pods_that_never_return_are_found() {
-    notices(Setup::default(), Rule::PodsComeBack, "the upgrade can end from every state");
+    finds_violation(Setup::default(), Rule::PodsComeBack, "the upgrade can end from every state");
 }

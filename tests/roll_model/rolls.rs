@@ -1,54 +1,16 @@
 //! Explores rolling restarts of three pods, with a different set of faults in each search. In every
 //! state the invariants must hold, and the upgrade must still be able to end.
 
-use crate::{search::Search, world::Setup};
-use stateright::{Checker, Expectation, HasDiscoveries, Model};
-use std::time::Instant;
-
-/// The maximum number of states that a search visits, repeated visits included. A search that
-/// reaches this limit fails, because the model then probably has infinitely many states. For
-/// example, two operators could replace each other forever, with a higher epoch each time.
-const MAX_STATES: usize = 3_000_000;
-
-/// Checks that every property holds in every state. Prints the events that lead to a violation.
-fn holds(name: &str, setup: Setup) {
-    let begin = Instant::now();
-    let checker = Search::new(setup)
-        .checker()
-        .finish_when(HasDiscoveries::AnyFailures)
-        .target_state_count(MAX_STATES)
-        .spawn_bfs()
-        .join();
-    println!(
-        "{name}: {} states, {:.1} s",
-        checker.unique_state_count(),
-        begin.elapsed().as_secs_f32()
-    );
-    for property in checker.model().properties() {
-        if let (Expectation::Always, Some(path)) =
-            (&property.expectation, checker.discovery(property.name))
-        {
-            let end = path.last_state().clone();
-            let moves: Vec<_> =
-                path.into_actions().iter().map(|step| format!("  {step:?}")).collect();
-            panic!("violated: {}\n{}\n{end:#?}", property.name, moves.join("\n"));
-        }
-    }
-    assert!(
-        checker.state_count() < MAX_STATES,
-        "the search has reached the maximum number of states"
-    );
-    checker.assert_properties();
-}
+use crate::{search::holds, world::Setup};
 
 #[test]
 fn undisturbed() {
-    holds("undisturbed", Setup { backup: true, reaches: vec!["complete"], ..Setup::default() });
+    holds(Setup { backup: true, reaches: vec!["complete"], ..Setup::default() });
 }
 
 #[test]
 fn pods_crash() {
-    holds("pods crash", Setup { crashes: 2, reaches: vec!["complete"], ..Setup::default() });
+    holds(Setup { crashes: 2, reaches: vec!["complete"], ..Setup::default() });
 }
 
 /// Somebody other than the operator deletes pods, as when a Kubernetes node is drained. A recreated
@@ -56,29 +18,20 @@ fn pods_crash() {
 /// must still complete.
 #[test]
 fn pods_are_deleted() {
-    holds(
-        "pods are deleted",
-        Setup { deletions: 2, reaches: vec!["complete"], ..Setup::default() },
-    );
+    holds(Setup { deletions: 2, reaches: vec!["complete"], ..Setup::default() });
 }
 
 /// One pod is not ready when the run begins. The operator restarts this pod first, and must
 /// complete the upgrade.
 #[test]
 fn one_node_is_unhealthy() {
-    holds(
-        "one is sick",
-        Setup { sick: Some(0), crashes: 1, reaches: vec!["complete"], ..Setup::default() },
-    );
+    holds(Setup { sick: Some(0), crashes: 1, reaches: vec!["complete"], ..Setup::default() });
 }
 
 #[test]
 fn cancelled_and_started_again() {
     let reaches = vec!["complete", "cancelled", "cancelled too late"];
-    holds(
-        "cancelled and begun again",
-        Setup { cancels: 2, crashes: 1, lean: true, reaches, ..Setup::default() },
-    );
+    holds(Setup { cancels: 2, crashes: 1, lean: true, reaches, ..Setup::default() });
 }
 
 /// An operator sends an action, gets no answer, and is replaced by another operator. The action may
@@ -86,10 +39,7 @@ fn cancelled_and_started_again() {
 #[test]
 fn unanswered() {
     let reaches = vec!["complete", "an action of an earlier operator is pending"];
-    holds(
-        "unanswered",
-        Setup { unknowns: 1, elections: 1, lean: true, reaches, ..Setup::default() },
-    );
+    holds(Setup { unknowns: 1, elections: 1, lean: true, reaches, ..Setup::default() });
 }
 
 /// An operator sends an action and gets no answer, and a person cancels the upgrade. The action may
@@ -97,10 +47,7 @@ fn unanswered() {
 #[test]
 fn unanswered_and_cancelled() {
     let reaches = vec!["complete", "cancelled"];
-    holds(
-        "unanswered and cancelled",
-        Setup { unknowns: 1, cancels: 1, lean: true, reaches, ..Setup::default() },
-    );
+    holds(Setup { unknowns: 1, cancels: 1, lean: true, reaches, ..Setup::default() });
 }
 
 /// The API server's answers to writes get lost, so the operator does not know whether its status
@@ -108,10 +55,7 @@ fn unanswered_and_cancelled() {
 #[test]
 fn writes_without_answer() {
     let reaches = vec!["complete", "cancelled"];
-    holds(
-        "writes without answer",
-        Setup { lost_writes: 2, cancels: 1, lean: true, reaches, ..Setup::default() },
-    );
+    holds(Setup { lost_writes: 2, cancels: 1, lean: true, reaches, ..Setup::default() });
 }
 
 /// The operator gets outdated data about a pod or the database node in it: it sees their state from
@@ -119,19 +63,13 @@ fn writes_without_answer() {
 /// until the previously restarted pod is healthy again.
 #[test]
 fn outdated_observations() {
-    holds(
-        "seen late",
-        Setup { stale: 1, crashes: 1, reaches: vec!["complete"], ..Setup::default() },
-    );
+    holds(Setup { stale: 1, crashes: 1, reaches: vec!["complete"], ..Setup::default() });
 }
 
 #[test]
 fn outdated_observations_while_one_node_is_unhealthy() {
     let reaches = vec!["complete"];
-    holds(
-        "seen late while one is sick",
-        Setup { stale: 2, crashes: 1, sick: Some(0), lean: true, reaches, ..Setup::default() },
-    );
+    holds(Setup { stale: 2, crashes: 1, sick: Some(0), lean: true, reaches, ..Setup::default() });
 }
 
 /// Another operator becomes the leader. The former leader does not notice, and may resume its work
@@ -139,28 +77,23 @@ fn outdated_observations_while_one_node_is_unhealthy() {
 /// previously restarted pod is healthy again.
 #[test]
 fn another_operator() {
-    holds(
-        "another operator",
-        Setup { elections: 1, reaches: vec!["complete", "two operators act"], ..Setup::default() },
-    );
+    holds(Setup {
+        elections: 1,
+        reaches: vec!["complete", "two operators act"],
+        ..Setup::default()
+    });
 }
 
 #[test]
 fn another_operator_and_a_crash() {
     let reaches = vec!["complete", "two operators act"];
-    holds(
-        "another operator and a crash",
-        Setup { elections: 1, crashes: 1, lean: true, reaches, ..Setup::default() },
-    );
+    holds(Setup { elections: 1, crashes: 1, lean: true, reaches, ..Setup::default() });
 }
 
 #[test]
 fn another_operator_and_cancelled() {
     let reaches = vec!["complete", "cancelled", "two operators act"];
-    holds(
-        "another operator and cancelled",
-        Setup { elections: 1, cancels: 1, lean: true, reaches, ..Setup::default() },
-    );
+    holds(Setup { elections: 1, cancels: 1, lean: true, reaches, ..Setup::default() });
 }
 
 /// Somebody deletes the `Group0Upgrade` and creates it again, so the journal in its status is lost.
@@ -168,19 +101,13 @@ fn another_operator_and_cancelled() {
 #[test]
 fn another_object() {
     let reaches = vec!["complete", "an action of an earlier operator is pending"];
-    holds(
-        "another object",
-        Setup { deletes_of_object: 1, unknowns: 1, lean: true, reaches, ..Setup::default() },
-    );
+    holds(Setup { deletes_of_object: 1, unknowns: 1, lean: true, reaches, ..Setup::default() });
 }
 
 #[test]
 fn another_object_is_cancelled() {
     let reaches = vec!["complete", "cancelled"];
-    holds(
-        "another object is cancelled",
-        Setup { deletes_of_object: 1, cancels: 1, lean: true, reaches, ..Setup::default() },
-    );
+    holds(Setup { deletes_of_object: 1, cancels: 1, lean: true, reaches, ..Setup::default() });
 }
 
 /// An earlier `Group0Upgrade` of this cluster was deleted together with its journal. Two actions of
@@ -188,14 +115,13 @@ fn another_object_is_cancelled() {
 /// still complete.
 #[test]
 fn a_lost_record() {
-    let setup = Setup {
+    holds(Setup {
         is_record_lost: true,
         crashes: 1,
         lean: true,
         reaches: vec!["complete"],
         ..Setup::default()
-    };
-    holds("a lost record", setup);
+    });
 }
 
 /// An earlier `Group0Upgrade` of this cluster is deleted together with its journal, and then all
@@ -203,12 +129,11 @@ fn a_lost_record() {
 /// gone, and no node answers. The new upgrade must still complete.
 #[test]
 fn a_lost_record_in_an_outage() {
-    let setup = Setup {
+    holds(Setup {
         is_record_lost: true,
         outages: 1,
         lean: true,
         reaches: vec!["complete"],
         ..Setup::default()
-    };
-    holds("a lost record in an outage", setup);
+    });
 }

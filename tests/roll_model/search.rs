@@ -6,8 +6,9 @@ use crate::{
     moves::{Move, Rules},
     operator::Operators,
     properties,
-    world::{Setup, World},
+    world::{Rule, Setup, World},
 };
+use group0_testkit::explore::{self, Explored};
 use stateright::{Model, Property};
 use std::{
     collections::HashSet,
@@ -17,6 +18,16 @@ use std::{
 
 /// The maximum number of steps until an undisturbed run must have ended.
 const MAX_STEPS: usize = 600;
+
+/// Checks that every property holds, and that the goal can be reached from every state.
+pub fn holds(setup: Setup) {
+    explore::holds(Search::new(setup));
+}
+
+/// Checks that this property is violated without the rule.
+pub fn finds_violation(setup: Setup, rule: Rule, property: &str) {
+    explore::violates(Search::new(Setup { off: Some(rule), lean: true, ..setup }), property);
+}
 
 /// The search over one setup.
 pub struct Search {
@@ -72,6 +83,12 @@ impl Search {
             .of_operator(world, number)
             .map_or_else(|| world.clone(), |step| rules.after(world, &step))
     }
+}
+
+impl Explored for Search {
+    /// Beyond this, the model probably has infinitely many states. For example, two operators could
+    /// replace each other forever, with a higher epoch each time.
+    const VISITS_MAX: usize = 3_000_000;
 }
 
 impl Model for Search {

@@ -5,7 +5,7 @@ use crate::{
     world::{PODS, Place, Stage, View},
 };
 use group0_operator::{
-    dialect::group0::{Group, NodeView, Observation, ObservedNode, Peer},
+    dialect::group0::{NodeView, Observation, ObservedNode, Peer},
     model::{
         crd::{ClusterRef, Group0UpgradeSpec},
         observe::{
@@ -14,9 +14,9 @@ use group0_operator::{
         },
     },
 };
-use group0_testkit::observed::{known, new_node, new_pod, new_set};
+use group0_testkit::observed::{self, known, new_node, new_pod, new_set};
 use k8s_openapi::jiff::Timestamp;
-use std::{collections::BTreeSet, sync::LazyLock};
+use std::sync::LazyLock;
 
 /// The names of all pods, by ordinal.
 static NAMES: LazyLock<[PodName; PODS]> =
@@ -97,15 +97,8 @@ fn pod(view: &View) -> Pod {
 
 fn node(seen: &Seen, place: Place, view: &View) -> ObservedNode {
     let others = (0..PODS).filter(|other| *other != place);
-    let group = || Group {
-        id: GroupId::of(0x600),
-        leader: Some(host(0)),
-        voters: (0..PODS).map(host).collect(),
-        learners: BTreeSet::new(),
-        joint: false,
-        commit: 7,
-        state_id: String::new(),
-    };
+    let group =
+        || observed::group(GroupId::of(0x600), Some(host(0)), (0..PODS).map(host).collect(), 7);
     let peers = others.map(|other| (host(other), peer(view, &seen.pods[other].truth)));
     ObservedNode {
         sequence: view.generation.into(),

@@ -8,13 +8,12 @@ use group0_operator::{
         client::{ask::Access, route::Route},
     },
     model::{
-        crd::{ClusterRef, Dialect, Group0UpgradeSpec},
         journal::Journal,
-        observe::{Object, Part, PodName, Reach},
+        observe::{Part, PodName},
     },
 };
 use group0_testkit::{
-    observed::{known, new_pod, new_set},
+    observed::{known, new_pod, new_set, observation, scylla_node, scylla_spec},
     screen,
 };
 use k8s_openapi::jiff::Timestamp;
@@ -50,34 +49,18 @@ async fn observe(name: &str, first: u8) -> Observation {
                 for address in members.chain(facts.peers.iter_mut().map(|it| &mut it.peer)) {
                     *address = [127, 0, 0, self::number(*address)].into();
                 }
-                known(ScyllaNode {
-                    samples: group0_operator::dialect::scylla::Samples::default(),
-                    sequence: 1,
-                    facts,
-                    api: asked.api,
-                    heartbeats: None,
-                    under_way: vec![],
-                    rehearsal: None,
-                    details: None,
-                })
+                known(ScyllaNode { api: asked.api, ..scylla_node(facts) })
             },
         );
         let pod = known(new_pod(1, false, Timestamp::UNIX_EPOCH));
         nodes.insert(PodName::new(0, "db", number.into()), NodeView { pod, node });
     }
-    Observation {
-        object: Object { uid: "own-uid".into(), generation: 1, ..Object::default() },
-        sets: vec![known(new_set("db", nodes.len().try_into().unwrap()))],
-        budgets: known(vec![]),
-        nodes,
-        reach: Reach::default(),
-    }
+    observation(new_set("db", nodes.len().try_into().unwrap()), nodes)
 }
 
 #[tokio::test]
 async fn each_scene_has_a_screen_that_names_its_cause() {
-    let cluster = ClusterRef { dialect: Dialect::ScyllaDb, ..ClusterRef::new(vec!["db".into()]) };
-    let spec = Group0UpgradeSpec::new_for(cluster);
+    let spec = scylla_spec();
     let journal = Journal::begin("run-1".into(), "2026-12-01T12:00:00Z".parse().unwrap());
     let mut text = String::new();
     for row in rows() {

@@ -12,12 +12,12 @@ use group0_operator::{
     },
     model::{
         act::{Failure, Stored},
-        crd::{ClusterRef, Dialect, Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
+        crd::{Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
         journal::Action,
-        observe::{Object, Owner, PodName, Reach, Set},
+        observe::{Owner, PodName, Reach, Set},
     },
 };
-use group0_testkit::observed::{known, new_set};
+use group0_testkit::observed::{new_set, observation, scylla_spec};
 use k8s_openapi::jiff::Timestamp;
 use std::{
     future::pending,
@@ -40,9 +40,7 @@ pub struct Kubernetes {
 
 impl Kubernetes {
     pub fn new() -> Self {
-        let reference =
-            ClusterRef { dialect: Dialect::ScyllaDb, ..ClusterRef::new(vec!["db".into()]) };
-        let mut object = Group0Upgrade::new("db", Group0UpgradeSpec::new_for(reference));
+        let mut object = Group0Upgrade::new("db", scylla_spec());
         object.metadata.uid = Some("own-uid".into());
         Self { object, dies_at: None, version: 1, owner: None }
     }
@@ -102,13 +100,7 @@ impl Kubernetes {
             template_hash: template_hash.into(),
             ..new_set("db", 1)
         };
-        Observed::Scylla(Observation {
-            object: Object { uid: "own-uid".into(), generation: 1, ..Object::default() },
-            sets: vec![known(set)],
-            budgets: known(vec![]),
-            nodes: pods.map(named).collect(),
-            reach,
-        })
+        Observed::Scylla(Observation { reach, ..observation(set, pods.map(named).collect()) })
     }
 
     /// Carries out an action on the StatefulSet. Returns any other action as harm.

@@ -15,6 +15,7 @@ use group0_operator::{
     },
     model::observe::HostId,
 };
+use group0_testkit::observed::scylla_node;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
@@ -398,16 +399,7 @@ impl Cluster {
         let (under_way, details) =
             (self.under_way(now), suggest_recovery(&facts).then(Details::default));
         let sequence = number(now);
-        Ok(Ok(ScyllaNode {
-            samples: group0_operator::dialect::scylla::Samples::default(),
-            sequence,
-            facts,
-            api,
-            heartbeats: None,
-            under_way,
-            rehearsal: None,
-            details,
-        }))
+        Ok(Ok(ScyllaNode { sequence, api, under_way, details, ..scylla_node(facts) }))
     }
 
     fn rows(&self, of: usize, now: Millis) -> Answers {

@@ -5,7 +5,7 @@
 use crate::{
     kubernetes::api::{self, ManualChange, Request},
     maintenance::{self, Statuses, Task, TaskAction},
-    process::{Answer, Arrival, Ask, Moment, Order, Outbox, Parcel, Pid, Process},
+    process::{Answer, Arrival, Ask, Moment, Order, Outbox, Pid, Process},
     setup::{Fault, Setup},
 };
 use group0_core::{
@@ -121,18 +121,13 @@ impl Administrator {
     fn put(&mut self, node: Pid, ask: Ask, moment: Moment<'_>, out: &mut Outbox) {
         self.token += 1;
         self.asked.insert(self.token, node);
-        out.send.push(Parcel::Ask {
-            token: self.token,
-            to: moment.addresses[node],
-            ask,
-            within: TIMEOUT,
-        });
+        out.ask(self.token, moment.addresses[node], ask, TIMEOUT);
     }
 
     fn person(&mut self, change: ManualChange, out: &mut Outbox) {
         self.token += 1;
         let ask = Ask::Api(Box::new(Request::Person(change)));
-        out.send.push(Parcel::Ask { token: self.token, to: api::ADDRESS, ask, within: TIMEOUT });
+        out.ask(self.token, api::ADDRESS, ask, TIMEOUT);
     }
 
     fn fresh(&self, node: Pid, now: Duration) -> Option<&Status> {
@@ -243,8 +238,6 @@ impl Process for Administrator {
     fn wake_at(&self) -> Option<Duration> {
         Some(self.next_tick)
     }
-
-    fn crash(&mut self, _: Moment<'_>, _: &mut Outbox) {}
 
     fn is_done(&self) -> Result<(), String> {
         let known = || {

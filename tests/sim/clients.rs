@@ -8,7 +8,7 @@
 
 use crate::{
     possible_schemas::{Change, PossibleSchemas},
-    process::{Answer, Arrival, Ask, Moment, Note, Outbox, Parcel, Pid, Process},
+    process::{Answer, Arrival, Ask, Moment, Note, Outbox, Pid, Process},
     setup::{Fault, Setup},
 };
 use group0_core::{
@@ -109,12 +109,7 @@ impl Client {
 
     fn ask(&mut self, moment: Moment<'_>, ask: Ask, within: Duration, out: &mut Outbox) {
         self.token += 1;
-        out.send.push(Parcel::Ask {
-            token: self.token,
-            to: moment.addresses[self.node],
-            ask,
-            within,
-        });
+        out.ask(self.token, moment.addresses[self.node], ask, within);
     }
 
     fn change(&mut self, moment: Moment<'_>, out: &mut Outbox) {
@@ -280,8 +275,6 @@ impl Process for Client {
             _ => None,
         }
     }
-
-    fn crash(&mut self, _: Moment<'_>, _: &mut Outbox) {}
 
     fn is_done(&self) -> Result<(), String> {
         // While a change is in progress, its outcome is not known yet.

@@ -7,7 +7,7 @@
 
 use crate::{
     clients::{outcome, unanswered},
-    process::{Answer, Arrival, Ask, Moment, Note, Outbox, Parcel, Pid, Process},
+    process::{Answer, Arrival, Ask, Moment, Note, Outbox, Pid, Process},
     setup::Setup,
 };
 use group0_core::{
@@ -95,12 +95,7 @@ impl ConcurrentClient {
 
     fn ask(&mut self, moment: Moment<'_>, ask: Ask, within: Duration, out: &mut Outbox) {
         self.token += 1;
-        out.send.push(Parcel::Ask {
-            token: self.token,
-            to: moment.addresses[self.node],
-            ask,
-            within,
-        });
+        out.ask(self.token, moment.addresses[self.node], ask, within);
     }
 
     fn act(&mut self, moment: Moment<'_>, out: &mut Outbox) {
@@ -218,8 +213,6 @@ impl Process for ConcurrentClient {
             _ => None,
         }
     }
-
-    fn crash(&mut self, _: Moment<'_>, _: &mut Outbox) {}
 
     fn is_done(&self) -> Result<(), String> {
         if self.left == 0 {

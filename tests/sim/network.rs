@@ -333,23 +333,15 @@ impl Network {
         }
         let callee = self.at(to).and_then(|pid| Some((pid, self.hosts[pid].life?)));
         let Some((pid, life)) = callee else {
-            self.fail(
-                exchange_id,
-                Duration::ZERO,
-                CallError::Closed("connection refused".into()),
-                context,
-            );
+            let error = CallError::Closed("connection refused".into());
+            self.fail(exchange_id, Duration::ZERO, error, context);
             return None;
         };
         let is_meant = |exchange: &Exchange| exchange.meant == Some(pid);
         if matches!(ask, Ask::Client(_)) && !self.exchanges.get(&exchange_id).is_none_or(is_meant) {
             context.events.count("request of a CQL client to a former address");
-            self.fail(
-                exchange_id,
-                Duration::ZERO,
-                CallError::Closed("connection reset".into()),
-                context,
-            );
+            let error = CallError::Closed("connection reset".into());
+            self.fail(exchange_id, Duration::ZERO, error, context);
             return None;
         }
         match self.exchanges.get_mut(&exchange_id) {
@@ -406,12 +398,8 @@ impl Network {
     pub fn refused(&mut self, exchange_id: ExchangeId, context: &mut Context<'_>) {
         if self.exchanges.contains_key(&exchange_id) {
             context.events.count("call reset");
-            self.fail(
-                exchange_id,
-                Duration::ZERO,
-                CallError::Closed("connection reset".into()),
-                context,
-            );
+            let error = CallError::Closed("connection reset".into());
+            self.fail(exchange_id, Duration::ZERO, error, context);
         }
     }
 

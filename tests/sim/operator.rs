@@ -10,7 +10,7 @@ use crate::{
     kubernetes::api::{self, Reply, Request},
     mailbox::{Asked, Mailbox, SimPlatform},
     node::NEWER,
-    process::{Answer, Arrival, Ask, End, Moment, Note, Outbox, Parcel, Pid, Process},
+    process::{Answer, Arrival, Ask, End, Moment, Note, Outbox, Pid, Process},
     setup::{Fault, Setup},
 };
 use group0_core::io::{AdminReply, AdminRequest, CallError};
@@ -132,7 +132,7 @@ impl OperatorProcess {
         life.token += 1;
         life.asked.insert(life.token, of);
         let to = of.map_or(api::ADDRESS, |pid| moment.addresses[pid]);
-        out.send.push(Parcel::Ask { token: life.token, to, ask, within: TIMEOUT });
+        out.ask(life.token, to, ask, TIMEOUT);
     }
 
     /// Does everything that is due.
@@ -185,7 +185,7 @@ impl OperatorProcess {
             let is_act =
                 is_act && self.repeated.as_mut().is_none_or(|repeated| repeated.is_new(of, &ask));
             let to = of.map_or(api::ADDRESS, |pid| moment.addresses[pid]);
-            out.send.push(Parcel::Ask { token, to, ask, within: TIMEOUT });
+            out.ask(token, to, ask, TIMEOUT);
             if is_act {
                 self.acts += 1;
                 out.event(ACT);
@@ -383,11 +383,6 @@ impl Process for OperatorProcess {
         if self.life.take().is_some_and(|life| life.reconcile.is_some()) {
             out.event("operator dies during a reconcile");
         }
-    }
-
-    /// An operator is always done. The upgrade object shows whether the run is complete.
-    fn is_done(&self) -> Result<(), String> {
-        Ok(())
     }
 
     fn clock(&mut self) -> Option<&mut Clock> {

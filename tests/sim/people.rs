@@ -104,7 +104,7 @@ impl People {
     fn ask(&mut self, request: Request, out: &mut Outbox) {
         self.token += 1;
         let ask = Ask::Api(Box::new(request));
-        out.send.push(Parcel::Ask { token: self.token, to: api::ADDRESS, ask, within: TIMEOUT });
+        out.ask(self.token, api::ADDRESS, ask, TIMEOUT);
     }
 
     fn act(&mut self, change: ManualChange, out: &mut Outbox) {
@@ -442,8 +442,6 @@ impl Process for People {
     fn wake_at(&self) -> Option<Duration> {
         Some(self.read_at)
     }
-
-    fn crash(&mut self, _: Moment<'_>, _: &mut Outbox) {}
 
     fn is_done(&self) -> Result<(), String> {
         self.complete.clone()

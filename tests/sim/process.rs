@@ -218,6 +218,11 @@ impl Outbox {
         self.notes.push(Note::Line(text.into()));
     }
 
+    /// Sends a request whose answers will have this token.
+    pub fn ask(&mut self, token: u64, to: SocketAddr, ask: Ask, within: Duration) {
+        self.send.push(Parcel::Ask { token, to, ask, within });
+    }
+
     /// Counts an event.
     pub fn event(&mut self, name: impl Into<String>) {
         self.notes.push(Note::Event(name.into()));
@@ -235,9 +240,11 @@ pub trait Process: Send {
     /// The virtual time at which it wants [`Arrival::Wake`].
     fn wake_at(&self) -> Option<Duration>;
     /// The process has died. All state that is not durable is lost.
-    fn crash(&mut self, moment: Moment<'_>, out: &mut Outbox);
+    fn crash(&mut self, _: Moment<'_>, _: &mut Outbox) {}
     /// Whether the process has nothing more to do. An error says what it waits for.
-    fn is_done(&self) -> Result<(), String>;
+    fn is_done(&self) -> Result<(), String> {
+        Ok(())
+    }
     /// Checks the schema at the end of a run against the knowledge of this process.
     fn judge(&self, _schema: &Schema) -> Result<(), String> {
         Ok(())

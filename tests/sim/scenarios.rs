@@ -25,6 +25,8 @@ const RECOVERED: &str = "recovered by the operator";
 const ANOTHER_KEYSPACE: &str = "CREATE KEYSPACE apart WITH replication = {'class': \
                                 'NetworkTopologyStrategy', 'datacenter1': 3}";
 
+type Judge = fn(&Outcome) -> Result<(), String>;
+
 struct Scenario {
     name: &'static str,
     setup: Setup,
@@ -33,7 +35,7 @@ struct Scenario {
     /// failure matters only at a certain moment, which depends on the speed of the cluster. So only
     /// some of the runs hit this moment.
     later: Vec<Duration>,
-    judge: fn(&Outcome) -> Result<(), String>,
+    judge: Judge,
 }
 
 /// Returns a scenario with three nodes and without random faults.
@@ -42,15 +44,13 @@ fn upgrade(
     operators: usize,
     unusual: &[Fault],
     script: Vec<Step>,
-    judge: fn(&Outcome) -> Result<(), String>,
+    judge: Judge,
 ) -> Scenario {
-    Scenario {
-        name,
-        setup: Setup::quiet(1, operators, unusual, None),
-        script,
-        later: vec![Duration::ZERO],
-        judge,
-    }
+    scenario(name, Setup::quiet(1, operators, unusual, None), script, judge)
+}
+
+fn scenario(name: &'static str, setup: Setup, script: Vec<Step>, judge: Judge) -> Scenario {
+    Scenario { name, setup, script, later: vec![Duration::ZERO], judge }
 }
 
 fn fault(after: After, delay: Duration, action: Injection) -> Step {
@@ -246,20 +246,14 @@ fn of_nodes() -> Vec<Scenario> {
             1,
             &[],
             vec![pause(After::Taken(3), Duration::from_millis(300), 0)],
-            |outcome| {
-                nobody_is_given_up(outcome)
-                    .and_then(|()| came(outcome, "stall NodeDownRestartable"))
-            },
+            |outcome| only_stalls(outcome, "stall NodeDownRestartable"),
         ),
         upgrade(
             "a majority is paused for a minute after the upgrade: the operator waits for it",
             1,
             &[],
             vec![pause(complete, seconds(1), 0), pause(complete, seconds(1), 1)],
-            |outcome| {
-                nobody_is_given_up(outcome)
-                    .and_then(|()| came(outcome, "stall NodeDownRestartable"))
-            },
+            |outcome| only_stalls(outcome, "stall NodeDownRestartable"),
         ),
         upgrade(
             "the state recovery is left on one node after the upgrade: the operator reports it, \
@@ -270,9 +264,7 @@ fn of_nodes() -> Vec<Scenario> {
                 Step { after: complete, delay: seconds(1), action: StepAction::Cql(1, ENTER) },
                 person(complete, seconds(2), ManualChange::DeletePod(1)),
             ],
-            |outcome| {
-                nobody_is_given_up(outcome).and_then(|()| came(outcome, "stall StrayRecovery"))
-            },
+            |outcome| only_stalls(outcome, "stall StrayRecovery"),
         ),
     ]
 }
@@ -325,9 +317,7 @@ fn of_networks() -> Vec<Scenario> {
             person(complete, seconds(3), ManualChange::DeleteKubernetesNodes(vec![2, 3, 4])),
             person(complete, seconds(95), ManualChange::RegisterKubernetesNodes(vec![2, 3, 4])),
         ],
-        |outcome| {
-            nobody_is_given_up(outcome).and_then(|()| came(outcome, "stall NodeDownRestartable"))
-        },
+        |outcome| only_stalls(outcome, "stall NodeDownRestartable"),
     );
     parted.setup.nodes = 5;
     vec![
@@ -337,7 +327,7 @@ fn of_networks() -> Vec<Scenario> {
             1,
             &[],
             vec![cut(0, 1), cut(1, 0)],
-            |outcome| nobody_is_given_up(outcome).and_then(|()| came(outcome, "stall Partitioned")),
+            |outcome| only_stalls(outcome, "stall Partitioned"),
         ),
         disagreeing,
         parted,
@@ -390,13 +380,6 @@ fn of_losses() -> Vec<Scenario> {
         person(after, delay, ManualChange::Destroy { machines: machines.to_vec(), with_disks })
     };
     let complete = first("phase Complete");
-    let scenario = |name, setup, script, judge| Scenario {
-        name,
-        setup,
-        script,
-        later: vec![Duration::ZERO],
-        judge,
-    };
     let quorum = || Setup::with_loss(1, 4, vec![0, 2], false);
     // Nodes are lost only by the script, and people must approve the recovery.
     let four = || {
@@ -423,7 +406,7 @@ fn of_losses() -> Vec<Scenario> {
              own approval",
             Setup::with_loss(1, 5, vec![0, 2, 4], false),
             vec![destroy(first("planned RollForward"), Duration::ZERO, &[1], true)],
-            |outcome| came(outcome, "waits for DonorLost").and_then(|()| came(outcome, RECOVERED)),
+            |outcome| recovered_after(outcome, "waits for DonorLost"),
         ),
         scenario(
             "the only survivor lacks committed changes: no recovery begins before a person accepts \
@@ -433,10 +416,7 @@ fn of_losses() -> Vec<Scenario> {
                 fault(complete, seconds(1), Injection::Isolate(2, seconds(20))),
                 destroy(complete, seconds(8), &[0, 1], true),
             ],
-            |outcome| {
-                came(outcome, "waits for DonorBehindKnownCommit")
-                    .and_then(|()| came(outcome, RECOVERED))
-            },
+            |outcome| recovered_after(outcome, "waits for DonorBehindKnownCommit"),
         ),
         Scenario {
             name: "a survivor has an acknowledged change in its log, and does not know that it is \
@@ -448,9 +428,7 @@ fn of_losses() -> Vec<Scenario> {
                 destroy(change, seconds(1), &[0, 2], true),
             ],
             later: (0..12).map(|count| Duration::from_millis(60) * count).collect(),
-            judge: |outcome| {
-                came(outcome, COMMIT_KNOWN_TO_LOST).and_then(|()| came(outcome, RECOVERED))
-            },
+            judge: |outcome| recovered_after(outcome, COMMIT_KNOWN_TO_LOST),
         },
         scenario(
             "the lost nodes return before group 0 is reset: the recovery plan is withdrawn",
@@ -472,9 +450,7 @@ fn of_losses() -> Vec<Scenario> {
             "a survivor is unreachable when the recovery begins: the prepared plan is withdrawn",
             quorum(),
             vec![fault(first("stall QuorumLost"), seconds(4), Injection::Pause(3, seconds(60)))],
-            |outcome| {
-                came(outcome, "waits for Withdrawing").and_then(|()| came(outcome, RECOVERED))
-            },
+            |outcome| recovered_after(outcome, "waits for Withdrawing"),
         ),
         scenario(
             "the Group0Upgrade is deleted during a recovery and created again: the operator adopts \
@@ -520,6 +496,14 @@ fn came(outcome: &Outcome, event: &str) -> Result<(), String> {
 
 fn never(outcome: &Outcome, event: &str) -> Result<(), String> {
     if outcome.events.of(event) == 0 { Ok(()) } else { Err(format!("'{event}' came")) }
+}
+
+fn only_stalls(outcome: &Outcome, stall: &str) -> Result<(), String> {
+    nobody_is_given_up(outcome).and_then(|()| came(outcome, stall))
+}
+
+fn recovered_after(outcome: &Outcome, event: &str) -> Result<(), String> {
+    came(outcome, event).and_then(|()| came(outcome, RECOVERED))
 }
 
 fn not_recovered(outcome: &Outcome) -> Result<(), String> {

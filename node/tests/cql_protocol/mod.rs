@@ -71,12 +71,7 @@ async fn a_client_of_version_3_is_answered_in_version_3() {
 /// Sends a frame, and returns the next frame with its header.
 async fn raw(socket: &mut TcpStream, bytes: &[u8]) -> (Header, Vec<u8>) {
     socket.write_all(bytes).await.unwrap();
-    let mut frame = vec![0; 9];
-    socket.read_exact(&mut frame).await.unwrap();
-    let header = Header::read(&frame).unwrap();
-    frame.resize(9 + header.length, 0);
-    socket.read_exact(&mut frame[9..]).await.unwrap();
-    (header, frame)
+    group0_testkit::running::frame(socket).await
 }
 
 #[tokio::test]

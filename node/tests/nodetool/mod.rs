@@ -4,10 +4,12 @@
 #![expect(clippy::panic, reason = "a test fails by a panic that says what it saw")]
 
 use group0_node::cql::client::CqlClient;
-use group0_testkit::http;
+use group0_testkit::{
+    http,
+    running::{self, until},
+};
 use serde_json::Value;
-use std::{net::SocketAddr, process::Stdio, time::Duration};
-use tokio::time::{Instant, sleep};
+use std::{net::SocketAddr, process::Stdio};
 
 const OWN: &str = "127.23.0.6";
 
@@ -109,23 +111,15 @@ fn has_shape(value: &Value, shape: &str) -> bool {
 
 async fn ask(method: &str, path: &str) -> Option<(u16, String)> {
     let address: SocketAddr = format!("{OWN}:10000").parse().expect("an address");
-    let answer = http::ask(method, address, path).await.ok()?;
-    let (head, body) = answer.split_once("\r\n\r\n")?;
-    Some((head.split(' ').nth(1)?.parse().ok()?, body.to_owned()))
+    http::call(method, address, path).await.ok()
 }
 
 #[tokio::test]
 async fn nodetool_can_parse_every_answer() {
     let directory = tempfile::tempdir().expect("a directory");
-    let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_group0-node"));
-    let command = command.kill_on_drop(true).env_clear().stderr(Stdio::null());
-    let command = command.env("GROUP0_LISTEN_ADDRESS", OWN).env("GROUP0_WORKDIR", directory.path());
-    let _process = command.spawn().expect("it starts");
-    let until = Instant::now() + Duration::from_mins(1);
-    while !matches!(ask("GET", "/readyz").await, Some((200, _))) {
-        assert!(Instant::now() < until, "the node does not become ready");
-        sleep(Duration::from_millis(50)).await;
-    }
+    let mut command = running::node(&[crate::PROGRAM], OWN, directory.path());
+    let _process = command.stderr(Stdio::null()).spawn().expect("it starts");
+    until("it is ready", async || matches!(ask("GET", "/readyz").await, Some((200, _)))).await;
     for (command, requests) in COMMANDS {
         for request in requests {
             let (shape, path) = request.split_once(' ').expect("a shape and a path");

@@ -30,6 +30,11 @@ impl Dice {
         self.0.within(range)
     }
 
+    /// A number in this range, for clocks that also count backwards.
+    pub fn signed(&mut self, range: Range<u64>) -> i64 {
+        self.within(range).cast_signed()
+    }
+
     /// An index below `length`.
     pub fn index(&mut self, length: usize) -> usize {
         usize::try_from(self.within(0..length as u64)).unwrap_or_default()

@@ -17,3 +17,15 @@ pub async fn ask(method: &str, address: SocketAddr, path: &str) -> io::Result<St
     stream.read_to_string(&mut answer).await?;
     Ok(answer)
 }
+
+/// The same, but returns the status code and the body.
+pub async fn call(method: &str, address: SocketAddr, path: &str) -> io::Result<(u16, String)> {
+    let answer = ask(method, address, path).await?;
+    let (head, body) = answer.split_once("\r\n\r\n").ok_or(io::ErrorKind::UnexpectedEof)?;
+    Ok((head.split(' ').nth(1).and_then(|code| code.parse().ok()).expect("a code"), body.into()))
+}
+
+/// Whether the REST API at this address says that its node is ready.
+pub async fn is_ready(address: SocketAddr) -> bool {
+    matches!(call("GET", address, "/readyz").await, Ok((200, _)))
+}

@@ -11,11 +11,16 @@ pub mod binary;
 #[cfg(feature = "operator")]
 pub mod cluster;
 pub mod dice;
+#[cfg(feature = "operator")]
+pub mod explore;
 pub mod history;
 pub mod http;
 #[cfg(feature = "operator")]
+pub mod local;
+#[cfg(feature = "operator")]
 pub mod observed;
 pub mod reach;
+pub mod running;
 #[cfg(feature = "operator")]
 pub mod screen;
 pub mod script;

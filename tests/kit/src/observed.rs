@@ -3,13 +3,23 @@
 //! observation to add their faults.
 
 use group0_operator::{
-    dialect::group0::{ObservedNode, Peer},
-    model::observe::{
-        Evidence, HostId, KubernetesNode, Owner, Part, Pod, PodState, Procedure, Set, UpgradeState,
+    dialect::{
+        group0::{Group, ObservedNode, Peer},
+        scylla::{
+            Samples, ScyllaNode,
+            readiness::{facts::Facts, verdict::Api},
+        },
+    },
+    model::{
+        crd::{ClusterRef, Dialect, Group0UpgradeSpec},
+        observe::{
+            Evidence, GroupId, HostId, KubernetesNode, NodeView, Object, Observation, Owner, Part,
+            Pod, PodName, PodState, Procedure, Reach, Set, UpgradeState,
+        },
     },
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns a part that was observed just now.
 pub fn known<T>(value: T) -> Part<T> {
@@ -79,4 +89,37 @@ pub fn new_node(host: HostId, peers: BTreeMap<HostId, Peer>) -> ObservedNode {
         peers,
         upgrade_times: None,
     }
+}
+
+/// Returns the answer of a ScyllaDB node that has started, and has nothing else to report.
+pub fn scylla_node(facts: Facts) -> ScyllaNode {
+    ScyllaNode {
+        sequence: 1,
+        facts,
+        api: Api { mode: Some("NORMAL".into()), ..Api::default() },
+        heartbeats: None,
+        under_way: Vec::new(),
+        rehearsal: None,
+        details: None,
+        samples: Samples::default(),
+    }
+}
+
+/// Returns the spec for ScyllaDB in the StatefulSet `db`.
+pub fn scylla_spec() -> Group0UpgradeSpec {
+    let cluster = ClusterRef::new(vec!["db".into()]);
+    Group0UpgradeSpec::new_for(ClusterRef { dialect: Dialect::ScyllaDb, ..cluster })
+}
+
+/// Returns the observation of one StatefulSet with these nodes, and without a disruption budget.
+pub fn observation<N>(set: Set, nodes: BTreeMap<PodName, NodeView<N>>) -> Observation<N> {
+    let object = Object { uid: "own-uid".into(), generation: 1, ..Object::default() };
+    let (sets, budgets) = (vec![known(set)], known(Vec::new()));
+    Observation { object, sets, budgets, nodes, reach: Reach::default() }
+}
+
+/// Returns a group of these voters, as a node reports it.
+pub fn group(id: GroupId, leader: Option<HostId>, voters: BTreeSet<HostId>, commit: u64) -> Group {
+    let (learners, state_id) = (BTreeSet::new(), String::new());
+    Group { id, leader, voters, learners, joint: false, commit, state_id }
 }

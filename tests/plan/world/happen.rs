@@ -2,17 +2,15 @@
 
 use super::{GROUP, World, grow_old, host, known, new_node, peer};
 use group0_operator::{
-    dialect::group0::{Group, ObservedNode, Peer},
+    dialect::group0::{ObservedNode, Peer},
     model::observe::{
         GroupId, HostId, KubernetesNode, Micros, Part, PodState, Position, Procedure, UpgradeState,
         UpgradeStep, Wait, WaitKind,
     },
 };
+use group0_testkit::observed;
 use k8s_openapi::jiff::SignedDuration;
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    time::Duration,
-};
+use std::{collections::BTreeMap, time::Duration};
 
 impl World {
     /// Carries out a command that names a node.
@@ -141,17 +139,16 @@ impl World {
     /// Makes a database node unreachable, and deletes the Kubernetes node that it runs on. From
     /// then on, the database nodes that still answer report it as down.
     fn cut_off(&mut self, name: &str) {
-        let cut_off = host(&self.name(name));
         self.pod(name).kubernetes_node = KubernetesNode::Deleted;
         self.pod(name).state = PodState::Down("its Kubernetes node does not answer".into());
-        self.view(name).node = Part::Unknown("no route to host".into());
-        for view in self.seen.nodes.values_mut() {
-            if let Part::Known { value: node, .. } = &mut view.node
-                && let Some(peer) = node.peers.get_mut(&cut_off)
-            {
-                peer.up = false;
-            }
-        }
+        self.vanish(name, "no route to host");
+    }
+
+    /// The node does not answer, and all other nodes see it down.
+    pub fn vanish(&mut self, name: &str, why: &str) {
+        self.view(name).node = Part::Unknown(why.into());
+        let gone = host(&self.name(name));
+        self.answering().filter_map(|node| node.peers.get_mut(&gone)).for_each(|it| it.up = false);
     }
 
     /// Restarts the process of a pod. In this simulation, the UID of the pod is also the generation
@@ -182,43 +179,17 @@ impl World {
             }
         }
         let epoch = self.journal.epoch;
-        let fresh = ObservedNode {
-            generation,
-            sequence: generation * 100,
-            flag: pod.flag,
-            held: pod.hold,
-            epoch,
-            ..new_node(&name, peers)
-        };
-        let node = match before {
-            Some(before) => {
-                let ObservedNode {
-                    state,
-                    group,
-                    feature_enabled,
-                    schema_version,
-                    evidence,
-                    peers,
-                    ..
-                } = before;
-                let mut node = ObservedNode {
-                    state,
-                    group,
-                    feature_enabled,
-                    schema_version,
-                    evidence,
-                    ..fresh
-                };
-                let lost = peers.into_iter().filter(|(host, _)| {
-                    !node.peers.contains_key(host) && !node.evidence.removed.contains(host)
-                });
-                let lost: Vec<_> =
-                    lost.map(|(host, peer)| (host, Peer { up: false, ..peer })).collect();
-                node.peers.extend(lost);
-                node
+        let (sequence, flag, held) = (generation * 100, pod.flag, pod.hold);
+        let mut node =
+            ObservedNode { generation, sequence, flag, held, epoch, ..new_node(&name, peers) };
+        if let Some(before) = before {
+            (node.state, node.group, node.evidence) = (before.state, before.group, before.evidence);
+            (node.feature_enabled, node.schema_version) =
+                (before.feature_enabled, before.schema_version);
+            for (host, peer) in before.peers.into_iter().filter(|(it, _)| !removed.contains(it)) {
+                node.peers.entry(host).or_insert(Peer { up: false, ..peer });
             }
-            None => fresh,
-        };
+        }
         self.pod(&name.name).state = PodState::Running;
         self.view(&name.name).node = known(node);
     }
@@ -242,15 +213,7 @@ impl World {
         let voters = self.seen.nodes.keys().map(host).collect();
         let leader = Some(host(self.seen.nodes.keys().next().unwrap()));
         let node = self.node(name);
-        node.group = Some(Group {
-            id: GROUP,
-            leader,
-            voters,
-            learners: BTreeSet::new(),
-            joint: false,
-            commit: 7,
-            state_id: String::new(),
-        });
+        node.group = Some(observed::group(GROUP, leader, voters, 7));
         node.evidence.group = Some(GROUP);
         (node.evidence.last, node.evidence.commit) = (Position { term: 2, index: 7 }, 7);
     }
@@ -264,12 +227,10 @@ impl World {
     /// This node knows itself as the leader. The other nodes know no leader.
     fn lead(&mut self, name: &str) {
         let leader = host(&self.name(name));
-        for view in self.seen.nodes.values_mut() {
-            if let Part::Known { value: node, .. } = &mut view.node
-                && let Some(group) = &mut node.group
-            {
-                group.leader = (node.host == leader).then_some(leader);
-            }
+        for node in self.answering() {
+            node.group
+                .iter_mut()
+                .for_each(|it| it.leader = (node.host == leader).then_some(leader));
         }
     }
 }

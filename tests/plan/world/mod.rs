@@ -17,11 +17,15 @@ use group0_operator::{
     model::{
         crd::{ClusterRef, Group0UpgradeSpec, Group0UpgradeStatus, Mode},
         journal::{Action, FailedAction, Intent, Journal},
-        observe::{GroupId, HostId, Object, Owner, Part, Pod, PodName, Procedure, Reach, Set},
+        observe::{GroupId, HostId, Owner, Part, Pod, PodName, Procedure, Set},
         plan::Plan,
     },
 };
-use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use group0_testkit::observed::observation;
+use k8s_openapi::{
+    apimachinery::pkg::apis::meta::v1::Time,
+    jiff::{SignedDuration, Timestamp},
+};
 use std::{collections::BTreeMap, fmt::Write as _};
 
 const GROUP: GroupId = GroupId::of(0x600);
@@ -40,16 +44,10 @@ pub struct World {
 impl Default for World {
     fn default() -> Self {
         let cluster_ref = ClusterRef::new(vec!["db".into()]);
-        let seen = Observation {
-            reach: Reach::default(),
-            object: Object { uid: "own-uid".into(), generation: 1, ..Object::default() },
-            sets: vec![known(new_set("db", 0))],
-            budgets: known(vec!["db".into()]),
-            nodes: BTreeMap::new(),
-        };
+        let seen = observation(new_set("db", 0), BTreeMap::new());
         Self {
             spec: Group0UpgradeSpec::new_for(cluster_ref),
-            seen,
+            seen: Observation { budgets: known(vec!["db".into()]), ..seen },
             journal: Journal { epoch: 1, ..Journal::begin("run".into(), Timestamp::UNIX_EPOCH) },
             now: Timestamp::UNIX_EPOCH,
             planned: Vec::new(),
@@ -310,18 +308,9 @@ impl World {
     /// The short form of status: what a user sees first, and which conditions are true.
     fn tell(&self) -> String {
         let status = &self.status;
-        let holds = |condition: &&k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition| {
-            condition.status == "True"
-        };
-        let conditions: Vec<_> = status
-            .conditions
-            .iter()
-            .filter(holds)
-            .map(|condition| condition.type_.as_str())
-            .collect();
-        let time = |time: &Option<k8s_openapi::apimachinery::pkg::apis::meta::v1::Time>| {
-            time.as_ref().map_or("none".to_owned(), |time| time.0.to_string())
-        };
+        let conditions = status.conditions.iter().filter(|it| it.status == "True");
+        let conditions: Vec<_> = conditions.map(|it| it.type_.as_str()).collect();
+        let time = |time: &Option<Time>| time.as_ref().map_or("none".into(), |it| it.0.to_string());
         format!(
             "{} {}, deadline {}, eta {}\n  true: {}\n",
             status.phase,
@@ -341,12 +330,7 @@ impl World {
     }
 
     fn set(&mut self, name: &str) -> &mut Set {
-        let sets = self.seen.sets.iter_mut();
-        sets.filter_map(
-            |part| if let Part::Known { value, .. } = part { Some(value) } else { None },
-        )
-        .find(|set| set.name == name)
-        .unwrap()
+        self.seen.sets.iter_mut().filter_map(known_mut).find(|set| set.name == name).unwrap()
     }
 
     fn name(&self, name: &str) -> PodName {
@@ -356,6 +340,11 @@ impl World {
     fn view(&mut self, name: &str) -> &mut NodeView {
         let name = self.name(name);
         self.seen.nodes.get_mut(&name).unwrap()
+    }
+
+    /// The nodes that answer.
+    fn answering(&mut self) -> impl Iterator<Item = &mut ObservedNode> {
+        self.seen.nodes.values_mut().filter_map(|view| known_mut(&mut view.node))
     }
 
     fn pod(&mut self, name: &str) -> &mut Pod {
@@ -374,10 +363,11 @@ impl World {
 
 /// The value of a part that must be known.
 pub fn value<T>(part: &mut Part<T>) -> &mut T {
-    match part {
-        Part::Known { value, .. } => value,
-        Part::Unknown(why) => panic!("unknown: {why}"),
-    }
+    known_mut(part).expect("the part is known")
+}
+
+fn known_mut<T>(part: &mut Part<T>) -> Option<&mut T> {
+    if let Part::Known { value, .. } = part { Some(value) } else { None }
 }
 
 /// Sets the age of an observation.

@@ -1,17 +1,16 @@
 //! The effects of a recovery on a node, as the planner observes them. Each request is accepted or
 //! refused by the same state machine that a real node uses.
 
-use super::{World, host, known, new_node, new_pod, peer};
+use super::{World, known, new_node, new_pod, peer};
 use group0_core::recovery::{self, Mode, Record, View};
 use group0_operator::{
-    dialect::group0::{Group, ObservedNode, Peer},
+    dialect::group0::{Group, ObservedNode},
     model::{
         journal::{Action, Donor, Recovery, RecoveryStep},
-        observe::{
-            GroupId, HostId, KubernetesNode, Part, PodName, PodState, Procedure, UpgradeState,
-        },
+        observe::{GroupId, HostId, KubernetesNode, PodName, PodState, Procedure, UpgradeState},
     },
 };
+use group0_testkit::observed;
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt::Write as _,
@@ -129,22 +128,10 @@ impl World {
         let voters: BTreeSet<_> =
             known.filter(|node| is_member(node)).map(|node| node.host).collect();
         let leader = voters.first().copied();
-        for view in self.seen.nodes.values_mut() {
-            if let Part::Known { value: node, .. } = &mut view.node
-                && voters.contains(&node.host)
-            {
-                node.group = Some(Group {
-                    id: NEW_GROUP,
-                    leader,
-                    voters: voters.clone(),
-                    learners: BTreeSet::new(),
-                    joint: false,
-                    commit: 3,
-                    state_id: String::new(),
-                });
-                node.evidence.group = Some(NEW_GROUP);
-                (node.state, node.procedure) = (Ok(UpgradeState::PostRaft), Procedure::Done);
-            }
+        for node in self.answering().filter(|node| voters.contains(&node.host)) {
+            node.group = Some(observed::group(NEW_GROUP, leader, voters.clone(), 3));
+            node.evidence.group = Some(NEW_GROUP);
+            (node.state, node.procedure) = (Ok(UpgradeState::PostRaft), Procedure::Done);
         }
     }
 
@@ -159,15 +146,7 @@ impl World {
     pub fn lose(&mut self, name: &str, why: &str) {
         self.pod(name).state = PodState::Down(why.into());
         self.pod(name).volume_gone = true;
-        self.view(name).node = Part::Unknown("connection refused".into());
-        let lost = host(&self.name(name));
-        for view in self.seen.nodes.values_mut() {
-            if let Part::Known { value: node, .. } = &mut view.node
-                && let Some(peer) = node.peers.get_mut(&lost)
-            {
-                *peer = Peer { up: false, ..peer.clone() };
-            }
-        }
+        self.vanish(name, "connection refused");
     }
 
     /// Lets the named node remove a host from the cluster. If this node is in recovery mode, it is
@@ -177,8 +156,7 @@ impl World {
             self.node(by).peers.remove(&host);
             return;
         }
-        for view in self.seen.nodes.values_mut() {
-            let Part::Known { value: node, .. } = &mut view.node else { continue };
+        for node in self.answering() {
             node.peers.remove(&host);
             node.evidence.removed.insert(host);
             if let Some(group) = &mut node.group {
@@ -233,13 +211,9 @@ impl World {
         (node.state, node.procedure, node.feature_enabled) =
             (Ok(UpgradeState::PostRaft), Procedure::Done, true);
         let generation = node.generation;
-        for view in self.seen.nodes.values_mut() {
-            if let Part::Known { value: node, .. } = &mut view.node
-                && voters.contains(&node.host)
-            {
-                node.group.clone_from(&group);
-                node.peers.extend((node.host != new).then(|| (new, peer(generation))));
-            }
+        for node in self.answering().filter(|node| voters.contains(&node.host)) {
+            node.group.clone_from(&group);
+            node.peers.extend((node.host != new).then(|| (new, peer(generation))));
         }
     }
 

@@ -14,8 +14,7 @@ const COLUMNS: &str =
 
 pub async fn groups() -> [(&'static str, Items); 3] {
     let mut cluster = Cluster::new(1);
-    cluster.node(0).start(&Start::default());
-    cluster.settled().await;
+    cluster.start(&Start::default()).await;
     let node = &cluster.nodes()[0];
     [
         ("REST of a node", routes(node).await),
@@ -31,7 +30,10 @@ async fn routes(node: &Node) -> Items {
     for path in literals(&["node/src"]).iter().filter(|text| text.starts_with('/')) {
         let asked: Vec<_> =
             path.split('/').map(|part| if part.starts_with('{') { "x" } else { part }).collect();
-        let (head, _) = node.http("TRACE", &asked.join("/")).await.expect("the REST API answers");
+        let api = (node.address(), 10_000).into();
+        let head = group0_testkit::http::ask("TRACE", api, &asked.join("/"))
+            .await
+            .expect("the REST API answers");
         let allowed = head
             .lines()
             .filter_map(|line| line.split_once(": "))
@@ -63,6 +65,6 @@ async fn columns(node: &Node) -> Items {
 
 /// Metrics with their types.
 async fn metrics(node: &Node) -> Items {
-    let (_, text) = node.http("GET", "/metrics").await.expect("metrics are served");
+    let (_, text) = node.rest("GET", "/metrics").await.expect("metrics are served");
     text.lines().filter_map(|line| line.strip_prefix("# TYPE ")).map(str::to_owned).collect()
 }

@@ -3,12 +3,9 @@
 
 use crate::server::Millis;
 use group0_operator::dialect::scylla::{
-    Samples, ScyllaNode,
+    ScyllaNode,
     placement::{Placement, Range, TabletTable},
-    readiness::{
-        facts::{Facts, Member, Migration, Peer},
-        verdict::Api,
-    },
+    readiness::facts::{Facts, Member, Migration, Peer},
     recovery::{losses::Replication, rehearsal::Rehearsal, survivors::Details},
 };
 use std::{
@@ -256,13 +253,9 @@ impl Servers {
         };
         Some(ScyllaNode {
             sequence: now.unsigned_abs(),
-            facts,
-            api: Api { mode: Some("NORMAL".into()), ..Api::default() },
-            heartbeats: None,
-            under_way: Vec::new(),
             rehearsal: Some(Rehearsal { role: None, has_tablets: Ok(true) }),
             details: Some(details(node, group, now)),
-            samples: Samples::default(),
+            ..group0_testkit::observed::scylla_node(facts)
         })
     }
 }

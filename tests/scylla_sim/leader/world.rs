@@ -142,7 +142,7 @@ impl World {
     /// Returns one of these times in seconds, or less.
     pub fn up_to(&mut self, longest: &[u64]) -> Millis {
         let longest = self.dice.pick(longest);
-        Millis::try_from(self.dice.within(1..longest + 1)).unwrap() * SECOND
+        self.dice.signed(1..longest + 1) * SECOND
     }
 
     pub fn pass(&mut self, time: Millis) {

@@ -33,24 +33,24 @@ fn happenings(world: &mut World) {
         (world.survivors().collect(), world.lost.iter().copied().collect());
     let is_lost = world.needs_recovery();
     let dice = &mut world.dice;
-    let declared = Millis::try_from(dice.within(10..60)).unwrap() * SECOND;
+    let declared = dice.signed(10..60) * SECOND;
     let mut plan = vec![(declared, Happening::Declare)];
     for _ in 0..dice.within(0..5) {
         // Most events happen during the first minutes of the recovery.
         let latest = dice.pick(&[60, 180, 180, 3_000]);
-        let at = declared + Millis::try_from(dice.within(0..latest)).unwrap() * SECOND;
+        let at = declared + dice.signed(0..latest) * SECOND;
         match dice.within(0..6) {
             0..3 => plan.push((at, Happening::Crash(dice.pick(&survivors)))),
             3 | 4 => {
                 let of = dice.pick(&lost);
-                let off = at + Millis::try_from(dice.within(20..500)).unwrap() * SECOND;
+                let off = at + dice.signed(20..500) * SECOND;
                 plan.extend([
                     (at, Happening::Return(of, dice.coin())),
                     (off, Happening::SwitchOff(of)),
                 ]);
             }
             _ => {
-                let undone = at + Millis::try_from(dice.within(20..500)).unwrap() * SECOND;
+                let undone = at + dice.signed(20..500) * SECOND;
                 plan.extend([
                     (at, Happening::Template(true)),
                     (undone, Happening::Template(false)),
@@ -94,8 +94,7 @@ fn run(seed: u64, missing: Option<Missing>) -> Run<Trap> {
     let end = if world.needs_recovery() { QUIET + PATIENCE } else { WATCH };
     while world.now < end && world.cluster.harm.is_empty() && !is_recovered(&world) {
         if world.api.dies_at.is_none() && world.dice.chance(50_000) {
-            world.api.dies_at =
-                Some(world.now + Millis::try_from(world.dice.within(0..600)).unwrap());
+            world.api.dies_at = Some(world.now + world.dice.signed(0..600));
         }
         match reconcile(&mut operator, &mut world) {
             None => {
@@ -106,11 +105,8 @@ fn run(seed: u64, missing: Option<Missing>) -> Run<Trap> {
                 let wait = plan.reconcile_at.duration_since(world.now());
                 pause = (pause * 2).min(PAUSE_MAX);
                 let next = world.plan.first().map_or(PAUSE_MAX, |(at, _)| (at - world.now).max(0));
-                world.pass(
-                    pause
-                        .min(next + SECOND)
-                        .max(Millis::try_from(wait.as_millis()).unwrap().min(pause)),
-                );
+                let wait = Millis::try_from(wait.as_millis()).unwrap();
+                world.pass(pause.min(wait.max(next + SECOND)));
             }
             Some(_) => {
                 pause = SECOND;
@@ -123,10 +119,8 @@ fn run(seed: u64, missing: Option<Missing>) -> Run<Trap> {
         let status = status.map(|status| (&status.phase, &status.blocked_by, &status.message));
         let modes: Vec<_> =
             world.cluster.hosts.iter().map(|node| (node.role, &node.local)).collect();
-        world
-            .cluster
-            .harm
-            .push(format!("not recovered after {} s: {status:?} {modes:?}", world.now / SECOND));
+        let harm = format!("not recovered after {} s: {status:?} {modes:?}", world.now / SECOND);
+        world.cluster.harm.push(harm);
     }
     if missing.is_none() && world.cluster.harm.is_empty() && is_recovered(&world) {
         assert_end_is_reported(&mut world, &mut operator, seed);

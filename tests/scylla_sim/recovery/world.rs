@@ -193,7 +193,7 @@ impl World {
 
     fn starting_takes(&mut self) -> Millis {
         let longest = self.dice.pick(&[10, 10, 10, 60, 600, 2_400]);
-        Millis::try_from(self.dice.within(4..longest + 1)).unwrap() * SECOND
+        self.dice.signed(4..longest + 1) * SECOND
     }
 
     fn happen(&mut self, happening: Happening) {
@@ -342,8 +342,8 @@ impl World {
     fn recover(&mut self, of: usize, task: &DatabaseTask) -> Result<(), Failure> {
         let asked = self.answer(of).map_err(Failure::Refused)?;
         let process = self.cluster.hosts[of].process;
-        let takes = self.dice.within(5..300);
-        self.pass(Millis::try_from(takes).unwrap());
+        let takes = self.dice.signed(5..300);
+        self.pass(takes);
         if self.api.dies_at.is_some_and(|at| at <= self.now) {
             *self.armed.entry(Trap::Killed).or_default() += 1;
         }
@@ -372,7 +372,7 @@ impl World {
                 self.judge(task);
                 let ignore: Vec<Uuid> = ignore.iter().map(|host| host.0).collect();
                 let longest = self.dice.pick(&[5, 600, 6 * 3_600]);
-                let takes = Millis::try_from(self.dice.within(1..longest)).unwrap() * SECOND;
+                let takes = self.dice.signed(1..longest) * SECOND;
                 self.cluster
                     .remove(of, host.0, &ignore, takes, self.now)
                     .map_err(|why| Failure::Refused(why.into()))?;
@@ -420,8 +420,8 @@ impl Platform for World {
         version: &str,
         status: &Group0UpgradeStatus,
     ) -> Result<String, Failure> {
-        let takes = self.dice.within(5..50);
-        self.pass(Millis::try_from(takes).unwrap());
+        let takes = self.dice.signed(5..50);
+        self.pass(takes);
         self.api.live(self.now).await;
         self.api.write(version, status)
     }

@@ -32,36 +32,32 @@ const FAMILIES: [Family; 8] = [
     Family::V5_4,
 ];
 
-fn of_dice(dice: &mut Dice, range: std::ops::Range<u64>) -> Millis {
-    Millis::try_from(dice.within(range)).unwrap()
-}
-
 /// Plans random events for a world. Many of them happen shortly before or after a person approves
 /// the upgrade.
 fn happenings(world: &mut World) {
     let dice = &mut world.dice;
-    let approved = of_dice(dice, 10_000..120_000);
+    let approved = dice.signed(10_000..120_000);
     let mut plan = vec![(approved, Happening::Approve), (QUIET, Happening::Mend)];
     let nodes = world.cluster.hosts.len();
     for _ in 0..dice.within(0..5) {
-        let at = approved + of_dice(dice, 0..40_000) - 25_000;
-        let after = of_dice(dice, 5_000..60_000);
-        let takes = of_dice(dice, 1_700..20_000);
+        let at = approved + dice.signed(0..40_000) - 25_000;
+        let after = dice.signed(5_000..60_000);
+        let takes = dice.signed(1_700..20_000);
         // The last nodes are those without a pod.
         let of = if dice.coin() { nodes - 1 } else { dice.index(nodes) };
         match dice.within(0..9) {
             0..3 => {
-                let at = if dice.coin() { at } else { approved - of_dice(dice, 13_000..21_000) };
+                let at = if dice.coin() { at } else { approved - dice.signed(13_000..21_000) };
                 let is_cut = nodes > 2 && dice.coin();
                 let end = if is_cut { Happening::CutOff(of) } else { Happening::Kill(of) };
                 plan.extend([(at, end), (at + after, Happening::Start(of, takes))]);
             }
             3 | 4 => {
-                let at = approved - of_dice(dice, 300..1_300);
+                let at = approved - dice.signed(300..1_300);
                 plan.extend([(at, Happening::Kill(0)), (at + 50, Happening::Start(0, takes))]);
             }
             5 | 6 => {
-                let at = approved - of_dice(dice, 8_500..10_000);
+                let at = approved - dice.signed(8_500..10_000);
                 plan.push((at, Happening::Join(10_000)));
             }
             7 => {
@@ -93,8 +89,7 @@ fn run(seed: u64, missing: Option<Missing>) -> Run<Trap> {
     let mut operator = Operator::default();
     loop {
         if world.api.dies_at.is_none() && world.dice.chance(10_000) {
-            world.api.dies_at =
-                Some(world.now + Millis::try_from(world.dice.within(0..200)).unwrap());
+            world.api.dies_at = Some(world.now + world.dice.signed(0..200));
         }
         match reconcile(&mut operator, &mut world) {
             None => {

@@ -337,7 +337,7 @@ impl World {
                 follower.last = Some((self.now, said));
             } else if follower.asking.is_none() && self.now >= follower.ask_at {
                 let slow = if self.dice.chance(20_000) { 4_000 } else { 40 };
-                let takes = Millis::try_from(self.dice.within(10..slow)).unwrap();
+                let takes = self.dice.signed(10..slow);
                 let said = self.cluster.answer(of, self.now, is_rash).unwrap_or_else(|harm| {
                     self.cluster.harm.push(harm.into());
                     Err("connection closed".into())
@@ -534,8 +534,8 @@ impl World {
         if !is_ready && !self.has(Missing::LastCheck) {
             return Err(Failure::Refused("it is not up, or has begun".into()));
         }
-        let takes = self.dice.within(5..100);
-        self.pass(Millis::try_from(takes).unwrap());
+        let takes = self.dice.signed(5..100);
+        self.pass(takes);
         let host = &self.cluster.hosts[to];
         if host.mode(self.now).is_none() || host.process != process {
             return Err(Failure::Unknown("connection closed".into()));

@@ -23,7 +23,8 @@ use group0_operator::model::{
     observe::{Owner, Part, PodName, Set},
 };
 use group0_testkit::dice::Dice;
-use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use group0_testkit::observed::{self, known};
+use k8s_openapi::jiff::Timestamp;
 use object::Etcd;
 use past::Past;
 use pods::Slot;
@@ -302,36 +303,14 @@ impl Process for Kubernetes {
         self.pods.iter().filter_map(|slot| slot.due).min()
     }
 
-    fn crash(&mut self, _: Moment<'_>, _: &mut Outbox) {}
-
-    fn is_done(&self) -> Result<(), String> {
-        Ok(())
-    }
-
     fn kubernetes(&mut self) -> Option<&mut Kubernetes> {
         Some(self)
     }
 }
 
 fn new_set(rack: usize, replicas: u32) -> Set {
-    Set {
-        name: set_name(rack),
-        version: 1,
-        replicas,
-        flag: false,
-        template_hash: FIRST_TEMPLATE.into(),
-        replaces_nodes: None,
-        on_delete: true,
-        parallel: true,
-        kept: false,
-        hold: false,
-        settled: true,
-        owner: None,
-    }
-}
-
-fn known<T>(value: T) -> Part<T> {
-    Part::Known { value, age: SignedDuration::ZERO }
+    let set = observed::new_set(&set_name(rack), replicas);
+    Set { template_hash: FIRST_TEMPLATE.into(), owner: None, ..set }
 }
 
 /// The time on the clocks of Kubernetes, which are exact.

@@ -10,15 +10,9 @@ pub const CHANGES_MIN: usize = 5;
 /// two.
 pub async fn upgraded(size: usize) -> (Cluster, Workload) {
     let mut cluster = Cluster::new(size);
-    for index in 0..size {
-        cluster.node(index).start(&Start { flag_and_hold: true, ..Start::default() });
-    }
-    cluster.settled().await;
+    cluster.start(&Start::held()).await;
     let workload = Workload::start(&cluster.nodes()[..2]).await;
-    for node in cluster.nodes() {
-        node.proceed().await.expect("a settled node proceeds");
-    }
-    cluster.complete().await;
+    cluster.upgrade().await;
     workload.each_acknowledged(CHANGES_MIN).await;
     (cluster, workload)
 }

@@ -12,14 +12,8 @@ mod nodes;
 mod status;
 pub mod workload;
 
+pub use crate::running::WAIT_MAX;
 use crate::{binary, subnet};
 pub use node::{Node, Start};
 pub use nodes::{Cluster, FINAL, same_schema};
 pub use status::brief;
-
-use std::time::Duration;
-
-/// The longest time that a test waits for a node to reach a state. It is generous because
-/// elections, restarts and back-offs take seconds, and several test clusters may share two CPU
-/// cores.
-pub const WAIT_MAX: Duration = Duration::from_mins(2);

@@ -1,10 +1,12 @@
 //! A node of a test cluster: its process, its folder and its Admin service.
 
 use super::{WAIT_MAX, binary, brief, encryption::Encryption};
+use crate::running::{eventually, terminate};
 use group0_api::v1::{
     GetSchemaRequest, GetStatusRequest, ProceedRequest, Status, WatchStatusRequest,
     admin_client::AdminClient,
 };
+use group0_node::cql::client::CqlClient;
 use std::{
     fmt::Write as _,
     fs::{self, OpenOptions},
@@ -17,8 +19,6 @@ use std::{
     time::Duration,
 };
 use tokio::{
-    io::{AsyncReadExt as _, AsyncWriteExt as _},
-    net::TcpStream,
     process::{Child, Command},
     time::timeout,
 };
@@ -49,6 +49,13 @@ pub struct Start {
     pub cql_encryption: Option<bool>,
     /// The program, if it is not the current `group0-node`.
     pub program: Option<PathBuf>,
+}
+
+impl Start {
+    /// A start with the Raft flag and the hold.
+    pub fn held() -> Self {
+        Self { flag_and_hold: true, ..Self::default() }
+    }
 }
 
 /// One node.
@@ -85,6 +92,11 @@ impl Node {
     /// Returns the address for CQL clients.
     pub fn cql(&self) -> SocketAddr {
         (self.address, 9042).into()
+    }
+
+    /// Returns a CQL client. A node opens its port a moment after it has reported that it is ready.
+    pub async fn client(&self) -> CqlClient {
+        eventually(async || CqlClient::connect(self.cql()).await).await
     }
 
     /// Starts the process. It is killed when this value is dropped.
@@ -148,13 +160,7 @@ impl Node {
 
     /// Stops the process with SIGTERM and checks that it exits with code 0.
     pub async fn stop(&mut self) {
-        let process = self.process.as_ref().expect("only a running node is stopped");
-        let id = process.id().and_then(|id| rustix::process::Pid::from_raw(id.cast_signed()));
-        rustix::process::kill_process(
-            id.expect("it has not ended by itself"),
-            rustix::process::Signal::TERM,
-        )
-        .expect("a signal to our child");
+        terminate(self.process.as_ref().expect("only a running node is stopped"));
         let status = self.ended("to end after SIGTERM").await;
         assert!(
             status.success(),
@@ -216,28 +222,8 @@ impl Node {
 
     /// Sends a request to the REST API. Returns status code and body.
     pub async fn rest(&self, method: &str, path: &str) -> io::Result<(u16, String)> {
-        let (head, body) = self.http(method, path).await?;
-        let code =
-            head.split_whitespace().nth(1).and_then(|code| code.parse().ok()).expect("a code");
-        Ok((code, body))
-    }
-
-    /// Sends a request to the REST API. Returns the head (status line and headers) and the body.
-    pub async fn http(&self, method: &str, path: &str) -> io::Result<(String, String)> {
-        let asked = async {
-            let mut stream = TcpStream::connect((self.address, 10_000)).await?;
-            let request = format!(
-                "{method} {path} HTTP/1.1\r\nHost: node\r\nContent-Length: 0\r\nConnection: \
-                 close\r\n\r\n"
-            );
-            stream.write_all(request.as_bytes()).await?;
-            let mut answer = String::new();
-            stream.read_to_string(&mut answer).await?;
-            io::Result::Ok(answer)
-        };
-        let answer = timeout(WAIT_MAX, asked).await.expect("the REST API answers in time")?;
-        let (head, body) = answer.split_once("\r\n\r\n").ok_or(io::ErrorKind::UnexpectedEof)?;
-        Ok((head.to_owned(), body.to_owned()))
+        let asked = crate::http::call(method, (self.address, 10_000).into(), path);
+        timeout(WAIT_MAX, asked).await.expect("the REST API answers in time")
     }
 
     /// Enables an error injection, e.g. `before_group0_final`.

@@ -1,8 +1,8 @@
 //! A cluster of real nodes, and operations on all of them.
 
-use super::{Node, Start, WAIT_MAX, brief, encryption::Encryption, subnet::Subnet};
+use super::{Node, Start, brief, encryption::Encryption, subnet::Subnet};
+use crate::running::eventually;
 use group0_api::v1::Status;
-use std::time::{Duration, Instant};
 use tempfile::TempDir;
 
 /// The upgrade state of a node that has completed the upgrade.
@@ -74,6 +74,20 @@ impl Cluster {
         seen
     }
 
+    /// Starts every node, and waits until the cluster is settled.
+    pub async fn start(&mut self, start: &Start) -> Vec<Status> {
+        self.nodes.iter_mut().for_each(|node| node.start(start));
+        self.settled().await
+    }
+
+    /// Lets every node proceed, and waits as [`Self::complete`] does.
+    pub async fn upgrade(&self) -> String {
+        for node in &self.nodes {
+            node.proceed().await.expect("a settled node proceeds");
+        }
+        self.complete().await
+    }
+
     /// Restarts one node and waits until the cluster is settled.
     pub async fn roll(&mut self, index: usize, start: &Start) {
         self.nodes[index].stop().await;
@@ -113,22 +127,20 @@ impl Cluster {
 /// Waits until all nodes report one schema version, and returns the status of the first. Any node
 /// may be behind, the first too.
 async fn agreed(nodes: &[Node]) -> Status {
-    let deadline = Instant::now() + WAIT_MAX;
-    loop {
+    eventually(async || {
         let mut statuses = Vec::new();
         for node in nodes {
             statuses.push(node.until("to answer", |_| true).await);
         }
-        if statuses.iter().all(|status| status.schema_version == statuses[0].schema_version) {
-            return statuses.remove(0);
+        if statuses.iter().any(|status| status.schema_version != statuses[0].schema_version) {
+            return Err((
+                "the schema versions differ",
+                statuses.iter().map(brief).collect::<Vec<_>>(),
+            ));
         }
-        assert!(
-            Instant::now() < deadline,
-            "the schema versions differ after {WAIT_MAX:?}: {:#?}",
-            statuses.iter().map(brief).collect::<Vec<_>>()
-        );
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+        Ok(statuses.remove(0))
+    })
+    .await
 }
 
 /// Returns the schema rows of these nodes. Fails unless all nodes have the same rows. No client may

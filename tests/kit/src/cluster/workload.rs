@@ -161,6 +161,21 @@ impl Workload {
         }
     }
 
+    /// Stops the clients, and checks that these nodes have every acknowledged change.
+    pub async fn assert_kept(self, nodes: &[Node]) {
+        let acknowledged = self.stop().await;
+        for node in nodes {
+            acknowledged.assert_on(node).await;
+        }
+    }
+
+    /// Does the same after further changes, and also checks that all nodes have the same schema.
+    pub async fn finish(self, nodes: &[Node]) {
+        self.each_acknowledged(super::members::CHANGES_MIN).await;
+        self.assert_kept(nodes).await;
+        super::same_schema(nodes).await;
+    }
+
     /// Stops the clients and returns the acknowledged changes.
     pub async fn stop(mut self) -> Acknowledged {
         self.stop.send_replace(true);
@@ -276,8 +291,7 @@ async fn change(connection: &mut Option<CqlClient>, address: SocketAddr, text: &
 
 /// The rows of a query, each with its values separated by blanks.
 async fn names(node: &Node, query: &str) -> BTreeSet<String> {
-    let mut client =
-        CqlClient::connect(node.cql()).await.expect("a complete cluster takes clients");
+    let mut client = node.client().await;
     let set = client.query(query).await.expect("a complete cluster answers").into_rows();
     set.rows
         .iter()
