@@ -7,7 +7,7 @@ use crate::{
     world::{Remaining, Setup},
 };
 
-/// What a search must reach if a lost node can come back.
+/// The states that a search must reach if a lost node can come back.
 const RETURNS: [&str; 3] =
     ["recovered", "the plan is withdrawn and all nodes are back", "a removed node is back"];
 

@@ -68,7 +68,7 @@ impl Folder {
         command.stdout(Stdio::null()).stderr(log.unwrap()).spawn().unwrap()
     }
 
-    /// What the operators have logged.
+    /// The log output of the operators.
     pub fn log(&self) -> String {
         fs::read_to_string(self.path().join("operator.log")).unwrap_or_default()
     }

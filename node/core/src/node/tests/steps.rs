@@ -1,4 +1,4 @@
-//! What tests do with a [`World`] and ask of it, in the words of their stories.
+//! Shared test helpers that act on a [`World`] and read its state.
 
 use super::{report, upgrade, world::World};
 use crate::{
