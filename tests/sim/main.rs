@@ -11,7 +11,7 @@
 //! ([`process`]):
 //!
 //! - each [`node`], with its [`disk`] and its [`clock`]
-//! - [`clients`] with their [`possible_schemas`], and [`concurrent_clients`]
+//! - [`clients`] with their [`possible_schemas`]
 //! - one or two [`operator`]s with the [`mailbox`] of their reconciles, [`kubernetes`] and
 //!   [`people`]; or an [`administrator`] instead of an operator
 //!
@@ -33,7 +33,6 @@
 mod administrator;
 mod clients;
 mod clock;
-mod concurrent_clients;
 mod disk;
 mod events;
 mod injector;

@@ -10,8 +10,10 @@ mod survivor_data;
 
 use crate::{
     administrator::Administrator,
-    clients::{CHANGES_KEPT, Client, Plan},
-    concurrent_clients::ConcurrentClient,
+    clients::{
+        own::{CHANGES_KEPT, Own},
+        shared::Shared,
+    },
     events::Events,
     injector::Injector,
     invariants::{self, Act, ClusterState, Invariants},
@@ -190,10 +192,9 @@ fn create_processes(
     for (pid, address) in addresses.iter().enumerate() {
         processes.push(Box::new(NodeProcess::new(pid, template(pid, *address), setup)));
     }
-    for home in 0..setup.nodes {
-        processes.push(Box::new(Client::new(home, Plan::AtHome, setup)));
+    for number in 0..=setup.nodes {
+        processes.push(Box::new(Own::client(number, setup)));
     }
-    processes.push(Box::new(Client::new(setup.nodes, Plan::Roaming, setup)));
     let first = processes.len();
     let operators = first..first + setup.operators;
     for (number, pid) in operators.clone().enumerate() {
@@ -206,7 +207,7 @@ fn create_processes(
         processes.push(Box::new(People::new(setup)));
     }
     for number in 0..CONCURRENT_CLIENTS {
-        processes.push(Box::new(ConcurrentClient::new(number, setup)));
+        processes.push(Box::new(Shared::client(number, setup)));
     }
     processes.push(Box::new(Kubernetes::new(setup)));
     (processes, operators)
