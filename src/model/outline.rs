@@ -1,5 +1,5 @@
-//! The form of a plan's text. Each dialect writes its plans in it, the status stores them so, and
-//! `cli::terminal::plan` lays them out for every command.
+//! The text format of a plan. Each dialect writes this format, the status stores it, and
+//! `cli::terminal::plan` lays it out for every command.
 //!
 //! A plan is a list of lines, and the indentation of a line says what it is. Former releases stored
 //! their plans with the same indentation.

@@ -1,5 +1,5 @@
-//! What a Rust file names and declares, from its tokens. Comments and strings do not count, and the
-//! arguments of macros do.
+//! Reads the paths, modules and tests of a Rust file from its tokens. It skips comments and strings,
+//! but reads the arguments of macros.
 
 use proc_macro2::{Delimiter, TokenStream, TokenTree};
 

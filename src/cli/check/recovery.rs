@@ -104,7 +104,8 @@ pub(crate) fn situation(cluster: &Cluster, lost: Option<&Lost>) -> RecoveryInput
     }
 }
 
-/// Returns the reasons against a plan as text, and the exit code for them.
+/// Returns the reasons against a plan as text, and the exit code for them. Each reason stays on one
+/// line, because some contain commands that people copy.
 pub(crate) fn refused(refusals: &[Refusal]) -> (u8, String) {
     let is_needless = refusals.iter().all(|refusal| refusal.code == RefusalCode::NotNeeded);
     let mut text =
