@@ -1,39 +1,27 @@
-//! Simulates the API server and the operator's process, for every story.
+//! Simulates the API server: the `Group0Upgrade`, its StatefulSet and the pods.
 
-use crate::server::Millis;
 use group0_operator::{
     dialect::{
         Observed,
         scylla::{NodeView, Observation, ScyllaNode},
     },
-    engine::{
-        act::Platform,
-        reconcile::{Operator, Reconciled},
-    },
     model::{
         act::{Failure, Stored},
         crd::{Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
-        journal::Action,
-        observe::{Owner, PodName, Reach, Set},
+        journal::{Action, DatabaseRecovery},
+        observe::{Owner, Part, Pod, PodName, Reach, Set},
     },
 };
-use group0_testkit::observed::{new_set, observation, scylla_spec};
+use group0_testkit::observed::{known, new_pod, new_set, observation, scylla_spec};
 use k8s_openapi::jiff::Timestamp;
-use std::{
-    future::pending,
-    pin::pin,
-    task::{Context, Poll, Waker},
-};
-
-/// The time until the successor of a killed operator has the lease.
-pub const TAKEOVER: Millis = 15_000;
+use std::collections::BTreeMap;
 
 /// The objects of one cluster.
 pub struct Kubernetes {
     /// The `Group0Upgrade` as the API server stores it.
     pub object: Group0Upgrade,
-    /// The time at which the operator's process will be killed, if it will be.
-    pub dies_at: Option<Millis>,
+    /// How often each pod was deleted, by its ordinal.
+    deletions: BTreeMap<usize, u64>,
     version: u64,
     owner: Option<Owner>,
 }
@@ -42,7 +30,7 @@ impl Kubernetes {
     pub fn new() -> Self {
         let mut object = Group0Upgrade::new("db", scylla_spec());
         object.metadata.uid = Some("own-uid".into());
-        Self { object, dies_at: None, version: 1, owner: None }
+        Self { object, deletions: BTreeMap::new(), version: 1, owner: None }
     }
 
     /// Returns the spec to a person who changes it.
@@ -63,11 +51,17 @@ impl Kubernetes {
         }
     }
 
-    /// Never returns once the operator's process is killed.
-    pub async fn live(&self, now: Millis) {
-        if self.dies_at.is_some_and(|at| at <= now) {
-            pending::<()>().await;
-        }
+    pub fn recovery(&self) -> Option<&DatabaseRecovery> {
+        self.object.status.as_ref()?.journal.as_ref()?.database_recovery.as_ref()
+    }
+
+    pub fn pod(&self, of: usize) -> Pod {
+        new_pod(1 + self.deletions.get(&of).unwrap_or(&0), false, Timestamp::UNIX_EPOCH)
+    }
+
+    /// Deletes a pod, which the StatefulSet creates anew.
+    pub fn delete_pod(&mut self, of: usize) {
+        *self.deletions.entry(of).or_default() += 1;
     }
 
     pub fn read(&self) -> Stored {
@@ -87,14 +81,14 @@ impl Kubernetes {
         Ok(self.version.to_string())
     }
 
-    /// Returns the observation of these pods, by their ordinals, under this template.
+    /// Returns the observation of these pods and their nodes, by their ordinals, under this template.
     pub fn observe(
         &self,
-        pods: impl Iterator<Item = (usize, NodeView)>,
+        pods: impl Iterator<Item = (usize, Pod, Part<ScyllaNode>)>,
         reach: Reach<ScyllaNode>,
         template_hash: &str,
     ) -> Observed {
-        let named = |(of, view)| (PodName::new(0, "db", u32::try_from(of).unwrap()), view);
+        let named = |(of, pod, node)| (pod_name(of), NodeView { pod: known(pod), node });
         let set = Set {
             owner: self.owner.clone(),
             template_hash: template_hash.into(),
@@ -114,21 +108,6 @@ impl Kubernetes {
     }
 }
 
-pub fn timestamp(now: Millis) -> Timestamp {
-    Timestamp::from_millisecond(1_800_000_000_000 + now).unwrap()
-}
-
-/// Reconciles once. Returns `None` if the operator was killed meanwhile, and replaces it.
-pub fn reconcile(
-    operator: &mut Operator,
-    world: &mut impl Platform,
-) -> Option<Result<Reconciled, Failure>> {
-    let run_id = format!("run-{}", world.now().as_millisecond());
-    let polled =
-        pin!(operator.reconcile(world, &run_id)).poll(&mut Context::from_waker(Waker::noop()));
-    let Poll::Ready(outcome) = polled else {
-        *operator = Operator::default();
-        return None;
-    };
-    Some(outcome)
+pub fn pod_name(of: usize) -> PodName {
+    PodName::new(0, "db", u32::try_from(of).unwrap())
 }

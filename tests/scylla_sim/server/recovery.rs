@@ -1,6 +1,7 @@
-//! Simulates what the servers do with the statements and requests of a recovery.
+//! Simulates the statements of both recovery procedures, and the requests of that with the state
+//! `recovery`.
 
-use super::{Cluster, FORMER, Host, Millis, Removal, Role};
+use super::{Cluster, FORMER, Family, Host, Millis, Removal, Role, leader};
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
@@ -87,6 +88,15 @@ impl Cluster {
                     node.local.remove(key);
                 }
             }
+            (Some("DELETE"), [key]) => drop(node.local.remove(key)),
+            (Some("UPDATE"), [_, key]) if key == leader::KEY => node.key = None,
+            (Some("DELETE"), []) if statement.starts_with("DELETE FROM system.raft") => {
+                node.log.is_deleted |= statement.contains("system.raft ");
+                if node.group() == Some(FORMER) || !statement.ends_with(&FORMER.to_string()) {
+                    self.harm.push(format!("node {of} has lost the log of its own group"));
+                }
+            }
+            _ if statement == "TRUNCATE system.discovery" && self.family >= Family::V2026_1 => {}
             _ => self.harm.push(format!("no node understands: {statement}")),
         }
     }

@@ -1,27 +1,20 @@
 //! Simulates the processes, the gossip and the system tables of a ScyllaDB cluster, in each family of
 //! releases. The behaviour and the times were observed on a real cluster of release 6.0.4.
 
+pub mod leader;
 mod recovery;
+mod tables;
 
-use group0_operator::dialect::scylla::recovery::survivors::{Details, suggest_recovery};
 use group0_operator::{
-    dialect::scylla::{
-        Heartbeat, Heartbeats, ScyllaNode,
-        readiness::{
-            facts::{Answers, Facts, Row, Table, Unread},
-            may_read_cluster_status,
-            verdict::Api,
-        },
-    },
+    dialect::scylla::{Heartbeat, Heartbeats},
     model::observe::HostId,
 };
-use group0_testkit::observed::scylla_node;
-use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 /// Virtual time, in milliseconds.
 pub type Millis = i64;
+pub const SECOND: Millis = 1_000;
 
 /// The time from the start of a process until its REST API reports `STARTING`.
 const REST_OPENS: Millis = 900;
@@ -37,20 +30,15 @@ const GOSSIP_LAG: Millis = 1_000;
 /// The time from the request until the topology is on Raft on every node, if all nodes are up.
 const UPGRADE_TAKES: Millis = 300;
 
-/// The time from the end of that move until the state of view building is on Raft, too.
-const VIEWS_TAKE: Millis = 2_000;
 /// The group 0 that the cluster has at first.
-pub const FORMER: Uuid = Uuid::from_u128(7);
-/// A member of group 0 that the ring has lost.
-const GHOST: Uuid = Uuid::from_u128(0xDEAD);
-/// A new node that gossips, but never joins.
-const STRANGER: Uuid = Uuid::from_u128(0xBEEF);
+pub const FORMER: Uuid = leader::time_id(1);
 
 /// Releases that behave alike. The order is that of their age.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Family {
     /// The topology cannot move.
     V5_4,
+    #[default]
     V6,
     /// From here on, `system.cluster_status` can abort a node.
     V2025,
@@ -83,6 +71,10 @@ pub enum Role {
     Discovering,
     /// It has no group 0 and will never get one, because its tables say that the upgrade is over.
     Stranded,
+    /// It has forgotten its group 0, and starts only once `recovery_leader` leads it to a new one.
+    Waiting,
+    /// Its disk is empty, so it is no member yet.
+    Empty,
 }
 
 /// The removal of a host that is in progress.
@@ -128,6 +120,12 @@ pub struct Host {
     pub has_forgotten_topology: bool,
     /// The role of its process in group 0.
     pub role: Role,
+    /// Its log of the former group 0.
+    pub log: leader::Log,
+    /// `recovery_leader` in its process.
+    pub key: Option<Uuid>,
+    /// The host whose tablets it rebuilds.
+    pub replaces: Option<Uuid>,
 }
 
 /// A process of a node.
@@ -140,9 +138,10 @@ pub struct Process {
 }
 
 /// How far the topology has moved.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Topology {
     /// Nobody has requested the move to Raft.
+    #[default]
     NotUpgraded,
     /// The move is in progress. All nodes have been up since this time. `None` if a node is down.
     Building(Option<Millis>),
@@ -151,7 +150,7 @@ pub enum Topology {
 }
 
 /// A simulated cluster.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Cluster {
     /// Its nodes.
     pub hosts: Vec<Host>,
@@ -177,6 +176,16 @@ pub struct Cluster {
     pub removed: BTreeSet<Uuid>,
     /// The voters of each group 0 that a recovery has formed.
     pub new_groups: BTreeMap<Uuid, BTreeSet<Uuid>>,
+    /// The `scylla.yaml` of all pods.
+    pub settings: BTreeMap<String, Uuid>,
+    /// The group 0 that a `recovery_leader` has founded.
+    pub founded: Option<leader::Founded>,
+    /// The hosts that are marked as permanently down.
+    pub excluded: BTreeSet<Uuid>,
+    /// The replicas of each tablet of the only table.
+    pub tablets: Vec<Vec<Uuid>>,
+    /// The time that a replacement needs to rebuild its tablets.
+    pub rebuild_takes: Millis,
     /// The harm that was done.
     pub harm: Vec<String>,
 }
@@ -201,12 +210,16 @@ impl Host {
             ]),
             has_forgotten_topology: false,
             role: Role::Member(FORMER),
+            log: leader::Log::default(),
+            key: None,
+            replaces: None,
         }
     }
 
     /// Returns the operation mode that the REST API reports. `None` while the API is closed.
     pub fn mode(&self, now: Millis) -> Option<&'static str> {
-        let mode = if now >= self.process.normal_at { "NORMAL" } else { "STARTING" };
+        let waits = matches!(self.role, Role::Waiting | Role::Empty);
+        let mode = if now >= self.process.normal_at && !waits { "NORMAL" } else { "STARTING" };
         ((self.ended.is_none() || self.is_cut_off) && now >= self.process.since + REST_OPENS)
             .then_some(mode)
     }
@@ -214,6 +227,12 @@ impl Host {
     /// Returns the id of the group 0 that its tables name.
     pub fn group(&self) -> Option<Uuid> {
         self.local.get("raft_group0_id")?.parse().ok()
+    }
+
+    /// Returns its IP address. A host that replaces another has the next network.
+    pub fn address(&self) -> String {
+        let [.., network, number] = *self.id.as_bytes();
+        format!("127.0.{network}.{}", number + 1)
     }
 
     /// Whether its process serves clients.
@@ -231,14 +250,7 @@ impl Cluster {
             auth_copies: nodes,
             distributed_copies: 3,
             family,
-            has_ghost: false,
-            forces_gossip_elsewhere: false,
-            has_stranger: false,
-            repair_since: None,
-            removal: None,
-            removed: BTreeSet::new(),
-            new_groups: BTreeMap::new(),
-            harm: Vec::new(),
+            ..Self::default()
         }
     }
 
@@ -254,7 +266,9 @@ impl Cluster {
     pub fn start(&mut self, of: usize, takes: Millis, now: Millis) {
         let host = &mut self.hosts[of];
         host.is_cut_off = false;
-        let Some(ended) = host.ended.take() else { return };
+        let Some(ended) = host.ended.take_if(|_| !self.excluded.contains(&host.id)) else { return };
+        host.key = self.settings.get(leader::KEY).copied();
+        host.log.applied_at = now + takes;
         host.former = (host.process, ended);
         host.process = Process { since: now, normal_at: now + takes };
         host.role = match (host.local.get("group0_upgrade_state").map(String::as_str), host.group())
@@ -262,6 +276,7 @@ impl Cluster {
             (Some("recovery"), _) => Role::Recovery,
             (_, Some(group)) => Role::Member(group),
             (None, None) => Role::Discovering,
+            (Some(_), None) if self.family >= Family::V2026_1 => Role::Waiting,
             (Some(_), None) => Role::Stranded,
         };
         if host.role == Role::Stranded {
@@ -272,9 +287,16 @@ impl Cluster {
         }
     }
 
+    /// Stops a node and starts it again.
+    pub fn restart(&mut self, of: usize, announced: bool, takes: Millis, now: Millis) {
+        self.stop(of, announced, now);
+        self.start(of, takes, now);
+    }
+
     /// Returns the hosts that were not removed, by their numbers.
     pub fn members(&self) -> impl Iterator<Item = (usize, &Host)> + Clone {
-        self.hosts.iter().enumerate().filter(|(_, host)| !self.removed.contains(&host.id))
+        let is_member = |host: &Host| host.role != Role::Empty && !self.removed.contains(&host.id);
+        self.hosts.iter().enumerate().filter(move |(_, host)| is_member(host))
     }
 
     /// Whether the move reads more replicas of `system_distributed` than can exist.
@@ -285,7 +307,11 @@ impl Cluster {
     /// Completes the move of the topology to Raft once all nodes have been up for [`UPGRADE_TAKES`].
     /// The move waits for every member of group 0, and for every replica of two keyspaces.
     pub fn pass(&mut self, now: Millis) {
+        for host in self.hosts.iter_mut().filter(|host| host.is_normal(now)) {
+            host.joined.get_or_insert(now);
+        }
         self.continue_recovery(now);
+        self.continue_with_leader(now);
         let Topology::Building(since) = self.topology else { return };
         let members = self.hosts.iter().filter(|host| host.joined.is_some());
         let is_able = members.clone().count() >= self.auth_copies
@@ -308,6 +334,8 @@ impl Cluster {
             _ if by.id == of.id => true,
             _ if by.is_isolated || of.is_isolated => false,
             Some(_) if of.has_announced_end => false,
+            None if of.replaces.is_some() => true,
+            None if of.role == Role::Waiting => false,
             None if now < of.process.since + GOSSIP_STARTS => {
                 !of.has_announced_end
                     && of.former.1 >= met_since
@@ -364,127 +392,6 @@ impl Cluster {
             .collect()
     }
 
-    /// Returns the facts that the given node reports about the cluster. Heartbeats and repairs
-    /// change quickly, so the caller adds them later, when the answer arrives at the operator.
-    ///
-    /// The REST API of a node without a pod is out of reach. `is_rash` reads `system.cluster_status`
-    /// whatever the client's rule says. The outer error is the harm that the reading has done.
-    pub fn answer(
-        &self,
-        of: usize,
-        now: Millis,
-        is_rash: bool,
-    ) -> Result<Result<ScyllaNode, String>, &'static str> {
-        let host = &self.hosts[of];
-        if !host.is_normal(now) || host.is_isolated {
-            return Ok(Err("port 9042: connection refused".into()));
-        }
-        let mut answers = self.rows(of, now);
-        let mut gossip = answers.remove(&Table::Gossip).unwrap();
-        let is_on_raft = matches!(self.topology, Topology::Done(_));
-        if self.family >= Family::V2025 && host.has_pod {
-            let stranger = json!({"peer": "127.0.77.99", "host_id": STRANGER, "status": "UNKNOWN", "up": true});
-            gossip.extend(self.has_stranger.then(|| row(stranger)));
-            answers.insert(Table::Gossip, gossip.clone());
-        }
-        if is_rash || may_read_cluster_status(&answers, &Unread::new()) {
-            if self.family >= Family::V2025 && is_on_raft && self.has_stranger {
-                return Err("reading system.cluster_status has aborted a node");
-            }
-            answers.insert(Table::ClusterStatus, gossip);
-        }
-        let facts = Facts::read(&answers).unwrap();
-        let mode = host.mode(now).filter(|_| host.has_pod);
-        let api = Api { mode: mode.map(Into::into), ..Api::default() };
-        let (under_way, details) =
-            (self.under_way(now), suggest_recovery(&facts).then(Details::default));
-        let sequence = number(now);
-        Ok(Ok(ScyllaNode { sequence, api, under_way, details, ..scylla_node(facts) }))
-    }
-
-    fn rows(&self, of: usize, now: Millis) -> Answers {
-        let host = &self.hosts[of];
-        let address = |number: usize| format!("127.0.77.{}", number + 1);
-        let others = || self.members().map(|(other, _)| other).filter(|other| *other != of);
-        let state = match self.topology {
-            _ if host.has_forgotten_topology => None,
-            Topology::NotUpgraded => None,
-            Topology::Building(_) => Some("build_coordinator_state"),
-            Topology::Done(_) => Some("done"),
-        };
-        let mut own: Vec<_> =
-            host.local.iter().map(|(key, value)| json!({"key": key, "value": value})).collect();
-        own.push(
-            json!({"key": "enabled_features", "value": "SUPPORTS_CONSISTENT_TOPOLOGY_CHANGES"}),
-        );
-        own.push(json!({"key": "group0_schema_version", "value": Uuid::from_u128(9)}));
-        if let Topology::Done(at) = self.topology {
-            own.push(json!({"key": "auth_version", "value": "2"}));
-            own.push(json!({"key": "service_level_version", "value": "2"}));
-            if self.family >= Family::V2025 && now >= at + VIEWS_TAKE {
-                own.push(json!({"key": "view_builder_version", "value": "20"}));
-            }
-        }
-        let peers = others().filter(|other| self.hosts[*other].joined.is_some()).map(|other| {
-            json!({"peer": address(other), "rpc_address": address(other),
-                "host_id": self.hosts[other].id, "data_center": "dc1"})
-        });
-        let statuses = self.members().map(|(other, _)| {
-            json!({"peer": address(other), "host_id": self.hosts[other].id,
-                "status": self.status(of, other, now), "up": self.is_seen_up(of, other, now)})
-        });
-        let former =
-            || self.hosts.iter().map(|host| host.id).chain(self.has_ghost.then_some(GHOST));
-        let (group, servers) = match host.role {
-            Role::Member(FORMER) => (FORMER, former().collect()),
-            Role::Member(group) => (group, self.new_groups[&group].clone()),
-            _ => (FORMER, BTreeSet::new()),
-        };
-        let voters = servers
-            .iter()
-            .map(|id| json!({"group_id": group, "server_id": id, "can_vote": *id != GHOST}));
-        let in_topology = self.hosts.iter().filter(|it| state == Some("done") && !it.is_left_out);
-        let copies = |keyspace: &str, copies: usize| {
-            let class = "org.apache.cassandra.locator.SimpleStrategy";
-            let replication = json!({"class": class, "replication_factor": copies.to_string()});
-            json!({"keyspace_name": keyspace, "replication": replication})
-        };
-        let forces = (self.forces_gossip_elsewhere && !host.has_pod).to_string();
-        [
-            (Table::Versions, vec![json!({"version": self.family.version()})]),
-            (
-                Table::Local,
-                vec![json!({"cluster_name": "c", "host_id": host.id, "broadcast_address": address(of),
-                "data_center": "dc1", "schema_version": Uuid::from_u128(9)})],
-            ),
-            (Table::Peers, peers.collect()),
-            (Table::ScyllaLocal, own),
-            (
-                Table::TopologyState,
-                state.map(|it| json!({"upgrade_state": it})).into_iter().collect(),
-            ),
-            (
-                Table::TopologyNodes,
-                in_topology
-                    .map(|host| json!({"host_id": host.id, "node_state": "normal"}))
-                    .collect(),
-            ),
-            (Table::RaftState, voters.collect()),
-            (Table::Gossip, statuses.collect()),
-            (Table::Config, vec![json!({"name": "force_gossip_topology_changes", "value": forces})]),
-            (
-                Table::AuthKeyspace,
-                vec![
-                    copies("system_auth", self.auth_copies),
-                    copies("system_distributed", self.distributed_copies),
-                ],
-            ),
-        ]
-        .into_iter()
-        .map(|(table, rows)| (table, rows.into_iter().map(row).collect()))
-        .collect()
-    }
-
     /// Lets the given node handle a request to move the topology to Raft. Returns an error if the
     /// request does permanent harm to the cluster.
     pub fn request(&mut self, to: usize, now: Millis) -> Result<(), &'static str> {
@@ -510,10 +417,6 @@ impl Cluster {
         }
         if unknown.is_empty() { Ok(()) } else { Err("the upgrade has left a node out") }
     }
-}
-
-fn row(value: Value) -> Row {
-    if let Value::Object(row) = value { row } else { Row::new() }
 }
 
 fn number(value: i64) -> u64 {
