@@ -22,6 +22,14 @@ def change(session, kind, table, statement):
     return True
 
 
+def print_tables(addresses: list[str]) -> None:
+    """Reads the metadata in a new session without events: a driver's threads change it on each event."""
+    with Cluster(addresses, schema_event_refresh_window=-1) as cluster:
+        cluster.connect()
+        for table in cluster.metadata.keyspaces["w"].tables.values():
+            print("sees", table.name, *table.columns, flush=True)
+
+
 def main():
     name, *addresses = sys.argv[1:]
     profile = ExecutionProfile(request_timeout=REQUEST_SECONDS_MAX)
@@ -42,9 +50,7 @@ def main():
             )
             if widened and number % 2 == 0:
                 change(session, "drop", table, f"DROP TABLE w.{table}")
-        cluster.refresh_keyspace_metadata("w")
-        for table in cluster.metadata.keyspaces["w"].tables.values():
-            print("sees", table.name, *table.columns, flush=True)
+    print_tables(addresses)
 
 
 main()

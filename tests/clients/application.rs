@@ -14,8 +14,8 @@
 //! sees TABLE COLUMN…
 //! ```
 //!
-//! When it receives a line on standard input, the application refreshes the driver's schema
-//! metadata, prints `sees` for each table, and exits.
+//! When it receives a line on standard input, the application reads the driver's schema
+//! metadata anew, prints `sees` for each table, and exits.
 
 use crate::drivers::Program;
 use group0_testkit::cluster::{
