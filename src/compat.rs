@@ -464,6 +464,8 @@ pub mod observe {
         struct Source<S>(S);
 
         impl<S: StatusSource> today::StatusSource<ObservedNode> for Source<S> {
+            type Error = String;
+
             async fn ask(&mut self) -> Result<ObservedNode, String> {
                 self.0.ask().await
             }
@@ -907,6 +909,25 @@ impl db::client::rest::Connection {
             }
             Err(why) => Err(why.to_string()),
         }
+    }
+}
+
+#[doc(hidden)]
+impl db::client::tls::Tls {
+    #[deprecated]
+    pub fn new(pem: &db::client::tls::Pem<'_>, server_name: Option<&str>) -> Result<Self, String> {
+        let options = db::client::tls::Options { server_name, ..Default::default() };
+        Self::with(pem, options).map_err(|why| why.to_string())
+    }
+
+    #[deprecated]
+    pub async fn encrypt(
+        &self,
+        stream: db::client::route::Stream,
+        names: &[String],
+        limit: std::time::Duration,
+    ) -> Result<db::client::route::Stream, String> {
+        self.handshake(stream, names, limit).await.map_err(|why| why.to_string())
     }
 }
 

@@ -3,6 +3,7 @@
 use crate::model::observe::{NodeFacts, Part};
 use k8s_openapi::jiff::SignedDuration;
 use std::{
+    fmt::Display,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -15,10 +16,14 @@ use tokio::{
 /// After a failed request the pause is this many times longer: a wrong password must not fill the
 /// node's log.
 const AFTER_FAILURE: u32 = 5;
+
 /// Reads the status of a node that offers no stream of it.
 pub trait StatusSource<N>: Send + 'static {
-    /// The node's present status, or why there is none.
-    fn ask(&mut self) -> impl Future<Output = Result<N, String>> + Send;
+    /// Why the node has given no status.
+    type Error: Display;
+
+    /// The node's present status.
+    fn ask(&mut self) -> impl Future<Output = Result<N, Self::Error>> + Send;
 }
 
 /// The last status of one node's process. The node is followed until this value is dropped.
@@ -55,7 +60,7 @@ impl<N: NodeFacts> Follow<N> {
                         every
                     }
                     Err(why) => {
-                        status_sender.failed(why);
+                        status_sender.failed(why.to_string());
                         every * AFTER_FAILURE
                     }
                 };

@@ -157,11 +157,13 @@ struct Poll {
 }
 
 impl StatusSource<ScyllaNode> for Poll {
-    async fn ask(&mut self) -> Result<ScyllaNode, String> {
+    type Error = ReadFailure;
+
+    async fn ask(&mut self) -> Result<ScyllaNode, ReadFailure> {
         let answer = self.poll().await;
         let refuses = !matches!(answer, Ok(_) | Err(ReadFailure::Other(_)));
         self.refuses.0.store(refuses, Ordering::Relaxed);
-        answer.map_err(|why| why.to_string())
+        answer
     }
 }
 

@@ -71,12 +71,6 @@ pub struct Tls {
 
 impl Tls {
     /// Reads the certificates and the key. An error names the part that cannot be used.
-    pub fn new(pem: &Pem<'_>, server_name: Option<&str>) -> Result<Self, String> {
-        Self::with(pem, Options { server_name, ..Options::default() })
-            .map_err(|why| why.to_string())
-    }
-
-    /// The same with further settings.
     pub(crate) fn with(pem: &Pem<'_>, options: Options<'_>) -> Result<Self, SetupError> {
         let provider = Arc::new(ring::default_provider());
         let algorithms = provider.signature_verification_algorithms;
@@ -108,17 +102,7 @@ impl Tls {
     }
 
     /// Encrypts the connection to the node with these names, and verifies its certificate.
-    pub async fn encrypt(
-        &self,
-        stream: Stream,
-        names: &[String],
-        limit: Duration,
-    ) -> Result<Stream, String> {
-        self.handshake(stream, names, limit).await.map_err(|failure| failure.to_string())
-    }
-
-    /// The same, with the class of the failure.
-    pub(super) async fn handshake(
+    pub(crate) async fn handshake(
         &self,
         stream: Stream,
         names: &[String],

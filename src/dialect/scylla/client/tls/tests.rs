@@ -79,12 +79,12 @@ impl Files {
                 .with_no_client_auth()
                 .with_cert_resolver(Arc::new(SingleCertAndKey::from(server.clone())));
             let (near, far) = tokio::io::duplex(1 << 16);
-            let client = tls.encrypt(Box::new(near), names, Duration::from_mins(1));
+            let client = tls.handshake(Box::new(near), names, Duration::from_mins(1));
             tokio::join!(client, TlsAcceptor::from(Arc::new(server)).accept(far)).0.map(drop)
         };
         let (former, present) = (attempt(&TLS12).await, attempt(&TLS13).await);
         assert_eq!(former.is_ok(), present.is_ok(), "{former:?} {present:?}");
-        present
+        present.map_err(|why| why.to_string())
     }
 }
 
