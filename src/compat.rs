@@ -224,10 +224,7 @@ pub mod observe {
     use k8s_openapi::jiff::SignedDuration;
     pub use model::observe::{KubernetesNode as Machine, *};
     use model::{crd::Dialect, observe as today};
-    use std::{
-        collections::{BTreeMap, BTreeSet},
-        time::Duration,
-    };
+    use std::{collections::BTreeMap, time::Duration};
     pub use {ObservedNode as NodeSeen, POLL_EVERY as ASK_EVERY};
 
     pub const POLL_EVERY: Duration = Dialect::Group0.poll_every();
@@ -239,26 +236,12 @@ pub mod observe {
         pub sets: Vec<Part<Set>>,
         pub budgets: Part<Vec<String>>,
         pub nodes: BTreeMap<PodName, NodeView>,
-        pub databases: DatabaseCluster,
     }
 
     #[derive(Clone, Debug, PartialEq)]
     pub struct NodeView {
         pub pod: Part<Pod>,
         pub node: Part<ObservedNode>,
-    }
-
-    #[derive(Clone, Debug, Default, PartialEq)]
-    pub struct DatabaseCluster {
-        pub refusing: BTreeSet<PodName>,
-        pub remote: BTreeMap<HostId, RemoteNode>,
-    }
-
-    #[derive(Clone, Debug, PartialEq)]
-    pub struct RemoteNode {
-        pub address: String,
-        pub node: Part<ObservedNode>,
-        pub refuses: bool,
     }
 
     #[derive(Clone, Debug, PartialEq)]
@@ -348,22 +331,9 @@ pub mod observe {
             };
             let view =
                 |(name, NodeView { pod, node })| (name, today::NodeView { pod, node: part(node) });
-            let remote = |(host, RemoteNode { address, node, refuses })| {
-                (host, today::RemoteNode { address, node: part(node), refuses })
-            };
-            let Self { object, sets, budgets, nodes, databases } = self;
-            let reach = Reach {
-                hosting: Hosting::default(),
-                refusing: databases.refusing,
-                remote: databases.remote.into_iter().map(remote).collect(),
-            };
-            today::Observation {
-                object,
-                sets,
-                budgets,
-                nodes: nodes.into_iter().map(view).collect(),
-                reach,
-            }
+            let Self { object, sets, budgets, nodes } = self;
+            let nodes = nodes.into_iter().map(view).collect();
+            today::Observation { object, sets, budgets, nodes, reach: Reach::default() }
         }
     }
 

@@ -2,7 +2,7 @@
 
 use group0_operator::{
     crd::{Group0UpgradeSpec, Group0UpgradeStatus},
-    observe::{DatabaseCluster, NodeView, Object, Observation, ObservedNode, Part, PodName},
+    observe::{NodeView, Object, Observation, ObservedNode, Part, PodName},
     plan::{Journal, audit::audit, plan},
     status::render,
 };
@@ -17,7 +17,6 @@ pub fn observation(node: ObservedNode) -> Observation {
         sets: vec![Part::Unknown("there is no StatefulSet".into())],
         budgets: Part::Unknown("there is no budget".into()),
         nodes: [(PodName::new(0, "db", 0), view)].into(),
-        databases: DatabaseCluster::default(),
     }
 }
 
