@@ -8,6 +8,7 @@ use crate::{
 use configparser::ini::Ini;
 use std::{
     env,
+    os::unix::fs::MetadataExt as _,
     path::{Path, PathBuf},
 };
 
@@ -28,9 +29,11 @@ pub(super) struct Ssl {
     pub checks: Checks,
 }
 
-/// Returns the file that cqlsh reads by default, if it exists.
+/// Returns the cqlshrc that cqlsh reads by default, or else its credentials, if either exists.
 pub(super) fn default_path() -> Option<PathBuf> {
-    Some(env::home_dir()?.join(".cassandra/cqlshrc")).filter(|path| path.exists())
+    let folder = env::home_dir()?.join(".cassandra");
+    // The credentials have no section of a cqlshrc, so they can stand in for an empty one.
+    ["cqlshrc", "credentials"].map(|name| folder.join(name)).into_iter().find(|path| path.exists())
 }
 
 impl Cqlshrc {
@@ -58,13 +61,9 @@ impl Cqlshrc {
         let identity = identity.map(|(cert, key)| (expanded(&cert), expanded(&key)));
         let tls = Ssl { trusted, identity, checks };
         let tls = flag("connection", "ssl")?.unwrap_or(has_tls).then_some(tls);
-        let mut login = login_in(&file, "authentication");
-        let beside = Some(path.with_file_name("credentials")).filter(|path| path.exists());
-        if let Some(path) = get("authentication", "credentials").map(|it| expanded(&it)).or(beside)
-        {
-            login = login_in(&parse(&path)?, "PlainTextAuthProvider").or(login);
-        }
-        Ok(Self { login, port, tls })
+        let named = get("authentication", "credentials").map(|it| expanded(&it));
+        let credentials = named.unwrap_or_else(|| path.with_file_name("credentials"));
+        Ok(Self { login: login(&file, &credentials)?, port, tls })
     }
 }
 
@@ -78,8 +77,30 @@ fn parse(path: &Path) -> Result<Ini, Error> {
     Ok(file)
 }
 
-fn login_in(file: &Ini, section: &str) -> Option<Login> {
-    Some(Login { user: file.get(section, "username")?, password: file.get(section, "password")? })
+/// Returns the login that cqlsh 6.0 would use. Role and password may come from different places.
+fn login(cqlshrc: &Ini, credentials: &Path) -> Result<Option<Login>, Error> {
+    let merged = |credentials: &Ini| {
+        // The first place with a key wins. Each lists the keys in which `%%` stands for `%`.
+        let places = [
+            (credentials, "plain_text_auth", &["username"][..]),
+            (cqlshrc, "authentication", &["username"]),
+            (credentials, "PlainTextAuthProvider", &[]),
+            (cqlshrc, "auth_provider", &["username", "password"]),
+        ];
+        let get = |key| {
+            places.iter().find_map(|(file, section, escaped)| {
+                let value = file.get(section, key).filter(|value| !value.is_empty())?;
+                Some(if escaped.contains(&key) { value.replace("%%", "%") } else { value })
+            })
+        };
+        Some(Login { user: get("username")?, password: get("password")? })
+    };
+    match (credentials.metadata(), merged(&Ini::new())) {
+        // cqlsh skips credentials that other users can read. Here they are the last resort.
+        (Ok(file), Some(own)) if file.mode() & 0o044 != 0 => Ok(Some(own)),
+        (Ok(_), _) => Ok(merged(&parse(credentials)?)),
+        (Err(_), own) => Ok(own),
+    }
 }
 
 fn expanded(path: &str) -> PathBuf {
@@ -90,7 +111,7 @@ fn expanded(path: &str) -> PathBuf {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::fs;
+    use std::{fs, os::unix::fs::PermissionsExt as _};
 
     #[test]
     fn a_file_is_read_as_cqlsh_reads_it() {
@@ -112,8 +133,32 @@ mod tests {
         assert_eq!(read("[ssl]\nvalidate = false").unwrap().tls.unwrap().checks, Checks::None);
         assert_eq!(read("[connection]\rport = 7\r").unwrap().port, Some(7));
         assert!(read("[connection]\nport = x").is_err());
-        let credentials = "[PlainTextAuthProvider]\nusername = other\npassword = x";
-        fs::write(folder.path().join("credentials"), credentials).unwrap();
-        assert_eq!(read(text).unwrap().login.unwrap().user, "other");
+    }
+
+    #[test]
+    fn role_and_password_are_merged_as_cqlsh_merges_them() {
+        let own = "[authentication]\nusername = a\npassword = b%%";
+        for (cqlshrc, credentials, mode, expected) in [
+            ("", "[plain_text_auth]\nusername = c\npassword = d", 0o600, "c d"),
+            ("", "[PlainTextAuthProvider]\nusername = c\npassword = d", 0o644, "c d"),
+            ("[auth_provider]\nusername = a\npassword = b%%", "", 0o600, "a b%"),
+            (
+                "[auth_provider]\nusername = a\npassword = b",
+                "[PlainTextAuthProvider]\npassword = d",
+                0o600,
+                "a d",
+            ),
+            (own, "[plain_text_auth]\npassword = d", 0o600, "a d"),
+            (own, "[plain_text_auth]\npassword = d", 0o644, "a b%%"),
+            (own, "[PlainTextAuthProvider]\nusername = c\npassword = d", 0o600, "a b%%"),
+            (&format!("{own}\ncredentials = /missing"), "", 0o600, "a b%%"),
+        ] {
+            let folder = tempfile::tempdir().unwrap();
+            let [first, second] = ["cqlshrc", "credentials"].map(|name| folder.path().join(name));
+            fs::write(&first, cqlshrc).and_then(|()| fs::write(&second, credentials)).unwrap();
+            fs::set_permissions(&second, fs::Permissions::from_mode(mode)).unwrap();
+            let Login { user, password } = Cqlshrc::read(&first).unwrap().login.unwrap();
+            assert_eq!(format!("{user} {password}"), expected, "{cqlshrc} with {credentials}");
+        }
     }
 }

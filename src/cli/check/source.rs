@@ -89,8 +89,7 @@ impl Source {
                 Place::Namespace(Box::new(namespace))
             }
         };
-        let is_plain =
-            settings.cqlshrc.is_none() && arguments.user.is_none() && arguments.ca.is_none();
+        let is_plain = settings.cqlshrc.is_none() && arguments.user.is_none();
         let path = cqlshrc::default_path().filter(|_| is_plain && matches!(place, Place::Hosts(_)));
         let fallback = path.map(|path| Settings::new(arguments, Some(&path)));
         Self { settings, fallback, place, gap: arguments.gap, save: None }
