@@ -499,8 +499,9 @@ spec:
               conditions:
                 default: []
                 description: |-
-                  The conditions. Each is always present, except Healthy and RecoveryPossible, which only ScyllaDB
-                  clusters have. Ready, Reconciling and Stalled follow the conventions of kstatus.
+                  The conditions. Each is always present, except Healthy, RecoveryPossible and
+                  FieldsWithoutEffect, which only ScyllaDB clusters have.
+                  Ready, Reconciling and Stalled follow the conventions of kstatus.
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API

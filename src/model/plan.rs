@@ -51,6 +51,8 @@ pub struct Report {
     pub database_recovery: Option<DatabaseRecoveryReport>,
     /// The health of group 0, if the dialect judges it.
     pub health: Option<HealthStatus>,
+    /// The paths of the fields that the spec sets, but that mean nothing for its dialect.
+    pub without_effect: Vec<&'static str>,
 }
 
 /// The plan for the recovery of a ScyllaDB cluster, for people.
@@ -89,6 +91,7 @@ impl Report {
             outlook: Vec::new(),
             database_recovery: None,
             health: None,
+            without_effect: Vec::new(),
         }
     }
 }

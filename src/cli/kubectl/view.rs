@@ -189,7 +189,12 @@ fn doubts(object: &Group0Upgrade, status: &Group0UpgradeStatus) -> Vec<String> {
     }
     let is_behind = status.observed_generation < generation;
     let text = "the operator has not reconciled the last change of spec yet";
-    is_behind.then(|| text.to_owned()).into_iter().collect()
+    let fields = status.conditions.iter().filter(|it| it.type_ == "FieldsWithoutEffect");
+    is_behind
+        .then(|| text.to_owned())
+        .into_iter()
+        .chain(fields.map(|it| it.message.clone()))
+        .collect()
 }
 
 fn node(node: &NodeStatus) -> Node {

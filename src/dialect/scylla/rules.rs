@@ -6,7 +6,7 @@ use super::{
     plan::{
         answers,
         recovery::{self, Outcome},
-        stall, topology,
+        spec, stall, topology,
     },
     report,
 };
@@ -56,6 +56,7 @@ impl Rules for ScyllaNode {
             }
         };
         plan.report.health = Some(status);
+        plan.report.without_effect = spec::without_effect(input.spec);
         plan
     }
 

@@ -1,6 +1,6 @@
 //! The conditions of the `Group0Upgrade`. Every condition is always present, except
-//! `Healthy` and `RecoveryPossible`, which only ScyllaDB clusters have. `Ready`, `Reconciling` and `Stalled`
-//! follow the kstatus conventions.
+//! `Healthy`, `RecoveryPossible` and `FieldsWithoutEffect`, which only ScyllaDB clusters have.
+//! `Ready`, `Reconciling` and `Stalled` follow the kstatus conventions.
 
 use super::bounded;
 use crate::model::{
@@ -60,6 +60,16 @@ pub(super) fn all(
             });
         let condition = condition(("Healthy", value));
         conditions.push(Condition { reason: reason.into(), message: bounded(text), ..condition });
+    }
+    if !plan.report.without_effect.is_empty() {
+        let fields = plan.report.without_effect.join(", ");
+        conditions.push(Condition {
+            reason: "OtherDialect".into(),
+            message: format!(
+                "these fields of spec have no effect on this dialect, so remove them: {fields}"
+            ),
+            ..condition(("FieldsWithoutEffect", Some(true)))
+        });
     }
     conditions
 }

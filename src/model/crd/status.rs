@@ -158,8 +158,9 @@ pub struct Group0UpgradeStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 10))]
     pub history: Vec<Run>,
-    /// The conditions. Each is always present, except Healthy and RecoveryPossible, which only ScyllaDB
-    /// clusters have. Ready, Reconciling and Stalled follow the conventions of kstatus.
+    /// The conditions. Each is always present, except Healthy, RecoveryPossible and
+    /// FieldsWithoutEffect, which only ScyllaDB clusters have.
+    /// Ready, Reconciling and Stalled follow the conventions of kstatus.
     #[schemars(length(max = 32))]
     #[x_kube(merge_strategy = ListMerge::Map(vec!["type".into()]))]
     #[serde(default)]

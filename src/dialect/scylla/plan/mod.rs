@@ -2,6 +2,7 @@
 
 pub(super) mod answers;
 pub(super) mod recovery;
+pub(super) mod spec;
 pub(super) mod stall;
 mod task;
 pub(super) mod topology;

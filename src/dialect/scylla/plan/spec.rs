@@ -1,0 +1,52 @@
+//! Finds the fields of a spec that mean nothing for ScyllaDB. Every field is named here, so that a new
+//! one does not compile until somebody has decided on it.
+
+use crate::model::crd::{ClusterRef, Deadlines, Group0UpgradeSpec, Pacing, Recovery};
+
+/// Returns the paths of the fields that differ from their defaults, but have no effect.
+pub(in crate::dialect::scylla) fn without_effect(spec: &Group0UpgradeSpec) -> Vec<&'static str> {
+    let Group0UpgradeSpec {
+        cluster_ref:
+            ClusterRef {
+                admin_port,
+                stateful_sets: _,
+                dialect: _,
+                scylla: _,
+                container: _,
+                tls_secret_ref: _,
+            },
+        pacing: Pacing { min_seconds_between_nodes, bake_seconds },
+        deadlines: Deadlines { pod_ready, no_progress: _, rpc: _ },
+        recovery:
+            Recovery {
+                dead_after,
+                replace_lost_nodes,
+                mode: _,
+                confirm_dead: _,
+                approved_plan_hash: _,
+                carry_out: _,
+                delete_lost_claims: _,
+            },
+        overrides,
+        backup,
+        // The move always waits for an approval, which is all that `Supervised` asks for.
+        mode: _,
+        paused: _,
+        dry_run: _,
+        cancel: _,
+        approved_run_id: _,
+        window: _,
+    } = spec;
+    let usual = Group0UpgradeSpec::new_for(ClusterRef::new(Vec::new()));
+    let fields = [
+        ("clusterRef.adminPort", *admin_port != usual.cluster_ref.admin_port),
+        ("pacing.minSecondsBetweenNodes", *min_seconds_between_nodes > 0),
+        ("pacing.bakeSeconds", *bake_seconds > 0),
+        ("deadlines.podReady", *pod_ready != usual.deadlines.pod_ready),
+        ("overrides", !overrides.is_empty()),
+        ("backup", backup.enabled && *backup != usual.backup),
+        ("recovery.deadAfter", *dead_after != usual.recovery.dead_after),
+        ("recovery.replaceLostNodes", !replace_lost_nodes),
+    ];
+    fields.into_iter().filter_map(|(path, is_set)| is_set.then_some(path)).collect()
+}
