@@ -88,7 +88,7 @@ async fn a_node_is_restarted_in_place() {
 
     let refused = restart(node, 4, before.generation).await;
     assert!(
-        matches!(&refused, Err(Failure::Refused(why)) if why.contains("this request, 4, is lower")),
+        matches!(&refused, Err(Failure::Refused(why) | Failure::HostAlive(why)) if why.contains("this request, 4, is lower")),
         "{refused:?}"
     );
     let refused = restart(node, 5, before.generation + 1).await;

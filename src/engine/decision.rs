@@ -7,7 +7,7 @@ use crate::model::{
     blocker::Blocker,
     crd::{Group0Upgrade, Group0UpgradeStatus, HealthFinding, HealthStatus, Phase},
     finding::{Code, Severity},
-    journal::{Action, FailedAction, Intent, Journal},
+    journal::{Action, Contradiction, FailedAction, Intent, Journal},
     observe::Observation,
     plan::Plan,
     rules::Rules,
@@ -279,6 +279,12 @@ impl Decision {
                     }
                     _ => {}
                 },
+                Err(Failure::HostAlive(answer)) => {
+                    let (answer, generation) = (answer.clone(), self.status.observed_generation);
+                    if let Some(recovery) = &mut journal.database_recovery {
+                        recovery.contradiction = Some(Contradiction { answer, generation });
+                    }
+                }
                 Err(Failure::Unknown(_)) => {}
             }
         }

@@ -25,17 +25,26 @@ pub enum Failure {
     /// The outcome is unknown, for example because there was no answer. The action may have taken
     /// effect, or may still do so.
     Unknown(String),
+    /// The database refused the action, because a host that is declared lost is alive. Only a person
+    /// lets the action be repeated.
+    HostAlive(String),
 }
 
 impl Failure {
     /// The text of the unknown outcome of a long task that goes on. The same action asks again.
     pub(crate) const RUNNING: &str = "it is still running";
+
+    /// Returns the text without its class.
+    pub(crate) fn reason(&self) -> &str {
+        let (Self::Refused(why) | Self::Unknown(why) | Self::HostAlive(why)) = self;
+        why
+    }
 }
 
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Refused(why) => write!(f, "refused: {why}"),
+            Self::Refused(why) | Self::HostAlive(why) => write!(f, "refused: {why}"),
             Self::Unknown(why) => write!(f, "the outcome is unknown: {why}"),
         }
     }

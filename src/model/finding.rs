@@ -102,7 +102,7 @@ codes! {
         NoSurvivor, NotNeeded, NotDeclaredLost, AlreadyBegun, LostNodeAlive, UnknownHost,
         MissingRights, SurvivorStarting, SurvivorUnstable, SurvivorsApart, UnknownRelease,
         MixedReleases, TopologyDiffers, Tablets, GroupsDiffer, TemplatePending, OrderedPods,
-        NodesReplaced, SurvivorUnreadable, NoLeader, UnknownState,
+        NodesReplaced, SurvivorUnreadable, NoLeader, UnknownState, NoView,
     }
 }
 

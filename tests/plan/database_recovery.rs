@@ -70,6 +70,7 @@ fn begun() -> (Group0UpgradeSpec, Journal) {
         led: None,
         loss: None,
         done: [].into(),
+        contradiction: None,
     };
     (spec, Journal { database_recovery: Some(recovery), ..journal() })
 }

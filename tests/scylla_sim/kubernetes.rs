@@ -23,6 +23,7 @@ pub struct Kubernetes {
     /// How often each pod was deleted, by its ordinal.
     deletions: BTreeMap<usize, u64>,
     version: u64,
+    generation: i64,
     owner: Option<Owner>,
 }
 
@@ -30,12 +31,13 @@ impl Kubernetes {
     pub fn new() -> Self {
         let mut object = Group0Upgrade::new("db", scylla_spec());
         object.metadata.uid = Some("own-uid".into());
-        Self { object, deletions: BTreeMap::new(), version: 1, owner: None }
+        Self { object, deletions: BTreeMap::new(), version: 1, generation: 1, owner: None }
     }
 
     /// Returns the spec to a person who changes it.
     pub fn edit(&mut self) -> &mut Group0UpgradeSpec {
         self.version += 1;
+        self.generation += 1;
         &mut self.object.spec
     }
 
@@ -94,7 +96,9 @@ impl Kubernetes {
             template_hash: template_hash.into(),
             ..new_set("db", 1)
         };
-        Observed::Scylla(Observation { reach, ..observation(set, pods.map(named).collect()) })
+        let mut observed = Observation { reach, ..observation(set, pods.map(named).collect()) };
+        observed.object.generation = self.generation;
+        Observed::Scylla(observed)
     }
 
     /// Carries out an action on the StatefulSet. Returns any other action as harm.

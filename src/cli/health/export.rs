@@ -73,7 +73,9 @@ pub(super) fn prometheus(all: &[Judged<'_>]) -> String {
         for it in judged.counted() {
             set("finding", &[("code", it.code.name()), ("severity", it.severity.name())], 1);
         }
-        if let Some(voters) = &health.voters {
+        if let Some(voters) =
+            health.voters.as_ref().filter(|it| it.is_lost || it.may_fail.is_some())
+        {
             set("voters_may_fail", &[], voters.may_fail.map_or(-1, whole));
         }
         for member in &health.members {

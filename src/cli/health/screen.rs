@@ -110,6 +110,7 @@ fn cells(member: &Member) -> [String; 5] {
 fn voters(voters: &VoterCount) -> String {
     let mut text = format!("{} of {} take part", voters.up, voters.total);
     let _ = match voters.may_fail {
+        _ if voters.unknown > 0 && !voters.is_lost => write!(text, "; unknown: {}", voters.unknown),
         None => write!(text, ", which is no majority"),
         Some(0) => write!(text, "; none may fail"),
         Some(count) => write!(text, "; {count} may fail"),

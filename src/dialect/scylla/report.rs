@@ -51,12 +51,12 @@ fn page(why: &Blocker) -> Option<&'static str> {
     }
 }
 
-/// A voter that the operator cannot read counts if all nodes see it up.
+/// A voter that the operator cannot read counts if a node sees it up.
 fn has_quorum(observed: &Observation) -> Option<bool> {
     let all = || observed.all_answers().map(|node| &node.facts);
     let cluster = main_cluster(all());
     let nodes: Vec<_> = all().filter(|facts| belongs(facts, &cluster)).collect();
-    among(&nodes, |_| false).map(Quorum::is_majority)
+    among(&nodes).map(Quorum::is_majority)
 }
 
 fn node(view: &NodeView) -> NodeReport {

@@ -183,6 +183,17 @@ pub struct DatabaseRecovery {
     /// The tasks that are done, and whose effect no node shows.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub done: BTreeSet<String>,
+    /// ScyllaDB's answer that a lost host is alive. No task begins while it is stored.
+    pub contradiction: Option<Contradiction>,
+}
+
+/// An answer of the database that contradicts a person's declaration.
+#[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Contradiction {
+    /// The server's text.
+    pub answer: String,
+    /// The generation of the spec at that time. The next change of the spec lets the recovery go on.
+    pub generation: i64,
 }
 
 /// A task that was begun.

@@ -27,6 +27,8 @@ pub struct Home {
     pub fixed_settings: Option<&'static str>,
     /// Whether Kubernetes would restart a node that keeps its CQL port closed for long.
     pub has_impatient_probe: bool,
+    /// Whether the user vouches that the node is down. That counts only if no survivor gives its view.
+    pub is_assumed_down: bool,
 }
 
 /// A PersistentVolumeClaim. A later one with the same name has another UID.

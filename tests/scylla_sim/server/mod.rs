@@ -168,6 +168,8 @@ pub struct Cluster {
     pub forces_gossip_elsewhere: bool,
     /// Whether a new node gossips without joining.
     pub has_stranger: bool,
+    /// Whether the REST API of every node is out of the observer's reach.
+    pub hides_rest: bool,
     /// The time at which a repair began. `None` if none runs.
     pub repair_since: Option<Millis>,
     /// The removal in progress.

@@ -41,7 +41,8 @@ impl Cluster {
         let mut answers = self.rows(of, now);
         let mut gossip = answers.remove(&Table::Gossip).unwrap();
         let is_on_raft = matches!(self.topology, Topology::Done(_));
-        if self.family >= Family::V2025 && host.has_pod {
+        let has_rest = host.has_pod && !self.hides_rest;
+        if self.family >= Family::V2025 && has_rest {
             let stranger = json!({"peer": "127.0.77.99", "host_id": STRANGER, "status": "UNKNOWN", "up": true});
             gossip.extend(self.has_stranger.then(|| row(stranger)));
             answers.insert(Table::Gossip, gossip.clone());
@@ -53,7 +54,7 @@ impl Cluster {
             answers.insert(Table::ClusterStatus, gossip);
         }
         let facts = Facts::read(&answers).unwrap();
-        let mode = host.mode(now).filter(|_| host.has_pod);
+        let mode = host.mode(now).filter(|_| has_rest);
         let api = Api { mode: mode.map(Into::into), ..Api::default() };
         let (under_way, details) =
             (self.under_way(now), suggest_recovery(&facts).then(Details::default));

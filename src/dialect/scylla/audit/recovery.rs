@@ -9,7 +9,7 @@ use crate::{
         recovery::writes::is_in_recovery_mode,
     },
     model::{
-        crd::{Dialect, Group0UpgradeSpec},
+        crd::{Dialect, Group0UpgradeSpec, RecoveryMode},
         journal::{Action, DatabaseRecovery, DatabaseTask, Write},
         observe::{NodeFacts as _, Part, PodName},
         plan::Plan,
@@ -51,6 +51,7 @@ pub(in crate::dialect::scylla) fn audit(
         audit.approved(),
         audit.without_majority(),
         audit.lost_are_silent(),
+        audit.has_witness(),
         audit.all_survivors_answer(),
         harm,
     ]
@@ -82,6 +83,7 @@ impl Audit<'_> {
 
     fn approved(&self) -> Option<String> {
         let is_approved = self.spec.recovery.carry_out
+            && self.spec.recovery.mode != RecoveryMode::Disabled
             && self.spec.recovery.approved_plan_hash.as_ref() == Some(&self.recovery.plan_hash);
         (!is_approved && !self.recovery.is_irreversible)
             .then(|| "to recover the cluster without approval".into())
@@ -122,6 +124,20 @@ impl Audit<'_> {
         alive.filter(|_| !self.has_forgotten() || self.recovery.led.is_some()).map(|host| {
             format!("to recover the cluster although host {host}, which is declared lost, answers")
         })
+    }
+
+    /// Returns a violation if nothing but their silence shows the lost hosts down, while a new group 0
+    /// can still be avoided.
+    fn has_witness(&self) -> Option<String> {
+        let survivors = || self.survivors().map(|(_, facts)| facts);
+        let is_founded =
+            survivors().any(|it| it.group.is_some_and(|id| id != self.recovery.group.0));
+        let is_member =
+            survivors().any(|it| self.recovery.lost.iter().all(|host| it.admits(host.0)));
+        let is_vouched = self.observed.reach.hosting.homes.values().any(|it| it.is_assumed_down);
+        (is_member && !is_founded && !is_vouched && survivors().all(|it| it.lacks_gossip)).then(
+            || "to recover the cluster although no survivor says which hosts it sees up".into(),
+        )
     }
 
     /// Returns a violation if a member does not answer and is not declared lost. The recovery would

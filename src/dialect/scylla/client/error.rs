@@ -30,11 +30,21 @@ pub(crate) enum Error {
     NoJson { path: String },
 }
 
+/// Returns the line in which ScyllaDB refuses to exclude or to remove a host that lives. Its REST API
+/// and `nodetool` have no code for that.
+pub(crate) fn host_alive(answer: &str) -> Option<String> {
+    let signs = ["because it's alive", "the node being removed is alive"];
+    let line = answer.lines().find(|line| signs.iter().any(|sign| line.contains(sign)))?;
+    Some(crate::model::text::shortened(line.trim(), 300))
+}
+
 impl From<Error> for crate::model::act::Failure {
     /// Says whether a request that changes something may have taken effect.
     fn from(error: Error) -> Self {
         match error {
-            Error::Status { message: Some(message), .. } => Self::Refused(message),
+            Error::Status { message: Some(message), .. } => {
+                host_alive(&message).map_or(Self::Refused(message), Self::HostAlive)
+            }
             Error::Broken { .. } | Error::Timeout { .. } | Error::NoJson { .. } => {
                 Self::Unknown(error.to_string())
             }

@@ -138,11 +138,7 @@ impl Gate<'_> {
             );
             objections.push(objection(Ground::Unhealthy, message));
         }
-        if is_dead && member.is_some_and(|member| member.is_seen_up) {
-            let message =
-                "The other nodes have not noticed its death yet. Try again in half a minute.";
-            objections.push(objection(Ground::Unknown, message.into()));
-        }
+
         // A node that lives votes for its own removal.
         objections
             .extend(self.voters(reference, &hosts.iter().copied().filter(|_| is_dead).collect()));
@@ -193,7 +189,7 @@ impl Gate<'_> {
             found.push(format!(
                 "These nodes do not say which others they see up: {}. Their REST API cannot be \
                  reached, and system.cluster_status fails, or is not read because \
-                 abort_on_internal_error is on.",
+                 abort_on_internal_error is on. Add --ssh.",
                 listed(&blind)
             ));
         }

@@ -5,6 +5,7 @@ use crate::dialect::scylla::{
     placement::Location,
     readiness::{
         facts::{Facts, Member as Listed, Migration},
+        liveness::{Liveness, Views},
         quorum,
         verdict::{Node, ReadFailure},
     },
@@ -45,6 +46,8 @@ pub(crate) enum State {
     Restarting,
     /// It seems to live, but this program cannot read it.
     Unreadable,
+    /// This program cannot reach it, and no node says whether it lives.
+    Unknown,
     Frozen,
     Down,
     /// It is down, and marked as permanently so.
@@ -79,9 +82,8 @@ pub(crate) struct Member {
     /// The nodes that see it down.
     #[serde(skip)]
     pub unseen_by: BTreeSet<Uuid>,
-    /// Whether some node sees it up, and none sees it down.
     #[serde(skip)]
-    pub is_seen_up: bool,
+    pub liveness: Liveness,
     /// Why it cannot be read.
     #[serde(skip)]
     pub failure: Option<ReadFailure>,
@@ -127,8 +129,9 @@ struct Judge<'a> {
     /// The number of members that are none of `nodes`.
     unmatched: usize,
     places: BTreeMap<Uuid, (Option<&'a str>, Option<&'a str>)>,
-    /// For each host, the nodes that see it down, and how many see it up.
-    views: BTreeMap<Uuid, (BTreeSet<Uuid>, usize)>,
+    /// For each host, the nodes that see it down.
+    unseen_by: BTreeMap<Uuid, BTreeSet<Uuid>>,
+    views: Views,
     leader: Option<Uuid>,
     /// The newest change of the reference's group that a node had applied in the first sample.
     applied_before: Option<Timestamp>,
@@ -146,13 +149,11 @@ impl<'a> Judge<'a> {
         let joining = survey.activity.iter().flat_map(|it| &it.joining);
         let joining = joining.map(|(host, (dc, rack))| (*host, (Some(&**dc), Some(&**rack))));
         let own = answers().map(|it| (it.host_id, (Some(&*it.data_center), it.rack.as_deref())));
-        let mut views = BTreeMap::<_, (BTreeSet<_>, _)>::new();
+        let mut unseen_by = BTreeMap::<_, BTreeSet<_>>::new();
         for facts in answers().filter(|facts| !facts.lacks_gossip) {
             for member in &facts.members {
                 let Some(host) = member.host_id.filter(|it| *it != facts.host_id) else { continue };
-                let (down, up) = views.entry(host).or_default();
-                down.extend((!member.up).then_some(facts.host_id));
-                *up += usize::from(member.up);
+                unseen_by.entry(host).or_default().extend((!member.up).then_some(facts.host_id));
             }
         }
         let in_group =
@@ -174,7 +175,8 @@ impl<'a> Judge<'a> {
             survey,
             reference,
             nodes,
-            views,
+            unseen_by,
+            views: Views::of(answers()),
         }
     }
 
@@ -184,7 +186,7 @@ impl<'a> Judge<'a> {
         let named = node.filter(|_| is_named);
         let address = (!listed.peer.is_unspecified()).then(|| listed.peer.to_string());
         let (data_center, rack) = self.places.get(&host).copied().unwrap_or_default();
-        let (unseen_by, seen_by) = self.views.get(&host).cloned().unwrap_or_default();
+        let unseen_by = self.unseen_by.get(&host).cloned().unwrap_or_default();
         let vitals = self.survey.vitals.get(&host).filter(|it| it.group == self.reference.group);
         let mut member = Member {
             host_id: host,
@@ -195,13 +197,13 @@ impl<'a> Judge<'a> {
             voter: self.reference.voters.contains(&host),
             leader: self.leader.map(|leader| leader == host),
             lag: vitals.and_then(|it| Some(self.committed?.saturating_sub(it.commit_index?))),
-            is_seen_up: seen_by > 0 && unseen_by.is_empty(),
+            liveness: self.views.liveness(host),
             unseen_by,
             failure: node.and_then(|node| node.answer.as_ref().err().cloned()),
         };
         member.state = match node.map(|node| &node.answer) {
             Some(Ok(facts)) => self.of_answering(facts, &listed.status),
-            Some(Err(why)) => self.of_silent(&member, why, &listed.status, seen_by > 0),
+            Some(Err(why)) => self.of_silent(&member, why, &listed.status),
             // It has become a member since the nodes were sought.
             None => State::Joining,
         };
@@ -228,14 +230,16 @@ impl<'a> Judge<'a> {
         }
     }
 
-    fn of_silent(&self, member: &Member, why: &ReadFailure, status: &str, is_seen: bool) -> State {
+    fn of_silent(&self, member: &Member, why: &ReadFailure, status: &str) -> State {
         let (survey, host) = (self.survey, member.host_id);
         let is_within = |at: Option<Timestamp>, limit| {
             at.is_some_and(|at| survey.at.duration_since(at) < limit)
         };
         let pulse = survey.pulses.get(&host);
-        let has_view = is_seen || !member.unseen_by.is_empty();
-        let lives = pulse.map_or(is_seen, |pulse| pulse.is_alive);
+        let has_view = member.liveness != Liveness::Unknown;
+        let is_seen = member.liveness == Liveness::Alive;
+        let lives = is_seen || pulse.is_some_and(|pulse| pulse.is_alive);
+        let is_dead = has_view && !lives;
         let probe = survey.probes.get(&member.node);
         let (mode, since) = match probe {
             Some(Probe::Runs { mode, since }) => (mode.as_str(), *since),
@@ -248,8 +252,8 @@ impl<'a> Judge<'a> {
             .any(|it| it.down.as_ref().is_some_and(|down| !down.contains(&host)));
         let join_max = if lives { START_MAX } else { UNSEEN_JOIN_MAX };
         match why {
-            _ if self.is_excluded(host, status) => State::Excluded,
-            ReadFailure::OtherHost { cluster: Some(_), .. } if !member.is_seen_up => State::Down,
+            _ if !is_seen && self.is_excluded(host, status) => State::Excluded,
+            ReadFailure::OtherHost { cluster: Some(_), .. } if is_dead => State::Down,
             ReadFailure::Other(_) if JOINING.contains(&status) => State::Joining,
             ReadFailure::Other(_) if LEAVING.contains(&status) => State::Leaving,
             ReadFailure::Other(_) => match mode {
@@ -257,18 +261,19 @@ impl<'a> Judge<'a> {
                 "STARTING" | "JOINING" if since.is_none() || is_within(since, START_MAX) => {
                     State::Restarting
                 }
-                _ if probe == Some(&Probe::Silent) && pulse.is_none_or(|it| !it.is_alive) => {
-                    State::Frozen
-                }
+                _ if probe == Some(&Probe::Silent) && is_dead => State::Frozen,
                 _ if (lives || !has_view) && self.is_new(host, join_max) => State::Joining,
                 "NORMAL" if lives || is_within(since, RESTART_MAX) => State::Restarting,
                 _ if is_within(stopped, RESTART_MAX) => State::Restarting,
                 _ if stopped.is_none() && status == "shutdown" && was_up => State::Restarting,
-                _ if !lives => State::Down,
+                _ if is_dead => State::Down,
+                _ if !lives => State::Unknown,
+                // It may have died seconds ago, which its peers notice later.
+                _ if pulse.is_some_and(|it| !it.is_alive) => State::Unreadable,
                 _ if probe.is_none() && self.has_restarted(host) => State::Restarting,
                 _ => State::Unreadable,
             },
-            _ if has_view && !lives => State::Down,
+            _ if is_dead => State::Down,
             _ => State::Unreadable,
         }
     }

@@ -19,7 +19,7 @@ use crate::{
     },
     model::{
         blocker::{Approval, Blocker},
-        crd::Phase,
+        crd::{Phase, RecoveryMode},
         finding::RefusalCode,
         journal::{DatabaseRecovery, DatabaseTask, Journal, approval_hash},
         observe::{GroupId, HostId, Part, Pod, PodName, PodState},
@@ -47,6 +47,8 @@ const BEGUN_BY_HAND: &str = "the operator cannot carry out this plan, because th
 const SCHEMA_MOVES: &str =
     "the operator cannot carry out this plan, because the schema is still moving to Raft";
 const SCHEMA_RETURNS: &str = "the survivors move their schema to the new group 0";
+const STOPPED: &str = "The recovery is stopped, but its finished steps are not undone. Undo them as \
+                       the first open step says, before any survivor restarts.";
 const NOT_ORDERED: &str =
     "alternatively, set spec.recovery.carryOut to true to let the operator carry out the plan";
 
@@ -82,7 +84,16 @@ pub(in crate::dialect::scylla) fn decide(input: &PlanInput<'_>) -> Outcome {
     if active.is_some_and(is_void) {
         journal.database_recovery = None;
     }
+    if let Some(recovery) = &mut journal.database_recovery {
+        recovery.contradiction.take_if(|it| it.generation != input.observed.object.generation);
+    }
     let input = &input.with(&journal);
+    if let Some(it) = journal.active_database_recovery().and_then(|it| it.contradiction.as_ref()) {
+        return refused(
+            input,
+            vec![contradicted(&it.answer, input.observed.reach.hosting.is_on_machines)],
+        );
+    }
     if lost.is_empty() {
         return proceed_without(input, Vec::new(), None);
     }
@@ -102,6 +113,31 @@ pub(in crate::dialect::scylla) fn decide(input: &PlanInput<'_>) -> Outcome {
         Ok(plan) => follow(input, &situation, &plan),
         Err(refusals) => refused(input, refusals),
     }
+}
+
+/// Explains ScyllaDB's answer that a lost host is alive.
+fn contradicted(answer: &str, is_on_machines: bool) -> Refusal {
+    let resume = if is_on_machines {
+        "run this command again"
+    } else {
+        "edit a reason in spec.recovery.confirmDead"
+    };
+    let message = format!(
+        "ScyllaDB answers that a host which is declared lost is alive ({answer}). The recovery has \
+         stopped. The cluster may now be split in two: change neither schema nor topology, and run \
+         `nodetool status` on a survivor. If those hosts have served clients all along, keep them \
+         running, and ask ScyllaDB's support. Only if you give up their data, switch them off, and {resume}."
+    );
+    Refusal::new(RefusalCode::LostNodeAlive, vec![], message)
+}
+
+/// Shows a plan that nobody can approve. The journal stays, because its leader must lead again.
+fn disabled(input: &PlanInput<'_>, mut report: DatabaseRecoveryReport) -> Outcome {
+    report.hash.clear();
+    if input.journal.active_database_recovery().is_some() {
+        report.lines.insert(0, STOPPED.into());
+    }
+    proceed_without(input, vec![Blocker::RecoveryDisabled], Some(report))
 }
 
 /// Records the end of the recovery, and reports the work that is left for people.
@@ -167,6 +203,7 @@ fn situation(input: &PlanInput<'_>, lost: BTreeSet<Uuid>) -> RecoveryInput {
         is_in_pods: !hosting.is_on_machines,
         claims: of_lost.map(|(host, home)| (host, home.claims.clone())).collect(),
         has_impatient_probes: hosting.homes.values().any(|home| home.has_impatient_probe),
+        is_assumed_down: hosting.homes.values().any(|home| home.is_assumed_down),
         nodes: answers::nodes(input),
         details: databases.collect(),
         obstacles: obstacles(input, &lost),
@@ -297,6 +334,10 @@ fn follow(
         hash: hash.clone(),
         since: active.map(|recovery| recovery.began_at),
     };
+    let is_past = active.is_some_and(|it| it.is_irreversible || task::has_founded(plan));
+    if input.spec.recovery.mode == RecoveryMode::Disabled && !is_past {
+        return disabled(input, report);
+    }
     let by_hand =
         |why| proceed_without(input, vec![Blocker::RecoveryByHand { why }], Some(report.clone()));
     let Some(group) = group else { return by_hand(BEGUN_BY_HAND) };
@@ -320,7 +361,7 @@ fn follow(
     }
     let spec = &input.spec.recovery;
     let is_begun = active.is_some_and(|recovery| recovery.plan_hash == hash);
-    let must_finish = is_begun && active.is_some_and(|recovery| recovery.is_irreversible);
+    let must_finish = is_begun && is_past;
     if !spec.carry_out && !must_finish {
         return by_hand(NOT_ORDERED);
     }
@@ -347,6 +388,7 @@ fn follow(
             restarted: active.map(|former| former.restarted.clone()).unwrap_or_default(),
             last: None,
             ended_at: None,
+            contradiction: None,
             led: plan.led.clone(),
             loss: plan.data.as_deref().map(exposure::bounded),
             done: active.map(DatabaseRecovery::replacements).unwrap_or_default(),

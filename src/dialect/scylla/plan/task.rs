@@ -6,7 +6,7 @@ use crate::{
         recovery::{
             self,
             next::next,
-            steps::{NodeRequest, RecoveryStep, Request, StepKind},
+            steps::{NodeRequest, Request, StepKind},
         },
     },
     model::{
@@ -45,14 +45,17 @@ pub(super) fn action(node: &PodName, task: &DatabaseTask) -> Action {
     Action::RecoverDatabase { node: node.clone(), task: task.clone() }
 }
 
+/// Whether the leader has founded the new group 0. Its crash passes that point of no return, too.
+pub(super) fn has_founded(plan: &recovery::RecoveryPlan) -> bool {
+    plan.steps.iter().any(|step| step.kind == StepKind::RestartLeader && step.is_done())
+}
+
 pub(super) fn plan(
     input: &PlanInput<'_>,
     plan: &recovery::RecoveryPlan,
     mut recovery: DatabaseRecovery,
 ) -> Plan {
-    // A crash of the leader passes the point of no return, too.
-    let is_past = |step: &RecoveryStep| step.kind == StepKind::RestartLeader && step.is_done();
-    recovery.is_irreversible |= plan.steps.iter().any(is_past);
+    recovery.is_irreversible |= has_founded(plan);
     let (blockers, actions, until) = match choose(input, plan, &mut recovery) {
         Ok(action) => (Vec::new(), vec![action], RECONCILE_EVERY),
         Err((blocker, pause)) => (vec![*blocker], Vec::new(), pause.min(RECONCILE_EVERY)),

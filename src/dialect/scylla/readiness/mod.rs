@@ -3,7 +3,8 @@
 //!
 //! [`questions`] has the statements, and [`facts`] reads their [`rows`] and finds the [`members`].
 //! [`release`] has the differences between releases. [`identity`] keeps nodes of other clusters out,
-//! and [`quorum`] counts the voters. [`judge`] collects the findings of all [`rules`] in a
+//! [`liveness`] says which hosts live, and [`quorum`] counts the voters.
+//! [`judge`] collects the findings of all [`rules`] in a
 //! [`verdict`].
 //!
 //! The command `check` prints the verdict. The planner asks ScyllaDB to move the topology to Raft
@@ -12,6 +13,7 @@
 pub(crate) mod addresses;
 pub mod facts;
 pub(crate) mod identity;
+pub(crate) mod liveness;
 mod members;
 pub(crate) mod questions;
 pub(crate) mod quorum;

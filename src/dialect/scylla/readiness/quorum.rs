@@ -1,6 +1,9 @@
 //! Says which hosts are up, and whether enough of them vote in group 0.
 
-use super::facts::Facts;
+use super::{
+    facts::Facts,
+    liveness::{Liveness, Views},
+};
 use crate::model::quorum::Quorum;
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
@@ -85,16 +88,19 @@ pub(crate) fn count(facts: &Facts, is_up: impl Fn(Uuid) -> bool) -> Quorum {
 }
 
 /// Counts the voters that are up: those that answer from within the group, and those that do not
-/// answer but are seen up by all nodes. `is_alive` may vouch for further hosts.
-pub(crate) fn among(nodes: &[&Facts], is_alive: impl Fn(Uuid) -> bool) -> Option<Quorum> {
+/// answer but that a node sees up. `None` if the majority depends on voters of which nothing is known.
+pub(crate) fn among(nodes: &[&Facts]) -> Option<Quorum> {
     let furthest = furthest(nodes.iter().copied())?;
-    let gossip = Gossip::of(nodes.iter().copied());
+    let views = Views::of(nodes.iter().copied());
     // A node in recovery mode, or in another group, has no vote in this one.
     let takes_part =
         |it: &Facts| !it.unread.is_empty() || (it.group == furthest.group && !it.voters.is_empty());
     let answering: BTreeMap<_, _> = nodes.iter().map(|it| (it.host_id, takes_part(it))).collect();
-    Some(count(furthest, |host| match answering.get(&host) {
-        Some(takes_part) => *takes_part,
-        None => gossip.all_see(host) || is_alive(host),
-    }))
+    let with = |states: &[Liveness]| {
+        count(furthest, |host| {
+            answering.get(&host).copied().unwrap_or_else(|| states.contains(&views.liveness(host)))
+        })
+    };
+    let (least, most) = (with(&[Liveness::Alive]), with(&[Liveness::Alive, Liveness::Unknown]));
+    (least.is_majority() == most.is_majority()).then_some(least)
 }

@@ -126,7 +126,7 @@ pub struct Verdict {
     pub notes: Vec<Finding>,
     /// The next command, if nothing prevents it.
     pub next: Option<Next>,
-    /// The voters of group 0. `None` if no node reports any.
+    /// The voters of group 0. `None` if no node reports any, or if their majority is not known.
     pub quorum: Option<Quorum>,
 }
 

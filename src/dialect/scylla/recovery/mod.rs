@@ -66,6 +66,8 @@ pub struct RecoveryInput {
     pub claims: BTreeMap<Uuid, Vec<Claim>>,
     /// Whether Kubernetes would restart a node that keeps its CQL port closed for long.
     pub has_impatient_probes: bool,
+    /// Whether the user vouches that the lost hosts are down, in case no survivor gives its view.
+    pub is_assumed_down: bool,
 }
 
 /// The procedure that fits the cluster. It follows from where the topology is stored.

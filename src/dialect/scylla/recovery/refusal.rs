@@ -10,6 +10,7 @@ use super::{
 use crate::{
     dialect::scylla::readiness::{
         facts::{Member, Migration},
+        liveness::{Liveness, Views},
         quorum::{self, Gossip, is_settled},
         verdict::{Node, ReadFailure},
     },
@@ -93,6 +94,15 @@ pub(crate) fn replaced(set: &str, remedy: &str) -> Refusal {
     Refusal::new(RefusalCode::NodesReplaced, vec![set.to_owned()], message)
 }
 
+/// Returns the refusal for nodes of which nobody knows whether they live.
+pub(crate) fn no_view(nodes: Vec<String>) -> Refusal {
+    let message = "No survivor says whether it sees these nodes up. They may work behind a firewall, \
+                   and a recovery would then split the cluster. Add --ssh, or give `recover` the \
+                   option --nodetool. If neither can work, run `nodetool status` on each survivor. \
+                   Only if all of them show these nodes down, add --assume-down.";
+    Refusal::new(RefusalCode::NoView, nodes, message)
+}
+
 /// How nodes return from recovery mode to their group 0.
 const WAY_BACK: &str = "These nodes are in recovery mode, or will enter it at their next start. If \
                         the cluster has never finished moving its schema to Raft, follow \
@@ -108,7 +118,10 @@ pub(super) fn procedure(
     members: &BTreeMap<Uuid, Location>,
 ) -> Result<Procedure, Vec<Refusal>> {
     let gossip = Gossip::of(survivors.iter().map(|node| node.facts));
-    let judge = SafetyChecks { situation, survivors, members, gossip };
+    // A node that lacks some other table still is a witness.
+    let answers = situation.nodes.iter().flat_map(|node| &node.answer);
+    let views = Views::of(answers.filter(|it| !situation.lost.contains(&it.host_id)));
+    let judge = SafetyChecks { situation, survivors, members, gossip, views };
     let mut refusals = judge.silent();
     if let Some(needless) = judge.majority(refusals.is_empty()) {
         return Err(vec![needless]);
@@ -118,6 +131,7 @@ pub(super) fn procedure(
     }
     refusals.extend(judge.unknown());
     refusals.extend(judge.alive());
+    refusals.extend(judge.unwitnessed());
     refusals.extend(judge.survivors_in_order());
     refusals.extend(judge.left_too_early());
     refusals.extend(situation.obstacles.iter().cloned());
@@ -136,6 +150,7 @@ pub(super) struct SafetyChecks<'a> {
     pub survivors: &'a [Survivor<'a>],
     pub members: &'a BTreeMap<Uuid, Location>,
     gossip: Gossip,
+    views: Views,
 }
 
 impl SafetyChecks<'_> {
@@ -189,13 +204,16 @@ impl SafetyChecks<'_> {
         let why = if why.is_empty() { why } else { format!(" ({why})") };
         if !living.is_empty() {
             let message = format!(
-                "These members cannot be read{why}, but they answer, or the survivors see them up. \
+                "These members cannot be read{why}, but they answer, or a survivor sees them up. \
                  Do not declare them lost. If they have just stopped, try again in half a minute. \
-                 Otherwise fix the error, or give an address at which they answer."
+                 Otherwise fix the error, add --ssh, or give an address at which they answer."
             );
             let nodes = living.iter().map(name).collect();
             refusals.push(Refusal::new(RefusalCode::SurvivorUnreadable, nodes, message));
         }
+        let (unknown, silent): (Vec<_>, Vec<_>) =
+            silent.into_iter().partition(|host| self.is_in_doubt(**host));
+        refusals.extend(self.without_view(unknown.into_iter()));
         if !silent.is_empty() {
             let ids: Vec<_> = silent.iter().map(ToString::to_string).collect();
             let message = format!(
@@ -212,13 +230,33 @@ impl SafetyChecks<'_> {
         refusals
     }
 
+    fn is_in_doubt(&self, host: Uuid) -> bool {
+        self.views.liveness(host) == Liveness::Unknown && !self.situation.is_assumed_down
+    }
+
+    /// Names these hosts by their addresses, so that nobody copies their ids to `--lost`.
+    fn without_view<'h>(&self, hosts: impl Iterator<Item = &'h Uuid>) -> Option<Refusal> {
+        let name =
+            |host| self.members.get(host).map_or_else(|| host.to_string(), |it| it.address.clone());
+        let nodes: Vec<_> = hosts.map(name).collect();
+        (!nodes.is_empty()).then(|| no_view(nodes))
+    }
+
+    /// Refuses a recovery while a declared host could take part again, and nothing shows it down.
+    fn unwitnessed(&self) -> Option<Refusal> {
+        let is_open = |host: &&Uuid| {
+            self.is_in_doubt(**host) && self.survivors.iter().any(|it| it.facts.admits(**host))
+        };
+        self.without_view(self.situation.lost.iter().filter(is_open))
+    }
+
     /// Whether a host that is no readable survivor shows a sign of life.
     fn is_unreadable(&self, host: Uuid) -> bool {
         let answers = |node: &Node| {
             node.host_id == Some(host)
                 && matches!(node.answer, Ok(_) | Err(ReadFailure::Refused(_)))
         };
-        self.gossip.all_see(host) || self.situation.nodes.iter().any(answers)
+        self.views.liveness(host) == Liveness::Alive || self.situation.nodes.iter().any(answers)
     }
 
     /// Returns the declared hosts that answer, or that a survivor sees up. A host that is cut off
@@ -229,7 +267,7 @@ impl SafetyChecks<'_> {
             let mut nodes = self.situation.nodes.iter();
             nodes.any(|node| node.host_id == Some(*host) && node.answer.is_ok())
         };
-        let is_seen = |host: &Uuid| self.gossip.others(*host).0 > 0;
+        let is_seen = |host: &Uuid| self.views.liveness(*host) == Liveness::Alive;
         let is_alive = |host: &&Uuid| is_seen(host) || (!self.has_forgotten() && answers(host));
         self.situation.lost.iter().filter(is_alive).map(ToString::to_string).collect()
     }

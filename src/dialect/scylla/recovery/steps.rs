@@ -284,8 +284,8 @@ pub(super) fn isolate(
         note += &(Vec::from_iter(joiners).join(", ") + ".");
     }
     if survivors.iter().all(|node| node.facts.lacks_gossip) {
-        note += " No REST API answers, so check with `nodetool status` on a survivor that each lost \
-                 node is down.";
+        note +=
+            " No survivor gives its view, so only --assume-down says that these nodes are down.";
     }
     RecoveryStep::new(
         StepKind::Isolate,

@@ -14,6 +14,9 @@ use std::sync::Arc;
 impl World<Leader> {
     /// Returns the answer of a node, falsified if a guard is taken out.
     pub(super) fn shown(&self, of: usize) -> Option<ScyllaNode> {
+        if self.story.is_cut_off && self.is_lost(of) {
+            return None;
+        }
         let mut answer = self.cluster.answer(of, self.now, false).unwrap().ok()?;
         answer.rehearsal = Some(Rehearsal { role: None, has_tablets: Ok(true) });
         let (facts, details) =

@@ -2,6 +2,7 @@
 //! Meanwhile survivors lag, crash and are lost, lost nodes return, and the operator is killed.
 
 mod answers;
+mod brakes;
 mod tasks;
 
 use super::{Story, assert_harmless, assert_needed};
@@ -95,6 +96,8 @@ pub enum Happening {
 pub struct Leader {
     /// The replicas of each tablet before the loss.
     tablets: Vec<Vec<Uuid>>,
+    /// Whether a firewall keeps the observer from the nodes that are declared lost.
+    is_cut_off: bool,
 }
 
 fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
@@ -109,7 +112,12 @@ fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
     let (copies, ids) = (dice.pick(&[1, 2, 3]), cluster.hosts.iter().map(|it| it.id).cycle());
     let tablet = |_| ids.clone().skip(dice.index(count)).take(copies).collect();
     cluster.tablets = (0..TABLETS).map(tablet).collect();
-    let mut world = World::new(Leader { tablets: cluster.tablets.clone() }, cluster, dice, missing);
+    let mut world = World::new(
+        Leader { tablets: cluster.tablets.clone(), is_cut_off: false },
+        cluster,
+        dice,
+        missing,
+    );
     let recovery = &mut world.api.edit().recovery;
     (recovery.carry_out, recovery.delete_lost_claims) = (true, true);
     let (dead, survivors) = world.lose_all_but(survive);

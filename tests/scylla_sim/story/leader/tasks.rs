@@ -90,6 +90,11 @@ impl World<Leader> {
             DatabaseTask::Exclude { .. } if node.role == Role::Member(FORMER) => {
                 return Err(Failure::Refused("there is no raft quorum".into()));
             }
+            DatabaseTask::Exclude { .. } if self.story.is_cut_off && self.is_lost_alive() => {
+                return Err(Failure::HostAlive(
+                    "Cannot mark host as excluded because it's alive".into(),
+                ));
+            }
             DatabaseTask::Exclude { hosts } => {
                 self.cluster.excluded.extend(hosts.iter().map(|it| it.0));
             }

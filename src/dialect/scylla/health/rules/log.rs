@@ -126,8 +126,9 @@ impl Cluster<'_> {
     fn without_rest(&self) -> Option<ExplainedFinding> {
         let without = self.those(|it| it.failure.is_none() && !self.has_rest(it));
         let message = format!(
-            "The REST API of {} cannot be reached from here; by default it listens on 127.0.0.1. \
-             Without it, a halted node shows as behind, and a stuck barrier has no host.",
+            "The REST API of {} cannot be reached from here; by default it listens on 127.0.0.1, \
+             where --ssh reaches it. Without it, a halted node shows as behind, and a stuck \
+             barrier has no host.",
             counted(without.len(), "node")
         );
         (!without.is_empty()).then(|| ExplainedFinding::new(Code::NoRestApi, Note, message))

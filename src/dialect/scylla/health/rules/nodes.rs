@@ -8,7 +8,7 @@ use crate::{
             members::{Member, RESTART_MAX, State},
             survey::{Barrier, Probe},
         },
-        readiness::verdict::ReadFailure,
+        readiness::{liveness::Liveness, verdict::ReadFailure},
     },
     model::{
         finding::{
@@ -39,6 +39,7 @@ impl Cluster<'_> {
             self.excluded(),
             self.frozen(),
             self.unreachable(),
+            self.unknown(),
             self.unseen(),
             self.would_be_joiners(),
             about(&self.in_state(State::Restarting), Code::NodeRestarting, Note, &restarting),
@@ -56,8 +57,11 @@ impl Cluster<'_> {
         }
         signs.push(match (member.unseen_by.len(), survey.pulses.get(&host)) {
             (0, Some(pulse)) if !pulse.is_alive => "its heartbeats have stopped".into(),
-            (0, _) if member.is_seen_up => "the other nodes see it up".into(),
+            (0, _) if member.liveness == Liveness::Alive => "the other nodes see it up".into(),
             (0, _) => "no node says whether it sees it up".into(),
+            (count, _) if member.liveness == Liveness::Alive => {
+                format!("some nodes see it up, and {count} down")
+            }
             (count, _) => format!("it is down for {}", counted(count, "node")),
         });
         let stopped = survey.vitals.values().filter_map(|it| it.stopped.get(&host)).min();
@@ -109,9 +113,20 @@ impl Cluster<'_> {
         });
         let message = "The node seems to live, but cannot be read from here.";
         let remedy = "If it has just died, the others notice within half a minute. Otherwise open \
-                      its CQL port, or give an address at which it answers.";
+                      its CQL port, add --ssh, or give an address at which it answers.";
         let finding = about(&unread, Code::NoAnswer, Risk, message)?;
         let finding = finding.shown_by(each(&unread, |it| self.absence(it))).remedy(remedy);
+        Some(ExplainedFinding { is_doubt: true, ..finding })
+    }
+
+    fn unknown(&self) -> Option<ExplainedFinding> {
+        let unknown = self.in_state(State::Unknown);
+        let message =
+            "The node cannot be reached from here. It may be down, or work behind a firewall.";
+        let remedy =
+            "Add --ssh, or run `nodetool status` on a node. Stop and replace nothing before that.";
+        let finding = about(&unknown, Code::NoAnswer, Risk, message)?;
+        let finding = finding.shown_by(each(&unknown, |it| self.absence(it))).remedy(remedy);
         Some(ExplainedFinding { is_doubt: true, ..finding })
     }
 

@@ -132,7 +132,7 @@ impl Cluster<'_> {
         let finding = about(&blockers, Code::OperationBlocked, Problem, message);
         let mut finding = finding.filter(|_| self.stands_still())?.shown_by(listed(&waiting));
         // ScyllaDB excludes a host only after it has noticed its death.
-        let dead = blockers.iter().filter(|it| it.state == State::Down && !it.is_seen_up);
+        let dead = blockers.iter().filter(|it| it.state == State::Down);
         let dead: Vec<_> = dead.map(|member| member.host_id.to_string()).collect();
         let first_up = self.in_state(State::Up).into_iter().next();
         let can_exclude = self.reference.has(Behavior::ExcludeNode)

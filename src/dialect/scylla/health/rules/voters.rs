@@ -8,7 +8,7 @@ use crate::{
             members::{Member, State},
             survey::{Barrier, Vitals},
         },
-        readiness::{quorum, recovery_guide},
+        readiness::{liveness::Liveness, quorum, recovery_guide},
     },
     model::{
         finding::{
@@ -29,7 +29,12 @@ use uuid::Uuid;
 pub(crate) struct VoterCount {
     pub up: usize,
     pub total: usize,
-    /// How many more may fail. `None` without a majority.
+    /// The voters that may or may not take part. They are not among `up`.
+    pub unknown: usize,
+    /// Whether there is no majority even with these.
+    #[serde(skip)]
+    pub is_lost: bool,
+    /// How many more may fail. `None` unless a majority is certain.
     pub may_fail: Option<usize>,
     /// The data centres whose failure would end the majority. Empty if there is only one.
     pub critical_data_centers: Vec<String>,
@@ -43,10 +48,23 @@ impl Member {
         match self.state {
             State::Up | State::Behind | State::Unreadable => true,
             State::Joining | State::Leaving | State::Restarting => {
-                self.failure.is_none() || self.is_seen_up
+                self.failure.is_none() || self.liveness == Liveness::Alive
             }
-            State::Halted | State::Outside | State::Frozen | State::Down | State::Excluded => false,
+            State::Unknown
+            | State::Halted
+            | State::Outside
+            | State::Frozen
+            | State::Down
+            | State::Excluded => false,
         }
+    }
+
+    /// Whether neither it nor another node says if it takes part.
+    fn is_in_doubt(&self) -> bool {
+        self.failure.is_some()
+            && self.liveness == Liveness::Unknown
+            && !self.state.is_dead()
+            && !self.takes_part()
     }
 }
 
@@ -89,6 +107,8 @@ impl Cluster<'_> {
         (quorum.voters > 0).then(|| VoterCount {
             up: quorum.up,
             total: quorum.voters,
+            unknown: self.those(|it| it.voter && it.is_in_doubt()).len(),
+            is_lost: !self.count(|it| it.takes_part() || it.is_in_doubt()).is_majority(),
             may_fail: quorum.spare(),
             critical_data_centers: critical(data_center),
             critical_racks: critical(rack),
@@ -110,7 +130,7 @@ impl Cluster<'_> {
     fn lost_quorum(&self, voters: &VoterCount) -> Option<ExplainedFinding> {
         let survey = self.survey;
         let has = |barrier| survey.vitals.values().any(|it| it.barrier.as_ref() == Some(barrier));
-        if voters.may_fail.is_none() {
+        if voters.is_lost {
             let message = format!(
                 "Only {} of {} voters take part in group 0, which is no majority. Schema and \
                  topology cannot change. Reads and writes go on where enough replicas are up.",
@@ -121,7 +141,7 @@ impl Cluster<'_> {
                  permanently lost, run `{}`. After a recovery they can never return.",
                 recovery_guide(self.reference)
             );
-            let away = self.those(|it| it.voter && !it.takes_part());
+            let away = self.those(|it| it.voter && !it.takes_part() && !it.is_in_doubt());
             let finding = about(&away, Code::QuorumLost, Problem, &message);
             let finding = finding
                 .unwrap_or_else(|| ExplainedFinding::new(Code::QuorumLost, Problem, message));

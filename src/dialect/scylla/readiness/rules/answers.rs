@@ -4,6 +4,7 @@ use super::{Cluster, if_named, note, todo, unknown};
 use crate::{
     dialect::scylla::readiness::{
         facts::Table,
+        liveness::Liveness,
         quorum::is_settled,
         verdict::{Node, ReadFailure},
     },
@@ -64,7 +65,7 @@ impl Cluster<'_> {
                 todo(Code::Stranger, vec![], message)
             }
             (ReadFailure::OtherHost { cluster: Some(_), .. }, Some(host))
-                if !self.gossip.all_see(host) =>
+                if self.views.liveness(host) == Liveness::Dead =>
             {
                 let message = format!(
                     "The member {host} does not answer: {why}. That node is kept out of this \
@@ -121,8 +122,8 @@ impl Cluster<'_> {
                 );
                 todo(Code::Excluded, vec![], message)
             }
-            (Some(host), _) if self.gossip.all_see(host) => {
-                let remedy = ". The other nodes see it up. If it has just stopped, start it. \
+            (Some(host), _) if self.views.liveness(host) == Liveness::Alive => {
+                let remedy = ". Other nodes see it up. If it has just stopped, start it. \
                               Otherwise open its CQL port, or give an address at which it answers.";
                 unknown(Code::NoAnswer, vec![], unread + remedy)
             }

@@ -101,17 +101,12 @@ impl Cluster<'_> {
         } else {
             ""
         };
-        let doubt = if self.gossip.is_known() {
-            ""
-        } else {
-            " No REST API answers, so a voter that this check cannot reach counts as down: \
-             `nodetool status` on a node shows whether it is."
-        };
+
         let guide = self.furthest.map_or("", recovery_guide);
         let message = format!(
             "Only {up} of {voters} voters of group 0 are up, which is not a majority: schema and \
              topology cannot change.{joint} Start the nodes that are down. If they are permanently \
-             lost, `{guide}` says what to do.{doubt}"
+             lost, `{guide}` says what to do."
         );
         Some(todo(Code::QuorumLost, vec![], message))
     }

@@ -11,6 +11,7 @@ pub(crate) use group0::{RESET_STATE, recovery_guide};
 
 use super::{
     facts::{Facts, Member},
+    liveness::Views,
     quorum::{self, Gossip},
     release::{Behavior, Release, Rule},
     verdict::{Next, Node, ReadFailure, Verdict},
@@ -19,7 +20,7 @@ use crate::model::{
     finding::{Code, Finding, Outcome},
     quorum::Quorum,
 };
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use uuid::Uuid;
 
 /// Judges the nodes of one cluster.
@@ -67,6 +68,7 @@ struct Cluster<'a> {
     members: BTreeMap<Option<Uuid>, &'a Member>,
     names: BTreeMap<Uuid, &'a str>,
     gossip: Gossip,
+    views: Views,
     /// The node whose configuration of group 0 counts.
     furthest: Option<&'a Facts>,
     pub quorum: Option<Quorum>,
@@ -98,16 +100,11 @@ impl<'a> Cluster<'a> {
         let facts: Vec<&Facts> = answered.iter().map(|(_, facts)| *facts).collect();
         let gossip = Gossip::of(facts.iter().copied());
         let furthest = quorum::furthest(facts.iter().copied());
-        // Without gossip, a member that refuses the login or the handshake is not known to be down.
-        let refuses = |node: &&Node| {
-            matches!(node.answer, Err(ReadFailure::Refused(_) | ReadFailure::NoRights(_)))
-                || matches!(node.answer, Err(ReadFailure::OtherHost { cluster: None, .. }))
-        };
-        let refusing: BTreeSet<_> = nodes.iter().filter(refuses).map(|it| it.host_id).collect();
-        let may_be_up = |host| !gossip.is_known() && refusing.contains(&Some(host));
+
         let members = facts.iter().copied().chain(furthest).flat_map(|facts| &facts.members);
         Self {
-            quorum: quorum::among(&facts, may_be_up),
+            quorum: quorum::among(&facts),
+            views: Views::of(facts.iter().copied()),
             members: members.fold(BTreeMap::new(), |mut all, member| {
                 all.insert(member.host_id, member);
                 all

@@ -83,8 +83,8 @@ impl Cluster<'_> {
     /// Returns a finding about the members that at least one node does not see as `NORMAL` and up.
     fn unseen(&self) -> Option<Finding> {
         if !self.gossip.is_known() {
-            let message = "No node says which members it sees up. Run the check where the REST API \
-                           of a node answers: on its machine, or with --api-port.";
+            let message = "No node says which members it sees up. Add --ssh, which reaches the REST \
+                           API of each node, or correct --api-port.";
             return Some(unknown(Code::NoGossip, vec![], message));
         }
         let hosts: BTreeSet<_> = self.members.keys().flatten().chain(self.names.keys()).collect();

@@ -7,13 +7,14 @@ use super::{
     Procedure, RecoveryInput, RecoveryPlan, exposure,
     losses::{self, Location, can_remove},
     names, names_of_the_lost,
-    refusal::Refusal,
+    refusal::{Refusal, no_view},
     survivors::{self, RecoveryStage, Survivor},
 };
 use crate::{
     dialect::scylla::readiness::{
         facts::Migration,
-        quorum::{Gossip, created, is_settled},
+        liveness::{Liveness, Views},
+        quorum::{created, is_settled},
         release::Behavior,
     },
     model::{
@@ -137,22 +138,32 @@ impl<'a> LeaderRecovery<'a> {
     /// Returns the reasons for which a recovery that has begun must not go on now.
     pub fn refusals(&self) -> Vec<Refusal> {
         let mut refusals = Vec::new();
-        let gossip = Gossip::of(self.survivors.iter().map(|node| node.facts));
+        let views = Views::of(self.survivors.iter().map(|node| node.facts));
         let lives = |host: &&Uuid| {
             let mut nodes = self.input.nodes.iter();
-            gossip.others(**host).0 > 0
+            views.liveness(**host) == Liveness::Alive
                 || nodes.any(|it| it.host_id == Some(**host) && it.answer.is_ok())
         };
+        let way_back =
+            self.leader.facts.group.is_none().then(|| format!(" {}", steps::undo(self.former)));
+        let way_back = way_back.unwrap_or_default();
         let alive: Vec<_> = self.input.lost.iter().filter(lives).map(Uuid::to_string).collect();
         if !alive.is_empty() {
-            let way_back =
-                self.leader.facts.group.is_none().then(|| format!(" {}", steps::undo(self.former)));
             let message = format!(
                 "This host is declared lost, but answers or is seen up. It would take writes that the \
-                 cluster never sees. Switch it off, and keep it off.{}",
-                way_back.unwrap_or_default()
+                 cluster never sees. Switch it off, and keep it off.{way_back}"
             );
             refusals.push(Refusal::new(RefusalCode::LostNodeAlive, alive, message));
+        }
+        // Once the new group exists, ScyllaDB itself refuses to exclude or remove a host that lives.
+        let is_unknown = |host: &&Uuid| {
+            views.liveness(**host) == Liveness::Unknown && self.leader.facts.admits(**host)
+        };
+        let unknown: Vec<_> =
+            self.input.lost.iter().filter(is_unknown).map(Uuid::to_string).collect();
+        if !unknown.is_empty() && self.new_group().is_none() && !self.input.is_assumed_down {
+            let refusal = no_view(unknown);
+            refusals.push(Refusal { message: refusal.message + &way_back, ..refusal });
         }
         let is_third = |node: &&Survivor<'_>| {
             node.facts.group.is_some_and(|it| it != self.former && Some(it) != self.new_group())

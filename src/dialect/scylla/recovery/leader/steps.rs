@@ -289,7 +289,8 @@ impl LeaderRecovery<'_> {
         if let Some((host, address)) = silent.first().filter(|_| self.new_group().is_some()) {
             return note
                 + &format!(
-                    " {address} does not serve CQL now. If it has ended during its replacement, wipe it, and \
+                    " {address} cannot be read from here, which is normal meanwhile. Only if its \
+                 own log shows that it has ended during its replacement, wipe it, and \
                  start it with {REPLACE_KEY}: {host}"
                 );
         }
