@@ -44,7 +44,7 @@ former! {
             use crate::dialect::scylla::readiness::verdict::Node;
 
             pub async fn from_hosts(access: &mut Access, hosts: &[Host]) -> Vec<Node> {
-                let found = locate(&Sampler::new(access, Depth::Facts), hosts).await;
+                let found = locate(&Sampler::new(access, Depth::Facts), hosts, None).await;
                 found.into_iter().map(|(node, _)| node).collect()
             }
         }

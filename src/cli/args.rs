@@ -75,7 +75,8 @@ mod tests {
         let words =
             ["--hosts", "a, b:1,", "--timeout", "1m30s", "--lost", &first, "--lost", &second];
         let parsed = Arguments::parse_from(["operator", "recovery-plan"].into_iter().chain(words));
-        let Command::RecoveryPlan(RecoveryPlanArguments { cluster, lost }) = parsed.command else {
+        let Command::RecoveryPlan(RecoveryPlanArguments { cluster, lost, .. }) = parsed.command
+        else {
             panic!("another command")
         };
         assert_eq!(cluster.hosts[1], Host { name: "b".into(), port: Some(1) });

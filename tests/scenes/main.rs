@@ -5,6 +5,7 @@
 
 mod gate;
 mod health;
+mod liveness;
 mod manual;
 mod saved;
 mod scene;

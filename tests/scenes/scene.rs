@@ -85,6 +85,16 @@ impl Scene {
         })
     }
 
+    /// Closes the CQL port of these nodes, which their peers do not notice. `how` is `refused` or `hangs`.
+    pub fn closed(mut self, nodes: &[u8], how: &str) -> Self {
+        for (address, states) in self.0["ports"]["cql"].as_object_mut().unwrap() {
+            if nodes.iter().any(|node| address.ends_with(&format!(".{node}"))) {
+                *states = json!([how, how]);
+            }
+        }
+        self
+    }
+
     /// Serves the second sample.
     pub fn serve(self) -> Replay {
         self.serve_with("--sample=2")

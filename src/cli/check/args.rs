@@ -26,6 +26,16 @@ pub struct CheckArguments {
     /// one that it announces.
     #[arg(long, value_name = "ADDRESS[:PORT]", value_delimiter = ',', value_parser = listed_host)]
     pub hosts: Vec<Host>,
+    /// Reach the REST API of each node through ssh, and CQL too where its port is closed. Your
+    /// ~/.ssh/config, agent, jump hosts and known hosts apply.
+    #[arg(long, conflicts_with_all = ["namespace", "from"])]
+    pub ssh: bool,
+    /// The user on the machines, as for ssh -l.
+    #[arg(long, value_name = "USER", requires = "ssh")]
+    pub ssh_user: Option<String>,
+    /// The settings of ssh in place of ~/.ssh/config, as for ssh -F.
+    #[arg(long, value_name = "FILE", requires = "ssh")]
+    pub ssh_config: Option<PathBuf>,
     /// Check the databases in the StatefulSets of this Kubernetes namespace instead, through
     /// port-forwards.
     #[arg(short, long, value_name = "NAME")]
@@ -108,6 +118,8 @@ pub struct RecoveryPlanArguments {
     pub cluster: CheckArguments,
     /// The hosts of all options `--lost`.
     pub lost: Option<Lost>,
+    /// Whether the user vouches that these hosts are down.
+    pub assume_down: bool,
 }
 
 /// The same as they are typed, where `--lost` may be repeated.
@@ -127,12 +139,21 @@ struct TypedRecoveryPlan {
     /// option, the command lists the members that do not answer.
     #[arg(long, value_name = "HOST_ID")]
     lost: Vec<Lost>,
+    /// If no survivor's view can be read: you vouch that `nodetool status` on every survivor shows the
+    /// lost nodes down. If one of them lives, the plan splits the cluster.
+    #[arg(long)]
+    assume_down: bool,
 }
 
 impl FromArgMatches for RecoveryPlanArguments {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        let TypedRecoveryPlan { cluster, lost } = TypedRecoveryPlan::from_arg_matches(matches)?;
-        Ok(Self { cluster, lost: lost.into_iter().reduce(|all, more| Lost(&all.0 | &more.0)) })
+        let TypedRecoveryPlan { cluster, lost, assume_down } =
+            TypedRecoveryPlan::from_arg_matches(matches)?;
+        Ok(Self {
+            cluster,
+            assume_down,
+            lost: lost.into_iter().reduce(|all, more| Lost(&all.0 | &more.0)),
+        })
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {

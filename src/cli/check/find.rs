@@ -8,13 +8,13 @@ use super::{
     search::{Address, Search},
 };
 use crate::dialect::scylla::{
-    client::{route::Route, sample::Sampler},
+    client::{route::Route, sample::Sampler, ssh::Ssh},
     readiness::{addresses::addresses, facts::Facts, identity::unlisted, verdict::Node},
 };
 use futures::{StreamExt as _, future::join_all, stream::FuturesUnordered};
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     net::{IpAddr, SocketAddr},
     time::Duration,
 };
@@ -26,7 +26,11 @@ pub(crate) type Located = (Node, Route);
 
 /// Finds and queries all nodes of a cluster: each of `hosts`, and every member that one of them
 /// lists. If none of the given hosts answers, returns each of them with its error.
-pub(crate) async fn locate(sampler: &Sampler<'_>, hosts: &[Host]) -> Vec<Located> {
+pub(crate) async fn locate(
+    sampler: &Sampler<'_>,
+    hosts: &[Host],
+    ssh: Option<&Ssh>,
+) -> Vec<Located> {
     let access = sampler.access;
     let resolve = async |host: &Host| {
         let port = host.port.unwrap_or(access.cql_port);
@@ -36,7 +40,13 @@ pub(crate) async fn locate(sampler: &Sampler<'_>, hosts: &[Host]) -> Vec<Located
         (Address { host: host.name.clone(), port }, only)
     };
     let given = join_all(hosts.iter().filter(|host| !host.name.is_empty()).map(resolve)).await;
-    run(sampler, Search::new(given, access.cql_port), &[]).await
+    let found = run(sampler, Search::new(given, access.cql_port), &[], ssh).await;
+    // The search may have reached a machine by several addresses.
+    let used: BTreeSet<_> = found.iter().map(|(_, route)| route.to_string()).collect();
+    if let Some(ssh) = ssh {
+        ssh.retain(|host| used.contains(host));
+    }
+    found
 }
 
 /// Finds and queries the members that these nodes list, but that are none of them.
@@ -46,11 +56,16 @@ pub(super) async fn others(sampler: &Sampler<'_>, nodes: &[Node]) -> Vec<Located
     for facts in &known {
         search.follow(facts, None);
     }
-    run(sampler, search, &known).await
+    run(sampler, search, &known, None).await
 }
 
-async fn run(sampler: &Sampler<'_>, mut search: Search, known: &[&Facts]) -> Vec<Located> {
-    let route = |at: &Address| Route::Port { host: at.host.clone(), cql_port: at.port };
+async fn run(
+    sampler: &Sampler<'_>,
+    mut search: Search,
+    known: &[&Facts],
+    ssh: Option<&Ssh>,
+) -> Vec<Located> {
+    let route = |at: &Address| Route::to_machine(&at.host, at.port, ssh);
     let (turns, bar) = (Semaphore::new(AT_ONCE), progress());
     let ask = async |address: Address| {
         let _turn = turns.acquire().await;

@@ -18,6 +18,7 @@ pub(crate) mod search;
 mod settings;
 pub mod shell;
 pub(crate) mod source;
+pub(crate) mod ssh;
 
 use super::terminal::Output;
 use crate::{

@@ -33,7 +33,8 @@ pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
     let mut code = 1;
     let (mut texts, mut reports) = (Vec::new(), Vec::new());
     for cluster in &clusters {
-        let (found, situation) = (&cluster.found, situation(cluster, arguments.lost.as_ref()));
+        let (found, situation) =
+            (&cluster.found, situation(cluster, arguments.lost.as_ref(), arguments.assume_down));
         let outcome = plan(&situation);
         code = code_of(&outcome, code);
         let title = cluster.name();
@@ -79,7 +80,11 @@ fn code_of(outcome: &Result<RecoveryPlan, Vec<Refusal>>, before: u8) -> u8 {
     }
 }
 
-pub(crate) fn situation(cluster: &Cluster, lost: Option<&Lost>) -> RecoveryInput {
+pub(crate) fn situation(
+    cluster: &Cluster,
+    lost: Option<&Lost>,
+    is_assumed_down: bool,
+) -> RecoveryInput {
     let (survey, mut details) = (&cluster.survey, cluster.details.clone());
     for (host, details) in &mut details {
         let both = survey.earlier.get(host).zip(survey.vitals.get(host));
@@ -100,6 +105,7 @@ pub(crate) fn situation(cluster: &Cluster, lost: Option<&Lost>) -> RecoveryInput
         none_lost: lost.is_some_and(|Lost(hosts)| hosts.is_empty()),
         obstacles: cluster.found.obstacles.clone(),
         is_in_pods: matches!(cluster.found.shell, Shell::Pod { .. }),
+        is_assumed_down,
         ..RecoveryInput::default()
     }
 }

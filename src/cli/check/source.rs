@@ -9,12 +9,14 @@ use super::{
     pods::{Found, Namespace},
     saved,
     settings::Settings,
+    ssh::{self, Warnings},
 };
 use crate::{
     dialect::scylla::{
         client::{
             ask::Access,
             sample::{Depth, Sampler},
+            ssh::Ssh,
         },
         readiness::{
             facts::Table,
@@ -61,6 +63,8 @@ pub(crate) struct Source {
     /// The settings of the user's cqlshrc, unless options have given others. They are tried only if
     /// the nodes refuse a plain connection: the file may be meant for another cluster.
     fallback: Option<Result<Settings, Error>>,
+    pub ssh: Option<Ssh>,
+    pub warnings: Warnings,
     place: Place,
     gap: Duration,
     save: Option<PathBuf>,
@@ -92,7 +96,8 @@ impl Source {
         let is_plain = settings.cqlshrc.is_none() && arguments.user.is_none();
         let path = cqlshrc::default_path().filter(|_| is_plain && matches!(place, Place::Hosts(_)));
         let fallback = path.map(|path| Settings::new(arguments, Some(&path)));
-        Self { settings, fallback, place, gap: arguments.gap, save: None }
+        let (ssh, warnings) = (ssh::connections(arguments)?, Warnings::default());
+        Self { settings, fallback, place, ssh, warnings, gap: arguments.gap, save: None }
             .saving(arguments.save.as_deref())
     }
 
@@ -105,7 +110,15 @@ impl Source {
     }
 
     fn plain(place: Place, access: Access) -> Self {
-        Self { settings: Settings::of(access), fallback: None, place, gap: GAP, save: None }
+        Self {
+            settings: Settings::of(access),
+            fallback: None,
+            place,
+            ssh: None,
+            warnings: Warnings::default(),
+            gap: GAP,
+            save: None,
+        }
     }
 
     /// Makes each reading write its facts to this file.
@@ -137,8 +150,21 @@ impl Source {
             self.settings = other;
             clusters = self.read_once(purpose).await?;
         }
-        self.save.as_deref().map(|path| saved::write(path, &clusters)).transpose()?;
+        for Cluster { found, survey, .. } in &clusters {
+            // The report on a node that cannot be read has its failure of ssh already.
+            let partly =
+                survey.nodes.iter().filter(|it| it.answer.is_ok() && it.api.mode.is_none());
+            for line in self.warnings.unseen(partly.filter_map(|it| found.routes.get(&it.name))) {
+                eprintln!("{line}");
+            }
+        }
+        self.write(&clusters)?;
         Ok(clusters)
+    }
+
+    /// Saves the facts, if a file was named.
+    pub fn write(&self, clusters: &[Cluster]) -> Result<(), Error> {
+        self.save.as_deref().map_or(Ok(()), |path| saved::write(path, clusters))
     }
 
     async fn read_once(&self, purpose: Purpose) -> Result<Vec<Cluster>, Error> {
@@ -151,7 +177,9 @@ impl Source {
         let sampler = Sampler::new(&self.settings.access, depth);
         let all = match &self.place {
             Place::File(path) => return saved::read(path),
-            Place::Hosts(hosts) => vec![Found::of_machines(find::locate(&sampler, hosts).await)],
+            Place::Hosts(hosts) => {
+                vec![Found::of_machines(find::locate(&sampler, hosts, self.ssh.as_ref()).await)]
+            }
             Place::Namespace(namespace) => namespace.sample(&sampler).await?,
         };
         let mut clusters = Vec::new();

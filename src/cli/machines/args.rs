@@ -23,6 +23,10 @@ pub struct RecoverArguments {
     /// Do not ask. With this you confirm that every lost node is off, and stays off.
     #[arg(short, long)]
     pub(super) yes: bool,
+    /// If no survivor's view can be read: you vouch that `nodetool status` on every survivor shows the
+    /// lost nodes down. If one of them lives, the recovery splits the cluster. --yes does not imply this.
+    #[arg(long)]
+    pub(super) assume_down: bool,
     #[command(flatten)]
     pub(super) cluster: CheckArguments,
     #[command(flatten)]

@@ -2,12 +2,14 @@
 //! person at the terminal in place of the `Group0Upgrade`.
 
 pub mod args;
+mod routes;
 
 use super::{
     check::{
         args::{CheckArguments, Lost},
         recovery::{refused, situation},
         source::{Cluster, Purpose, Source},
+        ssh::Warnings,
     },
     terminal::{self, text_width, wrapped},
 };
@@ -18,6 +20,7 @@ use crate::{
         blocker::{Approval, Blocker},
         crd::{ConfirmedDead, Dialect, Group0Upgrade, Phase},
         error::Error,
+        finding::RefusalCode,
         plan::Plan,
         text::printable,
         unique,
@@ -39,6 +42,8 @@ use std::{
 /// Exit code: the person has not confirmed.
 const NOT_CONFIRMED: u8 = 3;
 
+const ARE_OFF: &str = "Is every lost node off, so that it can never start again?";
+
 /// A reason to wait is shown once it has lasted this long. Most pass within a moment.
 const SHOW_AFTER: Duration = Duration::from_secs(3);
 
@@ -54,7 +59,10 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
     let facts = begun
         .is_none()
         .then(|| beside(&arguments.journal, &format!("facts-{}", Timestamp::now().as_second())));
-    let (source, cluster) = read(&arguments.cluster, stored.as_ref(), facts.as_deref()).await?;
+    let (source, mut cluster) = read(&arguments.cluster, stored.as_ref(), facts.as_deref()).await?;
+    let (access, hooks) = (&source.settings.access, &arguments.hooks);
+    routes::add_views(access, hooks, &mut cluster).await;
+    source.write(std::slice::from_ref(&cluster))?;
     let mut lost: BTreeSet<_> =
         arguments.lost.iter().flat_map(|Lost(hosts)| hosts).copied().collect();
     lost.extend(
@@ -64,9 +72,21 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
             .flat_map(|it| &it.lost)
             .map(|it| it.0),
     );
-    if begun.is_none() {
-        let situation = situation(&cluster, Some(&Lost(lost)).filter(|it| !it.0.is_empty()));
-        if let Err(refusals) = recovery::plan(&situation) {
+    let mut situation =
+        situation(&cluster, Some(&Lost(lost)).filter(|it| !it.0.is_empty()), arguments.assume_down);
+    situation.begun = begun.cloned();
+    let ways = match recovery::plan(&situation) {
+        Ok(plan) => match routes::of_recovery(access, hooks, &cluster, &plan).await {
+            Ok(ways) => ways,
+            Err(lines) => {
+                drop(facts.map(std::fs::remove_file));
+                show(&lines);
+                return Ok(2);
+            }
+        },
+        // A survivor may be restarting.
+        Err(_) if begun.is_some() => Vec::new(),
+        Err(refusals) => {
             drop(facts.map(std::fs::remove_file));
             let (code, text) = refused(&refusals);
             terminal::write(&text);
@@ -77,8 +97,8 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
             }
             return Ok(code);
         }
-        lost = situation.lost;
-    }
+    };
+    let lost = situation.lost;
     if lost.is_empty() {
         return Err(Error::mistake(
             "no host is lost; `group0-operator recovery-plan --lost none` says what to do",
@@ -90,7 +110,19 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
         |host: &uuid::Uuid| ConfirmedDead { host_id: host.to_string(), reason: "--lost".into() };
     (object.spec.recovery.confirm_dead, object.spec.recovery.carry_out) =
         (lost.iter().map(declared).collect(), true);
+    let journal = object.status.as_mut().and_then(|it| it.journal.as_mut());
+    let contradiction = journal.and_then(|it| it.database_recovery.as_mut()?.contradiction.take());
     let mut run = Run::new((file, object), source, cluster, arguments.hooks.clone(), arguments.yes);
+    run.platform.is_assumed_down = arguments.assume_down;
+    if contradiction.is_some() && !run.confirms(ARE_OFF).await {
+        return Ok(NOT_CONFIRMED);
+    }
+    carry_out(run, &ways, facts.as_deref()).await
+}
+
+/// Follows a recovery to its end. `ways` says how its steps are carried out, and `facts` is the file
+/// with the facts from before.
+async fn carry_out(mut run: Run, ways: &[String], facts: Option<&Path>) -> Result<u8, Error> {
     loop {
         let plan = run.reconcile().await?;
         let shown = plan.report.database_recovery.as_ref();
@@ -102,15 +134,16 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
             show(lines);
             return Ok(0);
         }
-        let has_begun = plan.journal.active_database_recovery().is_some();
+        let begun = plan.journal.active_database_recovery();
+        let has_begun = begun.is_some();
         match plan.report.blockers.first() {
             Some(Blocker::AwaitingApproval { of: Approval::DatabaseRecovery { hash, .. } }) => {
                 show(lines);
-                if let Some(path) = &facts {
+                show(ways);
+                if let Some(path) = facts {
                     println!("\nAll facts are saved in {}.", path.display());
                 }
-                if !run.confirms("Is every lost node off, so that it can never start again?").await
-                {
+                if !run.confirms(ARE_OFF).await {
                     return Ok(NOT_CONFIRMED);
                 }
                 run.platform.object.spec.recovery.approved_plan_hash = Some(hash.clone());
@@ -118,6 +151,21 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
             Some(Blocker::RecoveryByHand { why }) if !has_begun => {
                 show(lines);
                 return Err(Error::mistake(format!("{why}; follow this plan by hand")));
+            }
+            Some(Blocker::RecoveryRefused { why, .. })
+                if begun.is_some_and(|it| it.contradiction.is_some()) =>
+            {
+                say(why);
+                return Ok(2);
+            }
+            Some(Blocker::RecoveryRefused {
+                code: RefusalCode::NoView | RefusalCode::LostNodeAlive,
+                ..
+            }) => {
+                if run.wait(&plan).await >= GIVE_UP_AFTER {
+                    say("The recovery has stopped. The same command continues it.");
+                    return Ok(2);
+                }
             }
             _ if run.wait(&plan).await >= GIVE_UP_AFTER && !has_begun && shown.is_none() => {
                 return Ok(2);
@@ -136,7 +184,14 @@ pub async fn move_topology(arguments: &MoveArguments) -> Result<u8, Error> {
             .as_ref()
             .is_some_and(|it| it.point_of_no_return_at.is_some() && it.completed_at.is_none())
     };
-    let object = stored.filter(is_open).unwrap_or_else(machines::new_object);
+    let stored = stored.filter(is_open);
+    if let Some(why) =
+        routes::against_move(&cluster, source.ssh.is_some()).filter(|_| stored.is_none())
+    {
+        say(&why);
+        return Ok(1);
+    }
+    let object = stored.unwrap_or_else(machines::new_object);
     let mut run = Run::new((file, object), source, cluster, Hooks::default(), arguments.yes);
     loop {
         let plan = run.reconcile().await?;
@@ -157,9 +212,7 @@ pub async fn move_topology(arguments: &MoveArguments) -> Result<u8, Error> {
             _ if run.wait(&plan).await >= GIVE_UP_AFTER
                 && plan.journal.point_of_no_return_at.is_none() =>
             {
-                say(
-                    "Nothing was changed. The move needs every node up, and their REST APIs within reach.",
-                );
+                say("Nothing was changed. `group0-operator check` lists all that the move needs.");
                 return Ok(1);
             }
             _ => {}
@@ -224,6 +277,7 @@ fn show(plan: &[String]) {
 struct Run {
     operator: Operator,
     platform: Machines,
+    warnings: Warnings,
     is_confirmed: bool,
     /// The present reason to wait, and since when it holds.
     waiting: Option<(String, Instant)>,
@@ -245,10 +299,11 @@ impl Run {
         let nodes = members
             .filter_map(|it| Some((it.name.clone(), routes.get(&it.name)?.clone(), it.host_id)));
         let mut platform = Machines::new(journal, access, nodes.collect(), hooks);
-        platform.announce = say;
+        (platform.announce, platform.ssh) = (say, source.ssh);
         Self {
             operator: Operator::default(),
             platform,
+            warnings: source.warnings,
             is_confirmed,
             waiting: None,
             shown: BTreeSet::new(),
@@ -280,6 +335,9 @@ impl Run {
 
     /// Shows why the plan waits, and waits. Returns for how long that reason has held.
     async fn wait(&mut self, plan: &Plan) -> Duration {
+        for line in self.warnings.unseen(self.platform.failing_routes()) {
+            say(&line);
+        }
         let text = plan.report.blockers.first().map(|blocker| match blocker {
             Blocker::RecoveryStepRunning { step } => step.clone(),
             other => other.to_string(),

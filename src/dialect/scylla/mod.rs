@@ -17,6 +17,7 @@ pub mod readiness;
 pub mod recovery;
 mod report;
 mod rules;
+pub(crate) mod settings;
 
 pub use health::survey::Samples;
 pub use heartbeats::{Heartbeat, HeartbeatLog, HeartbeatPair, Heartbeats, MIN_READING_DISTANCE};

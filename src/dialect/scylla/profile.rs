@@ -13,8 +13,8 @@ pub(crate) const PROFILE: Profile = Profile {
         (port, "/storage_service/raft_topology/upgrade")
     },
     not_local: Some(
-        "ScyllaDB clusters are upgraded in Kubernetes only. Use `group0-operator run` there. To see \
-         what the cluster needs, run `group0-operator check`",
+        "ScyllaDB clusters are upgraded by `group0-operator run` in Kubernetes, and by `move-topology` on \
+         machines. To see what the cluster needs, run `group0-operator check`",
     ),
     has_guards: false,
     done_means: ["have moved their topology to Raft"; 2],

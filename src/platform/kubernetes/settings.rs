@@ -8,7 +8,7 @@ use super::{
     scylla_operator,
 };
 use crate::{
-    dialect::scylla::CONTAINER,
+    dialect::scylla::{CONTAINER, settings::edited},
     model::{
         act::Failure,
         crd::ClusterRef,
@@ -147,46 +147,4 @@ pub(super) async fn configure(
         .await
         .map(drop)
         .map_err(|error| failure(&error))
-}
-
-/// Returns YAML with this key set or removed. All other lines stay as they are.
-fn edited(text: &str, key: &str, value: Option<&str>) -> Result<String, &'static str> {
-    let is_content = |line: &str| {
-        !matches!(line.trim().chars().next(), None | Some('#')) && line.trim_end() != "---"
-    };
-    let is_own = |line: &str| {
-        line.split_once(':')
-            .is_some_and(|(name, _)| name.trim_end().trim_matches(['"', '\'']) == key)
-    };
-    let mut lines: Vec<_> = text.split_inclusive('\n').filter(|line| !is_own(line)).collect();
-    let first = lines.iter().position(|line| is_content(line.trim_start_matches('\u{feff}')));
-    if first.is_some_and(|at| lines[at].trim_start_matches('\u{feff}').starts_with(['{', ' '])) {
-        return Err("its keys do not begin at the start of a line; write it as plain YAML");
-    }
-    let end = if text.contains("\r\n") { "\r\n" } else { "\n" };
-    let new = value.map(|value| format!("{key}: {value}{end}")).unwrap_or_default();
-    // Between two keys, a line cannot become part of a value or of another document.
-    let is_key = |line: &&str| line.starts_with(|it: char| it.is_ascii_alphabetic());
-    lines.insert(lines.iter().position(is_key).unwrap_or(lines.len()), &new);
-    Ok(lines.concat())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::edited;
-
-    #[test]
-    fn a_key_is_set_and_removed_and_the_rest_stays() {
-        for (text, with) in [
-            ("# note\n---\na: 1\nb:\n  k: 2", "# note\n---\nk: v\na: 1\nb:\n  k: 2"),
-            ("a: 1\r\n...\r\n", "k: v\r\na: 1\r\n...\r\n"),
-            ("", "k: v\n"),
-        ] {
-            assert_eq!(edited(text, "k", Some("v")).as_deref(), Ok(with));
-            assert_eq!(edited(with, "k", Some("v")).as_deref(), Ok(with));
-            assert_eq!(edited(with, "k", None).as_deref(), Ok(text));
-        }
-        assert_eq!(edited("a: 1\n\"k\" : old\n", "k", None).as_deref(), Ok("a: 1\n"));
-        assert!(edited("{\"a\": 1}", "k", Some("v")).is_err());
-    }
 }

@@ -1,19 +1,37 @@
-//! Carries out what only a node's machine can do: by a command of the user, or by asking the user.
+//! Carries out what only a node's machine can do: by a command of the user, through ssh, or by asking
+//! the user.
 
+use super::packages::Packages;
 use crate::{
-    dialect::scylla::recovery::{
-        steps::repair_arguments,
-        writes::{LEADER_KEY, REPLACE_KEY},
+    dialect::scylla::{
+        client::{
+            ask::Access,
+            error::host_alive,
+            route::Route,
+            ssh::{error::last_line, shell::Output},
+        },
+        recovery::{
+            steps::repair_arguments,
+            writes::{LEADER_KEY, REPLACE_KEY},
+        },
     },
     model::{act::Failure, journal::DatabaseTask, text::printable},
 };
 use clap::Args;
-use std::{io::BufRead as _, process::Stdio};
+use rustix::fs::{FileType, fstat};
+use std::{
+    fs,
+    io::{self, BufRead as _, IsTerminal as _},
+    process::Stdio,
+};
+use tempfile::NamedTempFile;
 use tokio::process::Command;
 
 /// The user's commands. Each runs in `sh`, and gets its values as variables, so none becomes code.
 #[derive(Args, Clone, Debug, Default)]
-#[command(next_help_heading = "Commands for the machines (without one, you are told what to do)")]
+#[command(
+    next_help_heading = "Commands for the machines (with --ssh, only --replace is not built in)"
+)]
 pub(crate) struct Hooks {
     /// Restarts the node at $NODE.
     #[arg(long, value_name = "COMMAND")]
@@ -25,24 +43,75 @@ pub(crate) struct Hooks {
     /// It runs once for each lost node.
     #[arg(long, value_name = "COMMAND")]
     replace: Option<String>,
-    /// Runs nodetool $ARGUMENTS on $NODE. Used only if its REST API cannot be reached from here.
+    /// Runs nodetool $ARGUMENTS on $NODE, and prints its output. Without --ssh, it is used only if
+    /// the REST API cannot be reached from here.
     #[arg(long, value_name = "COMMAND")]
     nodetool: Option<String>,
 }
 
-/// A task as a command of the user, and as words for the user.
-struct Errand<'a> {
-    command: Option<&'a String>,
+/// The kinds of task that CQL cannot do. Each has an option for a command of the user.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Chore {
+    Configure,
+    Restart,
+    /// A request to the REST API, which `nodetool` can send, too.
+    Request,
+    Replace,
+}
+
+impl Chore {
+    pub const fn of(task: &DatabaseTask) -> Option<Self> {
+        Some(match task {
+            DatabaseTask::Write { .. } => return None,
+            DatabaseTask::Configure { .. } => Self::Configure,
+            DatabaseTask::RestartPod { .. } => Self::Restart,
+            DatabaseTask::Replace { .. } => Self::Replace,
+            DatabaseTask::RemoveHost { .. }
+            | DatabaseTask::Exclude { .. }
+            | DatabaseTask::RemoveExcluded { .. }
+            | DatabaseTask::Repair { .. } => Self::Request,
+        })
+    }
+
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Configure => "changes of scylla.yaml",
+            Self::Restart => "restarts",
+            Self::Request => "requests and repairs",
+            Self::Replace => "replacements",
+        }
+    }
+
+    pub const fn option(self) -> &'static str {
+        match self {
+            Self::Configure => "--configure",
+            Self::Restart => "--restart",
+            Self::Request => "--nodetool",
+            Self::Replace => "--replace",
+        }
+    }
+}
+
+/// How a chore is done on one node.
+#[derive(Clone, Copy)]
+pub(super) enum Way<'a> {
+    Rest,
+    Hook(&'a str),
+    BuiltIn(Packages<'a>),
+    Person,
+}
+
+/// A task as the variables of a command, and as words for the user.
+struct Errand {
     variables: Vec<(&'static str, String)>,
     words: String,
     /// Whether the nodes show that it is done. Otherwise the user says so.
     shows: bool,
 }
 
-impl Hooks {
-    fn errand(&self, task: &DatabaseTask) -> Option<Errand<'_>> {
-        let nodetool = |arguments: String, shows| Errand {
-            command: self.nodetool.as_ref(),
+impl Errand {
+    fn of(task: &DatabaseTask) -> Option<Self> {
+        let nodetool = |arguments: String, shows| Self {
             words: format!("run: nodetool {arguments}"),
             variables: vec![("ARGUMENTS", arguments)],
             shows,
@@ -52,14 +121,12 @@ impl Hooks {
         };
         Some(match task {
             DatabaseTask::Write { .. } => return None,
-            DatabaseTask::RestartPod { .. } => Errand {
-                command: self.restart.as_ref(),
+            DatabaseTask::RestartPod { .. } => Self {
                 variables: Vec::new(),
                 words: "restart the node: nodetool drain && sudo systemctl restart scylla-server".into(),
                 shows: true,
             },
-            DatabaseTask::Configure { key, value } => Errand {
-                command: self.configure.as_ref(),
+            DatabaseTask::Configure { key, value } => Self {
                 variables: vec![("KEY", key.clone()), ("VALUE", value.clone().unwrap_or_default())],
                 words: value.as_ref().map_or_else(
                     || format!("remove {key} from scylla.yaml."),
@@ -67,8 +134,7 @@ impl Hooks {
                 ),
                 shows: value.is_some() && key == LEADER_KEY,
             },
-            DatabaseTask::Replace { host, .. } => Errand {
-                command: self.replace.as_ref(),
+            DatabaseTask::Replace { host, .. } => Self {
                 variables: vec![("HOST_ID", host.to_string())],
                 words: format!(
                     "or on another machine in its rack, start a node with an empty disk, without \
@@ -86,34 +152,9 @@ impl Hooks {
         })
     }
 
-    /// Whether this task would run a command of the user.
-    pub(super) fn has(&self, task: &DatabaseTask) -> bool {
-        self.errand(task).is_some_and(|errand| errand.command.is_some())
-    }
-
-    /// Carries out a task on the machine of a node. `is_told` says that the user has read the words
-    /// before. After a task for the user, the outcome is unknown until the nodes show it.
-    pub(super) async fn run(
-        &self,
-        node: &str,
-        task: &DatabaseTask,
-        is_told: bool,
-    ) -> Result<(), Failure> {
-        let Errand { command, variables, words, shows } = self
-            .errand(task)
-            .ok_or_else(|| Failure::Refused("it is no task for a machine".into()))?;
-        if let Some(command) = command {
-            let mut shell = Command::new("sh");
-            shell.args(["-c", command]).env("NODE", node).envs(variables).stdin(Stdio::null());
-            let ended = shell
-                .status()
-                .await
-                .map_err(|it| Failure::Refused(format!("sh does not start: {it}")))?;
-            return ended
-                .success()
-                .then_some(())
-                .ok_or_else(|| Failure::Refused(format!("your command ended with {ended}")));
-        }
+    /// Asks the user to do it. Afterwards the outcome is unknown until the nodes show it.
+    async fn ask(self, node: &str, is_told: bool) -> Result<(), Failure> {
+        let Self { words, shows, .. } = self;
         if !is_told {
             let end = if shows {
                 "This program continues when it sees that done."
@@ -126,10 +167,126 @@ impl Hooks {
             return Err(Failure::Unknown(Failure::RUNNING.into()));
         }
         read_line().await.map(drop).ok_or_else(|| {
-            let why = "nobody can press Enter. Run the command again on a terminal, or with --configure and --nodetool";
+            let why =
+                "there is no terminal to ask you. Run the command again on one, or with --ssh";
             Failure::Refused(why.into())
         })
     }
+}
+
+impl Hooks {
+    pub(super) fn command(&self, chore: Chore) -> Option<&str> {
+        match chore {
+            Chore::Configure => self.configure.as_deref(),
+            Chore::Restart => self.restart.as_deref(),
+            Chore::Request => self.nodetool.as_deref(),
+            Chore::Replace => self.replace.as_deref(),
+        }
+    }
+
+    /// Chooses how to do a chore. A command of the user wins over ssh. A replacement wipes a disk or
+    /// orders a machine, so it is never built in.
+    pub(super) fn way<'a>(&'a self, chore: Chore, route: &'a Route, has_rest: bool) -> Way<'a> {
+        match (chore, self.command(chore), route.ssh()) {
+            (Chore::Request, None, _) | (Chore::Request, _, None) if has_rest => Way::Rest,
+            (_, Some(command), _) => Way::Hook(command),
+            (Chore::Replace, ..) | (.., None) => Way::Person,
+            (.., Some(machine)) => Way::BuiltIn(Packages(machine)),
+        }
+    }
+
+    /// Carries out a task without the REST API. `is_told` says that the user has read of it before.
+    pub(super) async fn run(
+        &self,
+        access: &Access,
+        route: &Route,
+        task: &DatabaseTask,
+        is_told: bool,
+    ) -> Result<(), Failure> {
+        let (chore, errand) = Chore::of(task)
+            .zip(Errand::of(task))
+            .ok_or_else(|| Failure::Refused("it is no task for a machine".into()))?;
+        match (self.way(chore, route, false), task, &errand.variables[..]) {
+            (Way::Hook(_) | Way::BuiltIn(_), _, [(_, arguments)]) if chore == Chore::Request => {
+                self.nodetool(access, route, arguments).await.map(drop)
+            }
+            (Way::Hook(command), ..) => {
+                let ended = shell(command, route)
+                    .envs(errand.variables)
+                    .status()
+                    .await
+                    .map_err(|it| not_started(&it))?;
+                ended
+                    .success()
+                    .then_some(())
+                    .ok_or_else(|| Failure::Refused(format!("your command ended with {ended}")))
+            }
+            (Way::BuiltIn(packages), DatabaseTask::Configure { key, value }, _) => {
+                packages.configure(key, value.as_deref()).await
+            }
+            (Way::BuiltIn(packages), DatabaseTask::RestartPod { .. }, _) => {
+                packages.restart().await
+            }
+            _ => errand.ask(&route.to_string(), is_told).await,
+        }
+    }
+
+    /// Runs `nodetool` on a node, and returns its output.
+    pub(super) async fn nodetool(
+        &self,
+        access: &Access,
+        route: &Route,
+        arguments: &str,
+    ) -> Result<String, Failure> {
+        let output = match self.way(Chore::Request, route, false) {
+            Way::Hook(command) => captured(shell(command, route).env("ARGUMENTS", arguments))
+                .await
+                .map_err(|it| not_started(&it))?,
+            Way::BuiltIn(packages) => packages.nodetool(access.api_port, arguments).await?,
+            Way::Rest | Way::Person => {
+                return Err(Failure::Refused(
+                    "its REST API cannot be reached, and CQL gives no view".into(),
+                ));
+            }
+        };
+        let all = format!("{}\n{}", output.text(), output.errors);
+        match host_alive(&all) {
+            Some(answer) => Err(Failure::HostAlive(answer)),
+            None if output.is_success => Ok(output.text()),
+            None => Err(Failure::Refused(format!(
+                "`nodetool {arguments}` has failed: {}",
+                last_line(&all)
+            ))),
+        }
+    }
+}
+
+fn shell(command: &str, route: &Route) -> Command {
+    let mut shell = Command::new("sh");
+    shell
+        .args(["-c", command])
+        .env("NODE", route.to_string())
+        .stdin(Stdio::null())
+        .kill_on_drop(true);
+    shell
+}
+
+fn not_started(why: &io::Error) -> Failure {
+    Failure::Refused(format!("sh does not start: {why}"))
+}
+
+/// Runs a command with its output in files. An ssh that stays in the background would keep a pipe open.
+async fn captured(command: &mut Command) -> io::Result<Output> {
+    let (bytes, errors) = (NamedTempFile::new()?, NamedTempFile::new()?);
+    let ended = command.stdout(bytes.reopen()?).stderr(errors.reopen()?).status().await?;
+    let errors = String::from_utf8_lossy(&fs::read(errors)?).into_owned();
+    Ok(Output { is_success: ended.success(), bytes: fs::read(bytes)?, errors })
+}
+
+/// Whether a person or a program can answer: standard input is no device such as `/dev/null`.
+pub(super) fn can_press_enter() -> bool {
+    let kind = fstat(io::stdin()).map(|it| FileType::from_raw_mode(it.st_mode));
+    io::stdin().is_terminal() || kind != Ok(FileType::CharacterDevice)
 }
 
 /// Returns the next line of standard input, or `None` at its end.

@@ -1,8 +1,13 @@
 //! The platform of ScyllaDB clusters on machines. Each machine stands in for a pod, and all of them
 //! for one StatefulSet. The object lives in a [`mod@file`], and [`hooks`] reach the machines.
+//! [`packages`] has their built-in forms, which [`preflight`] tries first. The [`views`] of the
+//! survivors guard each task that a living host would make harmful.
 
 pub(crate) mod file;
 pub(crate) mod hooks;
+mod packages;
+pub(crate) mod preflight;
+pub(crate) mod views;
 
 use crate::{
     dialect::{
@@ -15,6 +20,7 @@ use crate::{
                 job::Job,
                 poll::{self, Focus, Refuses, Shared},
                 route::Route,
+                ssh::Ssh,
             },
             readiness::addresses::addresses,
         },
@@ -23,7 +29,7 @@ use crate::{
     model::{
         act::{Event, Failure, Order, Stored},
         crd::{ClusterRef, Dialect, Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
-        journal::{Action, DatabaseTask},
+        journal::Action,
         observe::{
             Home, HostId, Hosting, KubernetesNode, Object, Owner, Part, Pod, PodName, PodState,
             Reach, Set,
@@ -32,7 +38,7 @@ use crate::{
 };
 use file::JournalFile;
 use futures::future::join_all;
-use hooks::Hooks;
+use hooks::{Chore, Hooks, Way};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -41,6 +47,7 @@ use std::{
 };
 use tokio::time::timeout;
 use uuid::Uuid;
+use views::{Witness, Witnesses};
 
 /// The name and the UID of the object, and the name of its StatefulSet.
 const NAME: &str = "machines";
@@ -66,6 +73,11 @@ struct Machine {
 pub(crate) struct Machines {
     pub object: Group0Upgrade,
     file: JournalFile,
+    /// The connections for members that join later.
+    pub ssh: Option<Ssh>,
+    /// Whether the user vouches that the lost hosts are down.
+    pub is_assumed_down: bool,
+    witnesses: Witnesses,
     hooks: Hooks,
     shared: Shared,
     every: Duration,
@@ -90,8 +102,20 @@ impl Machines {
         shared.focus.update(&object, std::iter::empty());
         let every = POLL_EVERY * u32::try_from(nodes.len().div_ceil(8)).unwrap_or(1).clamp(1, 10);
         let (all, job) = (BTreeMap::new(), Job::default());
-        let mut platform =
-            Self { object, file, hooks, shared, every, all, job, told: None, announce: |_| () };
+        let mut platform = Self {
+            object,
+            file,
+            ssh: None,
+            is_assumed_down: false,
+            witnesses: Witnesses::default(),
+            hooks,
+            shared,
+            every,
+            all,
+            job,
+            told: None,
+            announce: |_| (),
+        };
         for (name, route, host) in nodes {
             platform.follow(&name, route, host);
         }
@@ -125,9 +149,45 @@ impl Machines {
         for (host, at) in listed.into_iter().filter(|(host, _)| !known.contains(host)) {
             let name = at.first().map(ToString::to_string);
             if let Some(name) = name.filter(|it| !self.all.contains_key(&PodName::of_machine(it))) {
-                self.follow(&name, Route::Direct(name.clone()), Some(host));
+                let port = self.all.values().find_map(|it| it.route.cql_port());
+                let is_common =
+                    |port: &u16| self.all.values().all(|it| it.route.cql_port() == Some(*port));
+                let port = port.filter(is_common).unwrap_or(self.shared.access.cql_port);
+                self.follow(&name, Route::to_machine(&name, port, self.ssh.as_ref()), Some(host));
             }
         }
+    }
+
+    fn lost(&self) -> BTreeSet<Uuid> {
+        self.object.spec.recovery.declared_dead().map(|host| host.0).collect()
+    }
+
+    /// Returns the routes on which a failure of ssh matters: no REST API answers there, although a node
+    /// should run. A replacement may have the address of a lost host.
+    pub fn failing_routes(&self) -> impl Iterator<Item = &Route> {
+        let lost = self.lost();
+        let survivors = self.survivors();
+        let is_lost = move |host| {
+            lost.contains(&host)
+                && (survivors.is_empty()
+                    || survivors.iter().any(|it| it.facts.member_ids().any(|id| id == host)))
+        };
+        let machines = self.all.values().filter(move |it| !it.host.is_some_and(&is_lost));
+        machines
+            .filter(|it| it.follow.last().known().is_none_or(|it| it.api.mode.is_none()))
+            .map(|it| &it.route)
+    }
+
+    /// Returns the nodes that answer, and are not declared lost.
+    fn survivors(&self) -> Vec<Witness> {
+        let lost = self.lost();
+        let answering = self.all.values().filter_map(|it| {
+            Some(Witness {
+                route: it.route.clone(),
+                facts: it.follow.last().known()?.facts.clone(),
+            })
+        });
+        answering.filter(|it| !lost.contains(&it.facts.host_id)).collect()
     }
 
     fn save(&self) -> Result<(), Failure> {
@@ -188,8 +248,13 @@ impl Platform for Machines {
         self.update();
         let first = join_all(self.all.values().map(|it| it.follow.first_answer()));
         drop(timeout(self.shared.access.limit, first).await);
+        let lost = self.lost();
+        self.witnesses.refresh(&self.shared.access, &self.hooks, &self.survivors(), &lost).await;
         let view = |(name, machine): (&PodName, &Machine)| {
-            let node = machine.follow.last();
+            let mut node = machine.follow.last();
+            if let Part::Known { value, .. } = &mut node {
+                self.witnesses.complete(&mut value.facts);
+            }
             (name.clone(), NodeView { pod: known(pod(&node)), node })
         };
         let nodes: BTreeMap<_, _> = self.all.iter().map(view).collect();
@@ -209,7 +274,9 @@ impl Platform for Machines {
             owner: Some(Owner { uid: NAME.into(), exists: true }),
         };
         let home = |(name, it): (&PodName, &Machine)| {
-            (name.clone(), Home { host: it.host.map(HostId), ..Home::default() })
+            let is_assumed_down =
+                self.is_assumed_down && it.host.is_some_and(|it| lost.contains(&it));
+            (name.clone(), Home { host: it.host.map(HostId), is_assumed_down, ..Home::default() })
         };
         let refusing =
             self.all.iter().filter(|(_, it)| it.refuses.get()).map(|(name, _)| name.clone());
@@ -229,40 +296,46 @@ impl Platform for Machines {
         let machine =
             self.all.get(node).ok_or_else(|| Failure::Refused(format!("{node} is no member")))?;
         let (route, answer) = (machine.route.clone(), machine.follow.last());
+        if let Action::RecoverDatabase { task, .. } = action
+            && views::guards(task)
+        {
+            let (survivors, lost) = (self.survivors(), self.lost());
+            let views = self.witnesses.read(&self.shared.access, &self.hooks, &survivors).await;
+            views::permit(&views, &survivors, &lost, self.is_assumed_down)?;
+        }
         let is_told = self.told.replace(action.request()) == Some(action.request());
         if !is_told {
             (self.announce)(&action.to_string());
         }
         let has_rest = answer.known().is_some_and(|node| node.api.mode.is_some());
-        let address = route.to_string();
-        match action {
-            Action::RecoverDatabase { task: task @ DatabaseTask::Replace { .. }, .. }
-                if self.hooks.has(task) =>
-            {
+        let chore = match action {
+            Action::RecoverDatabase { task, .. } => Chore::of(task).map(|chore| (chore, task)),
+            _ => None,
+        };
+        match chore.map(|(chore, task)| (chore, task, self.hooks.way(chore, &route, has_rest))) {
+            None | Some((.., Way::Rest)) => {
+                self.job.perform(&self.shared.access, &route, action).await
+            }
+            Some((Chore::Replace, task, Way::Hook(_))) => {
                 let mark = task.mark(&node.name).unwrap_or_default();
                 self.mark(mark.clone(), true)?;
-                let outcome = self.hooks.run(&address, task, is_told).await;
+                let outcome = self.hooks.run(&self.shared.access, &route, task, is_told).await;
                 self.mark(mark, outcome.is_ok()).and(outcome)
             }
-            Action::RecoverDatabase { task, .. } if needs_machine(task, has_rest) => {
-                self.hooks.run(&address, task, is_told).await
+            Some((chore, task, way)) => {
+                let outcome = self.hooks.run(&self.shared.access, &route, task, is_told).await;
+                // The planner takes the silence after a restart for normal, so it would not show this.
+                if let (Chore::Restart, Way::Hook(_) | Way::BuiltIn(_), Err(why)) =
+                    (chore, way, &outcome)
+                {
+                    (self.announce)(&format!(
+                        "the restart of {node}: {why}. The recovery goes on when the node answers. `journalctl -u scylla-server` has its log"
+                    ));
+                }
+                outcome
             }
-            _ => self.job.perform(&self.shared.access, &route, action).await,
         }
     }
 
     async fn event(&mut self, _: &Event) {}
-}
-
-const fn needs_machine(task: &DatabaseTask, has_rest: bool) -> bool {
-    match task {
-        DatabaseTask::Write { .. } => false,
-        DatabaseTask::RestartPod { .. }
-        | DatabaseTask::Configure { .. }
-        | DatabaseTask::Replace { .. } => true,
-        DatabaseTask::RemoveHost { .. }
-        | DatabaseTask::Exclude { .. }
-        | DatabaseTask::RemoveExcluded { .. }
-        | DatabaseTask::Repair { .. } => !has_rest,
-    }
 }

@@ -37,6 +37,7 @@ pages! {
     "scylladb/recover",
     "scylladb/recover-by-hand",
     "scylladb/releases",
+    "scylladb/ssh",
     "scylladb/upgrade",
 }
 

@@ -6,7 +6,7 @@ use super::{
     error::Error,
     gossip::{self, Endpoint},
     rest,
-    route::Route,
+    route::{Route, SshMachine, Stream},
     tls::Tls,
 };
 use crate::{
@@ -30,6 +30,8 @@ use uuid::Uuid;
 
 /// The rows of each table that are enough to decide what else to read.
 const FIRST_ROWS: usize = 64;
+
+const HOST_ID: &str = "/storage_service/hostid/local";
 
 /// The settings for connections to the nodes of a cluster.
 pub struct Access {
@@ -106,8 +108,8 @@ impl Access {
     async fn open_cql(&self, route: &Route) -> Result<Connection, ReadFailure> {
         let port = route.cql_port().unwrap_or(self.cql_port);
         let attempt = async || {
-            let mut stream = route
-                .open(port, self.limit)
+            let mut stream = self
+                .connect_cql(route, port)
                 .await
                 .map_err(|why| CqlFailure::Unreachable(why.to_string()))?;
             if let Some(tls) = &self.tls {
@@ -133,21 +135,40 @@ impl Access {
         })
     }
 
-    /// Connects to the REST API. Also returns whether it was found at 127.0.0.1, where a node on
-    /// this machine offers it by default.
-    async fn open_rest(&self, route: &Route) -> (Result<rest::Connection, Error>, bool) {
-        let open = async |route: &Route| {
-            let stream = route.open(self.api_port, self.limit).await?;
-            rest::Connection::start(stream, self.limit).await
+    async fn connect_cql(&self, route: &Route, port: u16) -> Result<Stream, Error> {
+        let opened = route.open(port, self.limit).await;
+        let (Err(_), Some(machine)) = (&opened, route.ssh()) else { return opened };
+        // An alias of ssh, or an address behind NAT, means nothing on the machine itself.
+        let at_own_address = async {
+            let address = self.read_on(machine, "/v2/config/rpc_address").await?;
+            machine.forward(&address, port).await.ok()
         };
-        let rest = open(route).await;
-        if rest.is_err()
-            && route.is_this_machine().await
-            && let Ok(local) = open(&Route::Direct("127.0.0.1".into())).await
-        {
-            return (Ok(local), true);
+        Box::pin(at_own_address).await.map_or(opened, Ok)
+    }
+
+    /// Reads a text from the REST API on this machine.
+    async fn read_on(&self, machine: &SshMachine, path: &str) -> Option<String> {
+        let (stream, _) = machine.open(self.api_port).await.ok()?;
+        let mut rest = rest::Connection::start(stream, self.limit).await.ok()?;
+        rest.read(path).await.ok()?.as_str().map(str::to_owned)
+    }
+
+    /// Returns the host id of the node that runs on this machine.
+    pub(crate) async fn host_on(&self, machine: &SshMachine) -> Option<Uuid> {
+        self.read_on(machine, HOST_ID).await?.parse().ok()
+    }
+
+    /// Reads the facts of a node, with its view of the others wherever that is safe to read.
+    pub(crate) async fn facts_with_view(&self, route: &Route) -> Result<Facts, ReadFailure> {
+        Session { wants_view: true, ..self.open(route).await? }.partial_facts().await
+    }
+
+    /// Connects to the REST API. Also returns whether it was found at 127.0.0.1 of the node's machine.
+    pub(super) async fn open_rest(&self, route: &Route) -> (Result<rest::Connection, Error>, bool) {
+        match route.open_api(self.api_port, self.limit).await {
+            Ok((stream, is_local)) => (rest::Connection::start(stream, self.limit).await, is_local),
+            Err(why) => (Err(why), false),
         }
-        (rest, false)
     }
 }
 
@@ -274,12 +295,17 @@ impl Session {
     /// address, each with a CQL port of its own.
     async fn match_rest(&mut self, own: Option<Uuid>) {
         let Some(rest) = self.rest.as_mut().ok().filter(|_| !self.is_rest_matched) else { return };
-        let answer = rest.read("/storage_service/hostid/local").await;
+        let answer = rest.read(HOST_ID).await;
         self.is_rest_matched = true;
         let other = answer.ok().and_then(|id| id.as_str()?.parse::<Uuid>().ok());
         if other != own && (other.is_some() || self.is_rest_local) {
             self.rest = Err(Error::OtherServer);
         }
+    }
+
+    /// Takes a new result of [`Access::open_rest`].
+    pub(super) fn use_rest(&mut self, (rest, is_local): (Result<rest::Connection, Error>, bool)) {
+        (self.rest, self.is_rest_local, self.is_rest_matched) = (rest, is_local, false);
     }
 
     /// Stops using the REST API, whose connection is in an unknown state.

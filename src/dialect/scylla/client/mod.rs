@@ -1,5 +1,5 @@
 //! Reads the state of ScyllaDB nodes. [`ask`] reads tables through [`cql`], and further facts
-//! through [`rest`]. [`route`] connects to the ports of a node.
+//! through [`rest`]. [`route`] connects to the ports of a node, if need be through [`ssh`].
 //!
 //! The tables of the keyspace `system` contain different rows on each node, so this client connects
 //! to each node separately.
@@ -17,6 +17,8 @@ pub mod recovery;
 pub mod rest;
 pub mod route;
 pub(crate) mod sample;
+pub(crate) mod ssh;
+mod tcp;
 pub mod tls;
 pub mod topology;
 mod vitals;

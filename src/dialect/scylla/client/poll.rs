@@ -39,7 +39,7 @@ use std::{
     },
     time::{Duration, Instant},
 };
-use tokio::sync::Notify;
+use tokio::{sync::Notify, time::timeout};
 use uuid::Uuid;
 
 /// The pause between two polls of a member without a pod.
@@ -53,6 +53,9 @@ const AT_REST_AFTER: Duration = Duration::from_secs(10);
 
 /// The least time between two readings of the tablets, of which there may be a million.
 const PLACEMENT_EVERY: Duration = Duration::from_secs(3);
+
+/// The time after which a REST API that should answer is sought again.
+const SEEK_REST_AFTER: Duration = Duration::from_secs(5);
 
 /// The time between two rehearsals of a recovery on each node.
 const REHEARSE_EVERY: Duration = Duration::from_hours(1);
@@ -143,6 +146,10 @@ struct Poll {
     /// The connections of the last poll, and their route. The next poll reuses them, because logging
     /// in puts more load on the server than all the queries of one poll.
     session: Option<(Session, Route)>,
+    /// When these connections were opened.
+    opened: Instant,
+    /// Whether the REST API has ever answered.
+    had_rest: bool,
     refuses: Refuses,
     /// The moment from which the times in `heartbeats` are measured.
     since: Instant,
@@ -183,6 +190,8 @@ impl Poll {
             remote,
             is_brief: false,
             session: None,
+            opened: Instant::now(),
+            had_rest: false,
             refuses: Refuses::default(),
             since: Instant::now(),
             heartbeats: HeartbeatLog::default(),
@@ -194,6 +203,7 @@ impl Poll {
     }
 
     async fn poll(&mut self) -> Result<ScyllaNode, ReadFailure> {
+        self.seek_rest().await;
         // The server may have closed the idle connection, so a failure is repeated with a new one.
         if let Some((session, route)) = self.session.take()
             && let Ok(node) = self.read(session, route).await
@@ -202,6 +212,7 @@ impl Poll {
         }
         // The node may have restarted.
         (self.samples, self.position) = (Samples::default(), None);
+        self.opened = Instant::now();
         let mut failure = None;
         for route in self.routes.clone() {
             let read = match self.shared.access.open(&route).await {
@@ -214,6 +225,20 @@ impl Poll {
             }
         }
         Err(failure.unwrap_or_else(|| ReadFailure::Other("it has no address".into())))
+    }
+
+    /// Connects to the REST API again if only that connection is missing, as after a failure of ssh.
+    async fn seek_rest(&mut self) {
+        let Some((session, route)) = &mut self.session else { return };
+        let is_expected = self.had_rest || route.ssh().is_some();
+        if is_expected && session.rest().is_err() && self.opened.elapsed() >= SEEK_REST_AFTER {
+            // A login goes on meanwhile. To wait for it would let the node's answer grow old.
+            let access = &self.shared.access;
+            if let Ok(opened) = timeout(access.limit / 4, access.open_rest(route)).await {
+                session.use_rest(opened);
+            }
+            self.opened = Instant::now();
+        }
     }
 
     async fn read(
@@ -235,6 +260,7 @@ impl Poll {
             )));
         }
         let api = session.api(&facts).await;
+        self.had_rest |= api.mode.is_some();
         let (mut reading, mut under_way) = (None, Vec::new());
         if self.remote.is_none() {
             if let Some(why) = api.complaint {

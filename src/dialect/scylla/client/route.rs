@@ -1,27 +1,21 @@
-//! Connects to the ports of a node, either directly or by port-forwarding to the node's pod through
-//! the Kubernetes API server.
+//! Connects to the ports of a node: directly, through ssh, or by port-forwarding to the node's pod
+//! through the Kubernetes API server.
 
-use super::error::Error;
+pub use super::{
+    ssh::SshMachine,
+    tcp::{Duplex, Stream},
+};
+
+use super::{
+    error::Error,
+    ssh::{Ssh, error::Cause},
+    tcp::{HEAD_START, LOOPBACK, describe, direct, is_this_machine, prefer},
+};
 use crate::model::error::api_error_text;
 use k8s_openapi::api::core::v1::Pod;
 use kube::{Api, ResourceExt as _, api::ListParams};
-use std::{
-    fmt, io,
-    net::{IpAddr, SocketAddr, UdpSocket},
-    time::Duration,
-};
-use tokio::{
-    io::{AsyncRead, AsyncWrite},
-    net::TcpStream,
-    time::timeout,
-};
-
-/// A stream of bytes in both directions.
-pub trait Duplex: AsyncRead + AsyncWrite + Send + Unpin {}
-impl<T: AsyncRead + AsyncWrite + Send + Unpin> Duplex for T {}
-
-/// A connection to a port: plain TCP, a port-forward, or TLS over either.
-pub type Stream = Box<dyn Duplex>;
+use std::{fmt, net::IpAddr, time::Duration};
+use tokio::time::timeout;
 
 /// The way to one node.
 #[derive(Clone)]
@@ -32,6 +26,13 @@ pub enum Route {
     Port {
         /// The IP address or host name.
         host: String,
+        /// The CQL port.
+        cql_port: u16,
+    },
+    /// Through ssh, except for a CQL port that is open to this machine.
+    Ssh {
+        /// The machine of the node.
+        machine: SshMachine,
         /// The CQL port.
         cql_port: u16,
     },
@@ -49,12 +50,69 @@ pub enum Route {
 }
 
 impl Route {
-    /// Connects to a port of the node within `limit`.
+    /// Returns the route to the node on a machine.
+    pub(crate) fn to_machine(host: &str, cql_port: u16, ssh: Option<&Ssh>) -> Self {
+        match ssh {
+            Some(ssh) => Self::Ssh { machine: ssh.machine(host), cql_port },
+            None => Self::Port { host: host.to_owned(), cql_port },
+        }
+    }
+
+    pub(crate) const fn ssh(&self) -> Option<&SshMachine> {
+        if let Self::Ssh { machine, .. } = self { Some(machine) } else { None }
+    }
+
+    /// Connects to a port of the node within `limit`. A login through ssh has a limit of its own.
     pub(crate) async fn open(&self, port: u16, limit: Duration) -> Result<Stream, Error> {
+        let plain = self.open_without_ssh(port, limit);
+        let opened = match self.ssh() {
+            None => plain.await,
+            Some(machine) => {
+                let tunnel = Box::pin(async { machine.open(port).await.map(|(stream, _)| stream) });
+                prefer(plain, HEAD_START, tunnel)
+                    .await
+                    .map_err(|(plain, ssh)| format!("{plain}; {ssh}"))
+            }
+        };
+        opened.map_err(|why| Error::Connect { port, why })
+    }
+
+    /// Connects to the port of the REST API, for readings and requests alike. Also returns whether it was
+    /// found at the loopback address of the node's machine.
+    pub(super) async fn open_api(
+        &self,
+        port: u16,
+        limit: Duration,
+    ) -> Result<(Stream, bool), Error> {
+        let failed = |why| Error::Connect { port, why };
+        let mut of_ssh = None;
+        if let Some(machine) = self.ssh() {
+            match Box::pin(machine.open(port)).await {
+                Ok(opened) => return Ok(opened),
+                Err(why) if matches!(why.cause, Cause::Port(_)) => {
+                    return Err(failed(why.to_string()));
+                }
+                Err(why) => of_ssh = Some(why.to_string()),
+            }
+        }
+        let why = match self.open_without_ssh(port, limit).await {
+            Ok(stream) => return Ok((stream, false)),
+            Err(why) => of_ssh.unwrap_or(why),
+        };
+        if !matches!(self, Self::Pod { .. })
+            && is_this_machine(&self.to_string()).await
+            && let Ok(Ok(stream)) = timeout(limit, direct(LOOPBACK, port)).await
+        {
+            return Ok((stream, true));
+        }
+        Err(failed(why))
+    }
+
+    async fn open_without_ssh(&self, port: u16, limit: Duration) -> Result<Stream, String> {
         let connected = async {
             match self {
-                Self::Direct(host) | Self::Port { host, .. } => {
-                    direct(host, port).await.map_err(|error| describe(&error))
+                Self::Direct(_) | Self::Port { .. } | Self::Ssh { .. } => {
+                    direct(&self.to_string(), port).await.map_err(|error| describe(&error))
                 }
                 Self::Pod { pods, name, address: None } => forwarded(pods, name, port).await,
                 Self::Pod { pods, name, address: Some(address) } => {
@@ -72,10 +130,7 @@ impl Route {
             }
         };
         let no_answer = || Err(format!("no connection within {} s", limit.as_secs_f32()));
-        timeout(limit, connected)
-            .await
-            .unwrap_or_else(|_| no_answer())
-            .map_err(|why| Error::Connect { port, why })
+        timeout(limit, connected).await.unwrap_or_else(|_| no_answer())
     }
 
     /// Returns the names against which the node's certificate is verified. If the pod cannot be
@@ -92,16 +147,11 @@ impl Route {
 
     /// Returns the CQL port of the node, if it is not the usual one of its cluster.
     pub(crate) const fn cql_port(&self) -> Option<u16> {
-        if let Self::Port { cql_port, .. } = self { Some(*cql_port) } else { None }
-    }
-
-    /// Whether the route leads to a network address of this machine, other than a loopback address.
-    pub(super) async fn is_this_machine(&self) -> bool {
-        let (Self::Direct(host) | Self::Port { host, .. }) = self else { return false };
-        let addresses = tokio::net::lookup_host((host.as_str(), 0)).await;
-        // Only an address of this machine can be bound.
-        let is_own = |it: SocketAddr| !it.ip().is_loopback() && UdpSocket::bind(it).is_ok();
-        addresses.is_ok_and(|mut addresses| addresses.any(is_own))
+        if let Self::Port { cql_port, .. } | Self::Ssh { cql_port, .. } = self {
+            Some(*cql_port)
+        } else {
+            None
+        }
     }
 
     /// Whether this is the route to a pod that is known to have this address.
@@ -116,7 +166,7 @@ impl Route {
             Self::Pod { pods, name, .. } => {
                 Self::Pod { pods: pods.clone(), name: name.clone(), address: None }
             }
-            Self::Direct(_) | Self::Port { .. } => self.clone(),
+            Self::Direct(_) | Self::Port { .. } | Self::Ssh { .. } => self.clone(),
         }
     }
 }
@@ -125,6 +175,7 @@ impl fmt::Display for Route {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Direct(host) | Self::Port { host, .. } => f.write_str(host),
+            Self::Ssh { machine, .. } => f.write_str(machine.host()),
             Self::Pod { name, .. } => f.write_str(name),
         }
     }
@@ -142,31 +193,6 @@ pub(super) fn names_of(pod: &Pod) -> Vec<String> {
     };
     let address = pod.status.as_ref().and_then(|status| status.pod_ip.clone());
     std::iter::once(name).chain(below).flat_map(forms).chain(address).collect()
-}
-
-async fn direct(host: &str, port: u16) -> io::Result<Stream> {
-    let mut failed = io::Error::new(io::ErrorKind::NotFound, "the name has no address");
-    for address in tokio::net::lookup_host((host, port)).await?.collect::<Vec<SocketAddr>>() {
-        match TcpStream::connect(address).await {
-            Ok(stream) => {
-                stream.set_nodelay(true)?;
-                return Ok(Box::new(stream));
-            }
-            Err(error) => failed = error,
-        }
-    }
-    Err(failed)
-}
-
-/// Returns a short text for frequent errors, and the text of the operating system for others.
-fn describe(error: &io::Error) -> String {
-    match error.kind() {
-        io::ErrorKind::ConnectionRefused => "connection refused".into(),
-        io::ErrorKind::HostUnreachable | io::ErrorKind::NetworkUnreachable => {
-            "no route to it".into()
-        }
-        _ => error.to_string(),
-    }
 }
 
 async fn forwarded(pods: &Api<Pod>, name: &str, port: u16) -> Result<Stream, String> {

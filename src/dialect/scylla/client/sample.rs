@@ -5,7 +5,6 @@ use super::{
     error::Error,
     gossip,
     placement::PlacementError,
-    rest,
     route::Route,
 };
 use crate::dialect::scylla::{
@@ -222,7 +221,8 @@ impl<'a> Sampler<'a> {
         let probe = match node.answer {
             Err(ReadFailure::Other(_)) if began.elapsed() >= limit.min(self.access.limit) => {
                 let port = route.cql_port().unwrap_or(self.access.cql_port);
-                route.open(port, CONNECT_MAX).await.ok().map(|_| Probe::Silent)
+                let opened = timeout(3 * CONNECT_MAX, route.open(port, CONNECT_MAX)).await;
+                matches!(opened, Ok(Ok(_))).then_some(Probe::Silent)
             }
             Err(ReadFailure::Other(_)) => timeout(PROBE_MAX, self.mode(route)).await.ok().flatten(),
             _ => None,
@@ -232,8 +232,7 @@ impl<'a> Sampler<'a> {
 
     /// Asks the REST API, which opens long before the CQL port, how far the node has started.
     async fn mode(&self, route: &Route) -> Option<Probe> {
-        let stream = route.open(self.access.api_port, self.access.limit).await.ok()?;
-        let mut rest = rest::Connection::start(stream, self.access.limit).await.ok()?;
+        let mut rest = self.access.open_rest(route).await.0.ok()?;
         let mode = match rest.read("/storage_service/operation_mode").await {
             Ok(mode) => kept(mode.as_str()?),
             // The routes appear one after the other.

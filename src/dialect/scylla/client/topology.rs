@@ -71,14 +71,13 @@ impl Access {
         Ok(waiting.map_err(slow)??.order(UPGRADE).await?)
     }
 
-    /// Connects to the REST API, if possible at the node's loopback address. Some nodes accept
-    /// modifying requests only from their own machine.
+    /// Connects to the REST API, where the readings find it, but in a pod first at its loopback address.
+    /// Some nodes accept modifying requests only from their own machine.
     pub(super) async fn loopback(&self, route: &Route) -> Result<rest::Connection, Error> {
-        let stream = match route.to_loopback().open(self.api_port, self.limit).await {
-            Ok(stream) => stream,
-            Err(_) => route.open(self.api_port, self.limit).await?,
-        };
-        rest::Connection::start(stream, self.limit).await
+        match self.open_rest(&route.to_loopback()).await.0 {
+            Err(_) if matches!(route, Route::Pod { .. }) => self.open_rest(route).await.0,
+            opened => opened,
+        }
     }
 
     /// Returns a connection to this node, if the node is up and its topology has not moved yet.

@@ -190,7 +190,8 @@ fn ask(input: &PlanInput<'_>, verdict: &Verdict) -> Plan {
         return Plan { reconcile_at: until, ..plan };
     }
     let without_heartbeats = without_heartbeats(input);
-    let Some((node, _)) = answering(input).next().filter(|_| without_heartbeats.is_empty()) else {
+    let with_rest = answering(input).find(|(_, node)| node.api.mode.is_some());
+    let Some((node, _)) = with_rest.filter(|_| without_heartbeats.is_empty()) else {
         let plan = input
             .wait(Phase::Preflight, vec![Blocker::NoProofOfLife { hosts: without_heartbeats }]);
         return Plan { reconcile_at: input.now + SignedDuration::from_secs(1), ..plan };

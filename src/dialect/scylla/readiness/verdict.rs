@@ -38,7 +38,7 @@ pub struct Api {
     pub leader: Option<Uuid>,
     /// A description of the problem, if the API's answers have one.
     pub complaint: Option<String>,
-    /// Whether the API answers only at 127.0.0.1, because the node runs on this machine.
+    /// Whether the API answers only at 127.0.0.1 of the node's machine.
     pub is_local: bool,
 }
 

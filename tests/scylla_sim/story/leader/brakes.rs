@@ -100,3 +100,16 @@ fn an_exclusion_of_a_living_host_is_repeated_only_after_an_edit() {
         world.api.edit().recovery.confirm_dead[0].reason += ", really";
     }
 }
+
+#[test]
+fn a_field_that_would_slow_another_dialect_down_is_reported() {
+    let mut world = world_at(0, MOMENTS[0]);
+    for seconds in [60, 0] {
+        world.api.edit().pacing.bake_seconds = seconds;
+        world.go_on();
+        let conditions = &world.api.object.status.as_ref().unwrap().conditions;
+        let found = conditions.iter().find(|it| it.type_ == "FieldsWithoutEffect");
+        let is_named = found.map(|it| it.message.ends_with(": pacing.bakeSeconds"));
+        assert_eq!(is_named, (seconds > 0).then_some(true));
+    }
+}

@@ -1,0 +1,64 @@
+//! Makes sure, before a person is asked to confirm, that a command reaches all that it needs.
+
+use crate::{
+    cli::check::source::Cluster,
+    dialect::scylla::{
+        client::ask::Access,
+        readiness::{facts::Migration, verdict::Node},
+        recovery::RecoveryPlan,
+    },
+    model::text::{listed, printable},
+    platform::machines::{hooks::Hooks, preflight, views},
+};
+use futures::future::join_all;
+
+/// Adds the views that only `nodetool` gives. Says why a node gives none.
+pub(super) async fn add_views(access: &Access, hooks: &Hooks, cluster: &mut Cluster) {
+    if cluster.survey.nodes.iter().all(|node| node.answer.is_ok()) {
+        return;
+    }
+    let routes = &cluster.found.routes;
+    let add = async |Node { name, answer, .. }: &mut Node| {
+        let facts = answer.as_mut().ok().filter(|facts| facts.lacks_gossip);
+        let Some((facts, route)) = facts.zip(routes.get(name)) else { return };
+        match views::read(access, hooks, route, facts.host_id).await {
+            Ok(up) => facts.add_view(&up),
+            Err(why) => {
+                eprintln!("{name} does not say which nodes it sees up: {}.", printable(&why))
+            }
+        }
+    };
+    join_all(cluster.survey.nodes.iter_mut().map(add)).await;
+}
+
+/// Returns lines that say how a plan is carried out, or why it cannot be.
+pub(super) async fn of_recovery(
+    access: &Access,
+    hooks: &Hooks,
+    cluster: &Cluster,
+    plan: &RecoveryPlan,
+) -> Result<Vec<String>, Vec<String>> {
+    let nodes = cluster.survey.nodes.iter();
+    let nodes: Vec<_> =
+        nodes.filter_map(|it| Some((it, cluster.found.routes.get(&it.name)?))).collect();
+    let heading = "The plan needs these routes, which do not work. This run has changed nothing.";
+    preflight::try_routes(access, hooks, plan, &nodes)
+        .await
+        .map_err(|lines| [vec![heading.into()], lines].concat())
+}
+
+/// Returns why the move cannot be requested from here. Only a node's own REST API shows its repairs.
+pub(super) fn against_move(cluster: &Cluster, has_ssh: bool) -> Option<String> {
+    let answering = || cluster.survey.nodes.iter().filter(|node| node.answer.is_ok());
+    let is_left = answering().flat_map(|it| &it.answer).all(|it| it.topology == Migration::NotYet);
+    let without: Vec<_> =
+        answering().filter(|it| it.api.mode.is_none()).map(|it| &it.name).collect();
+    let remedy = if has_ssh {
+        "Make --ssh work for these machines, and check --api-port"
+    } else {
+        "ScyllaDB offers it only on 127.0.0.1 by default. Add --ssh"
+    };
+    (is_left && !without.is_empty()).then(|| {
+        format!("Nothing was changed. The move needs the REST API of {}, which cannot be reached. {remedy}.", listed(&without))
+    })
+}

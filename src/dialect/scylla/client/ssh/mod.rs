@@ -1,0 +1,153 @@
+//! Reaches the machines of a cluster with the user's own OpenSSH client.
+//!
+//! Each machine gets one connection, its [`master`]. That connection carries forwarded ports
+//! ([`mux`]) and scripts ([`shell`]). An [`error`] says nothing about the node on the machine.
+
+pub(crate) mod error;
+mod master;
+mod mux;
+pub(crate) mod shell;
+
+use super::tcp::{HEAD_START, LOOPBACK, Stream, is_this_machine, prefer};
+use error::{Cause, SshError};
+use futures::{
+    FutureExt as _,
+    future::{BoxFuture, Shared},
+};
+use master::Master;
+pub(crate) use master::Options;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use shell::{Output, User};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Instant,
+};
+use tokio::{process::Command, sync::Semaphore, time::timeout};
+
+/// The logins that run at the same time. By default, the sshd of a jump host begins to drop
+/// connections when ten have not logged in (`MaxStartups`).
+const LOGINS_AT_ONCE: usize = 8;
+
+/// A login that runs or has ended. A failed one has the time of its end.
+type Login = Shared<BoxFuture<'static, Result<Arc<Master>, (Cause, Instant)>>>;
+
+/// The connections of one command. They end with the last clone, or with this process.
+#[derive(Clone)]
+pub(crate) struct Ssh {
+    options: Arc<Options>,
+    turns: Arc<Semaphore>,
+    logins: Arc<Mutex<BTreeMap<String, Login>>>,
+}
+
+impl Ssh {
+    /// Connects to a machine only when it is needed.
+    pub fn new(options: Options) -> Self {
+        // Each machine takes up to eight files, and the usual soft limit is 1,024.
+        let maximum = getrlimit(Resource::Nofile).maximum;
+        let _ = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
+        let turns = Arc::new(Semaphore::new(LOGINS_AT_ONCE));
+        Self { options: Arc::new(options), turns, logins: Arc::default() }
+    }
+
+    pub fn machine(&self, host: &str) -> SshMachine {
+        SshMachine { ssh: self.clone(), host: host.to_owned() }
+    }
+
+    /// Ends the connections to all other hosts.
+    pub fn retain(&self, is_needed: impl Fn(&str) -> bool) {
+        self.logins().retain(|host, _| is_needed(host));
+    }
+
+    fn logins(&self) -> MutexGuard<'_, BTreeMap<String, Login>> {
+        self.logins.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns the present login to a host, or begins one. It goes on if the caller gives up.
+    fn login(&self, host: &str) -> Login {
+        let mut logins = self.logins();
+        let holds = |login: &&Login| match (*login).clone().now_or_never() {
+            None => true,
+            Some(Ok(master)) => master.runs(),
+            Some(Err((cause, at))) => at.elapsed() < cause.pause(),
+        };
+        if let Some(login) = logins.get(host).filter(holds) {
+            return login.clone();
+        }
+        let (options, turns, name) = (self.options.clone(), self.turns.clone(), host.to_owned());
+        let task = tokio::spawn(async move {
+            let _turn = turns.acquire().await;
+            let master = Master::connect(&options, &name).await;
+            master.map(Arc::new).map_err(|cause| (cause, Instant::now()))
+        });
+        let ended =
+            |why: tokio::task::JoinError| Err((Cause::Broken(why.to_string()), Instant::now()));
+        let login = task.map(move |it| it.unwrap_or_else(ended)).boxed().shared();
+        logins.insert(host.to_owned(), login.clone());
+        login
+    }
+}
+
+/// The machine of a node, which ssh reaches.
+#[derive(Clone)]
+pub struct SshMachine {
+    ssh: Ssh,
+    host: String,
+}
+
+impl SshMachine {
+    /// Returns the address or the name that ssh is given.
+    pub(crate) fn host(&self) -> &str {
+        &self.host
+    }
+
+    fn error(&self, cause: Cause) -> SshError {
+        SshError { cause, command: self.ssh.options.command_line(&self.host) }
+    }
+
+    async fn master(&self) -> Result<Arc<Master>, SshError> {
+        self.ssh.login(&self.host).await.map_err(|(cause, _)| self.error(cause))
+    }
+
+    /// Returns why the last login or the last forwarding has failed. A closed port is no such failure.
+    pub(crate) fn failure(&self) -> Option<SshError> {
+        let login = self.ssh.logins().get(&self.host)?.clone();
+        match login.now_or_never()? {
+            Ok(master) => master.is_forbidden().then(|| self.error(Cause::Forwarding)),
+            Err((cause, _)) => Some(self.error(cause)),
+        }
+    }
+
+    /// Connects from the machine to this address.
+    pub(super) async fn forward(&self, address: &str, port: u16) -> Result<Stream, SshError> {
+        let master = self.master().await?;
+        let opened = timeout(self.ssh.options.limit, master.forward(address, port)).await;
+        let opened = opened.unwrap_or_else(|_| Err(Cause::Port("no connection".into())));
+        opened.map_err(|cause| self.error(cause))
+    }
+
+    /// Connects to a port at the machine's own address, or else at its loopback address. Also returns
+    /// whether it is the latter.
+    pub(super) async fn open(&self, port: u16) -> Result<(Stream, bool), SshError> {
+        self.master().await?;
+        let own = async { Ok::<_, SshError>((self.forward(&self.host, port).await?, false)) };
+        let loopback = async { Ok((self.forward(LOOPBACK, port).await?, true)) };
+        prefer(own, HEAD_START, loopback).await.map_err(|(_, why)| why)
+    }
+
+    /// Runs a script for `sh`. Few people can log in to a machine from itself, so a script for this
+    /// very machine also runs without ssh.
+    pub(crate) async fn run(&self, user: User, script: &[u8]) -> Result<Output, SshError> {
+        let master = self.master().await;
+        let command = match &master {
+            Ok(master) => master.session(),
+            Err(_) if is_this_machine(&self.host).await => {
+                let mut command = Command::new("sh");
+                command.arg("-c");
+                command
+            }
+            Err(why) => return Err(why.clone()),
+        };
+        shell::run(command, user, script).await.map_err(|cause| self.error(cause))
+    }
+}

@@ -1,0 +1,87 @@
+//! Opens plain connections, and chooses between two ways to the same port.
+
+use std::{
+    io,
+    net::{SocketAddr, UdpSocket},
+    pin::pin,
+    time::Duration,
+};
+use tokio::{
+    io::{AsyncRead, AsyncWrite},
+    net::{TcpStream, lookup_host},
+    time::timeout,
+};
+
+/// The address at which ScyllaDB offers its REST API by default.
+pub(super) const LOOPBACK: &str = "127.0.0.1";
+
+/// The time after which a second way is tried. A firewall that drops packets never refuses the first.
+pub(super) const HEAD_START: Duration = Duration::from_millis(300);
+
+/// A stream of bytes in both directions.
+pub trait Duplex: AsyncRead + AsyncWrite + Send + Unpin {}
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Duplex for T {}
+
+/// A connection to a port: plain TCP, a port-forward, or TLS over either.
+pub type Stream = Box<dyn Duplex>;
+
+pub(super) async fn direct(host: &str, port: u16) -> io::Result<Stream> {
+    let mut failed = io::Error::new(io::ErrorKind::NotFound, "the name has no address");
+    for address in lookup_host((host, port)).await?.collect::<Vec<SocketAddr>>() {
+        match TcpStream::connect(address).await {
+            Ok(stream) => {
+                stream.set_nodelay(true)?;
+                return Ok(Box::new(stream));
+            }
+            Err(error) => failed = error,
+        }
+    }
+    Err(failed)
+}
+
+/// Returns a short text for frequent errors, and the text of the operating system for others.
+pub(super) fn describe(error: &io::Error) -> String {
+    match error.kind() {
+        io::ErrorKind::ConnectionRefused => "connection refused".into(),
+        io::ErrorKind::HostUnreachable | io::ErrorKind::NetworkUnreachable => {
+            "no route to it".into()
+        }
+        _ => error.to_string(),
+    }
+}
+
+/// Whether this host is a network address of this machine, other than a loopback address.
+pub(super) async fn is_this_machine(host: &str) -> bool {
+    // With `ip_nonlocal_bind` any address can be bound, but only an own one has a route to itself.
+    // No packet is sent.
+    let is_own = |it: SocketAddr| {
+        !it.ip().is_loopback()
+            && UdpSocket::bind(it).and_then(|socket| socket.connect(socket.local_addr()?)).is_ok()
+    };
+    lookup_host((host, 0)).await.is_ok_and(|mut addresses| addresses.any(is_own))
+}
+
+/// Returns the first success, or both failures. `second` begins when `first` has failed, or after
+/// `head_start`.
+pub(super) async fn prefer<T, A, B>(
+    first: impl Future<Output = Result<T, A>>,
+    head_start: Duration,
+    second: impl Future<Output = Result<T, B>>,
+) -> Result<T, (A, B)> {
+    let (mut first, mut second) = (pin!(first), pin!(second));
+    let ended = match timeout(head_start, &mut first).await {
+        Ok(ended) => ended,
+        Err(_) => tokio::select! {
+            biased;
+            ended = &mut first => ended,
+            other = &mut second => return match other {
+                Ok(value) => Ok(value),
+                Err(why) => first.await.map_err(|it| (it, why)),
+            },
+        },
+    };
+    match ended {
+        Ok(value) => Ok(value),
+        Err(why) => second.await.map_err(|it| (why, it)),
+    }
+}

@@ -1,0 +1,108 @@
+//! Changes one key in the text of a `scylla.yaml`. A library would write the file anew, without its
+//! comments.
+
+use serde_json::{Map, Value};
+
+const NOT_PLAIN: &str = "it is not plain YAML with one key a line; write it in that form";
+
+/// Returns YAML with this key set or removed. All other lines stay as they are.
+pub(crate) fn edited(text: &str, key: &str, value: Option<&str>) -> Result<String, &'static str> {
+    let body = text.trim_start_matches('\u{feff}');
+    let end = if body.contains("\r\n") { "\r\n" } else { "\n" };
+    let is_content = |line: &str| {
+        !matches!(line.trim().chars().next(), None | Some('#' | '%')) && !line.starts_with("---")
+    };
+    let depth = |line: &str| line.len() - line.trim_start_matches(' ').len();
+    let first = body.lines().find(|line| is_content(line)).unwrap_or_default();
+    if first.trim_start().starts_with('{')
+        || body.lines().any(|it| it.trim_end().contains(['\r', '\0']))
+    {
+        return Err(NOT_PLAIN);
+    }
+    let indent = &first[..depth(first)];
+    let mut new = value.map(|value| format!("{indent}{key}: {value}{end}"));
+    let (mut result, mut is_own) = (text[..text.len() - body.len()].to_owned(), false);
+    for line in body.split_inclusive('\n') {
+        if is_content(line) && depth(line) <= indent.len() {
+            // Before the first key, a line cannot become part of a value or of another document.
+            result.extend(new.take());
+            let name = line.split_once(':').map(|(name, _)| name.trim().trim_matches(['"', '\'']));
+            is_own = name == Some(key);
+        }
+        if !is_own || !is_content(line) {
+            result += line;
+        } else if let Some((_, comment)) = line.split_once(" #") {
+            result.extend([indent, "#", comment]);
+        }
+    }
+    if let Some(new) = new {
+        result.extend([if body.is_empty() || body.ends_with('\n') { "" } else { end }, &new]);
+    }
+    has_only_changed(text, &result, key, value.is_some()).then_some(result).ok_or(NOT_PLAIN)
+}
+
+/// The same for the bytes of a file. ScyllaDB also accepts comments that are not UTF-8.
+pub(crate) fn edited_bytes(
+    bytes: &[u8],
+    key: &str,
+    value: Option<&str>,
+) -> Result<Vec<u8>, &'static str> {
+    if bytes.contains(&0) {
+        return Err("it is UTF-16, or no text; save it as UTF-8");
+    } else if let Ok(text) = str::from_utf8(bytes) {
+        return edited(text, key, value).map(String::into_bytes);
+    }
+    let (mark, body) = bytes.split_at(if bytes.starts_with(b"\xEF\xBB\xBF") { 3 } else { 0 });
+    let text = edited(&body.iter().copied().map(char::from).collect::<String>(), key, value)?;
+    Ok(mark.iter().copied().chain(text.chars().filter_map(|it| it.try_into().ok())).collect())
+}
+
+/// Whether a parser finds all other keys unchanged. ScyllaDB's own parser accepts more, such as a key
+/// that stands twice, so a file that did not parse before is not judged.
+fn has_only_changed(before: &str, after: &str, key: &str, is_set: bool) -> bool {
+    let parse = |text| {
+        let mut keys =
+            serde_saphyr::from_str::<Option<Map<String, Value>>>(text).ok()?.unwrap_or_default();
+        Some((keys.remove(key).is_some(), keys))
+    };
+    parse(before).is_none_or(|(_, others)| parse(after) == Some((is_set, others)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_key_is_set_and_removed_and_the_rest_stays() {
+        for (text, with) in [
+            (&b"# note\n---\na: 1\nb:\n  k: 2"[..], &b"# note\n---\nk: v\na: 1\nb:\n  k: 2"[..]),
+            (b"a: 1\r\n...\r\n", b"k: v\r\na: 1\r\n...\r\n"),
+            (b"", b"k: v\n"),
+            (b"\xEF\xBB\xBFa: 1", b"\xEF\xBB\xBFk: v\na: 1"),
+            (b"# J\xFCrgen\n# k: 1\n\"a\": 1\n", b"# J\xFCrgen\n# k: 1\nk: v\n\"a\": 1\n"),
+            (
+                b"%YAML 1.1\n--- # ours\n  a: |\n    k: 1\n",
+                b"%YAML 1.1\n--- # ours\n  k: v\n  a: |\n    k: 1\n",
+            ),
+            (b"a: 1\na: 2\n", b"k: v\na: 1\na: 2\n"),
+        ] {
+            assert_eq!(edited_bytes(text, "k", Some("v")).as_deref(), Ok(with));
+            assert_eq!(edited_bytes(with, "k", Some("v")).as_deref(), Ok(with));
+            assert_eq!(edited_bytes(with, "k", None).as_deref(), Ok(text));
+        }
+    }
+
+    #[test]
+    fn a_former_value_goes_and_its_comments_stay() {
+        let text = "a: 1\n\"k\" : # why\n  old\n# next\nb: 2\nk: older";
+        assert_eq!(edited(text, "k", None).as_deref(), Ok("a: 1\n# why\n# next\nb: 2\n"));
+        assert_eq!(edited("# only", "k", Some("v")).as_deref(), Ok("# only\nk: v\n"));
+    }
+
+    #[test]
+    fn a_file_that_the_change_would_break_is_refused() {
+        for text in ["{\"a\": 1}", "--- {a: 1}\n", "a: 1\rb: 2\r", "a\0:\0", "k: &x 1\na: *x\n"] {
+            assert!(edited_bytes(text.as_bytes(), "k", Some("v")).is_err(), "{text}");
+        }
+    }
+}

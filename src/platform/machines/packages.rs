@@ -1,0 +1,127 @@
+//! Restarts a node, changes its `scylla.yaml` and runs its `nodetool`, as ScyllaDB's packages install
+//! them. Nothing here touches the node's data.
+
+use crate::{
+    dialect::scylla::{
+        client::ssh::{
+            SshMachine,
+            error::{Cause, last_line},
+            shell::{Output, User, with_variables},
+        },
+        settings::edited_bytes,
+    },
+    model::act::Failure,
+};
+use sha2::{Digest as _, Sha256};
+
+/// systemd finishes this job even if the caller goes away. A node drains itself when it stops. After
+/// a separate drain, a broken connection would leave a node that serves nobody.
+pub(super) const RESTART: &str = "systemctl restart scylla-server";
+
+/// Fails unless systemd runs the node.
+const IS_SERVICE: &str = "systemctl is-active scylla-server >/dev/null ||
+    { echo 'systemd does not run the service scylla-server' >&2; exit 1; }";
+
+/// Adds the server's own reason to a failed restart.
+const WHY_IT_FAILED: &str = "{ journalctl -u scylla-server --since -10min -o cat |
+    grep -E 'Startup failed|configuration file' | tail -n 1 >&2; exit 1; }";
+
+/// Prints the arguments of the server, and the variables that choose its settings, one a line.
+const PROCESS: &str = r#"pid=$(systemctl show -p MainPID scylla-server); pid=${pid#*=}
+    tr '\0' '\n' <"/proc/${pid:-0}/cmdline"
+    tr '\0' '\n' <"/proc/${pid:-0}/environ" | grep -E '^SCYLLA_(CONF|HOME)='; true"#;
+
+/// Prints `$file`, if it can be replaced.
+const READ: &str = r#"cat -- "$file" || exit; file=$(readlink -f -- "$file")
+    test -w "$file" && test -w "${file%/*}/" || { echo "$file cannot be written" >&2; exit 1; }"#;
+
+/// The installation on one machine.
+#[derive(Clone, Copy)]
+pub(super) struct Packages<'a>(pub &'a SshMachine);
+
+/// A change of `scylla.yaml` that is not written yet.
+pub(super) struct Change {
+    pub path: String,
+    before: Vec<u8>,
+    after: Vec<u8>,
+}
+
+impl Packages<'_> {
+    async fn run(self, user: User, script: &[u8]) -> Result<Output, Failure> {
+        self.0.run(user, script).await.map_err(|why| match why.cause {
+            Cause::Broken(_) => Failure::Unknown(why.to_string()),
+            _ => Failure::Refused(why.to_string()),
+        })
+    }
+
+    async fn as_root(self, variables: &[(&str, &[u8])], script: &str) -> Result<Output, Failure> {
+        let output = self.run(User::Root, &with_variables(variables, script)).await?;
+        if output.is_success {
+            Ok(output)
+        } else {
+            Err(Failure::Refused(last_line(&output.errors)))
+        }
+    }
+
+    /// Fails if a restart could not work. Changes nothing.
+    pub async fn check_service(self) -> Result<(), Failure> {
+        self.as_root(&[], IS_SERVICE).await.map(drop)
+    }
+
+    /// Returns when the node serves again.
+    pub async fn restart(self) -> Result<(), Failure> {
+        self.as_root(&[], &format!("{RESTART} || {WHY_IT_FAILED}")).await.map(drop)
+    }
+
+    /// `arguments` are words with blanks between them.
+    pub async fn nodetool(self, api_port: u16, arguments: &str) -> Result<Output, Failure> {
+        let script = format!("set -f; nodetool -p {api_port} $arguments");
+        self.run(User::Own, &with_variables(&[("arguments", arguments.as_bytes())], &script)).await
+    }
+
+    /// Reads the file that the running server has read, and prepares its change.
+    pub async fn prepare(self, key: &str, value: Option<&str>) -> Result<Change, Failure> {
+        let path = settings_path(&self.as_root(&[], PROCESS).await?.text());
+        let before = self.as_root(&[("file", path.as_bytes())], READ).await?.bytes;
+        let after = edited_bytes(&before, key, value)
+            .map_err(|why| Failure::Refused(format!("{path} cannot be changed: {why}")))?;
+        Ok(Change { path, before, after })
+    }
+
+    /// Sets a key of `scylla.yaml`, or removes it.
+    pub async fn configure(self, key: &str, value: Option<&str>) -> Result<(), Failure> {
+        let change = self.prepare(key, value).await?;
+        if change.after == change.before {
+            return Ok(());
+        }
+        let sum = format!("{:x}", Sha256::digest(&change.before));
+        let variables =
+            [("file", change.path.as_bytes()), ("sum", sum.as_bytes()), ("text", &change.after)];
+        self.as_root(&variables, include_str!("replace-file.sh")).await.map(drop)
+    }
+}
+
+/// Finds `scylla.yaml` as the server does, in the output of [`PROCESS`].
+fn settings_path(process: &str) -> String {
+    let after = |start| process.lines().find_map(|line| line.strip_prefix(start));
+    let option = process.lines().skip_while(|line| *line != "--options-file").nth(1);
+    match (option.or(after("--options-file=")), after("SCYLLA_CONF="), after("SCYLLA_HOME=")) {
+        (Some(file), ..) => file.to_owned(),
+        (_, Some(folder), _) => format!("{folder}/scylla.yaml"),
+        (.., Some(home)) => format!("{home}/conf/scylla.yaml"),
+        _ => "/etc/scylla/scylla.yaml".into(),
+    }
+}
+
+#[test]
+fn the_settings_are_found_as_the_server_finds_them() {
+    for (process, path) in [
+        ("", "/etc/scylla/scylla.yaml"),
+        ("scylla\nSCYLLA_HOME=/h\n", "/h/conf/scylla.yaml"),
+        ("scylla\nSCYLLA_HOME=/h\nSCYLLA_CONF=/c\n", "/c/scylla.yaml"),
+        ("scylla\n--options-file\n/a b\nSCYLLA_CONF=/c\n", "/a b"),
+        ("scylla\n--options-file=/a\n", "/a"),
+    ] {
+        assert_eq!(settings_path(process), path);
+    }
+}

@@ -1,0 +1,45 @@
+//! Tests that a node which only this program cannot reach is never taken for dead.
+
+use crate::{ALL, HEALTHY, WITHOUT_REST, scene::Scene};
+
+#[test]
+fn a_closed_port_gives_no_lost_quorum_no_kill_no_yes_and_no_plan() {
+    for (aborts, state, refusal) in
+        [("false", "unreadable", "LostNodeAlive"), ("true", "unknown", "NoView")]
+    {
+        for how in ["refused", "hangs"] {
+            let scene = Scene::load(HEALTHY).setting(ALL, "abort_on_internal_error", aborts);
+            let replay = scene.closed(&[2, 3], how).serve();
+            let report = |command, more: &[&str]| {
+                replay.report(command, 1, &[&WITHOUT_REST, &["--timeout", "2"], more].concat())
+            };
+            let (code, health) = report("health", &[]);
+            assert_eq!((code, health["nodes"][1]["state"].as_str()), (2, Some(state)), "{health}");
+            assert_eq!(report("check", &[]).0, 2, "{state}");
+            let lost = [1, 2].map(|at| health["nodes"][at]["hostId"].as_str().unwrap());
+            let (code, text) = replay.run(
+                "ok-to-stop",
+                1,
+                &[&WITHOUT_REST[..], &["--timeout", "2", lost[0]]].concat(),
+            );
+            assert_eq!(code, 1, "{text}");
+            let (_, offer) = report("recovery-plan", &[]);
+            assert!(!offer.to_string().contains("NotDeclaredLost"), "{offer}");
+            let lost = lost.join(",");
+            assert_eq!(
+                report("recovery-plan", &["--lost", &lost]).1["refusals"][0]["code"],
+                refusal
+            );
+            let (code, _) = report("recovery-plan", &["--lost", &lost, "--assume-down"]);
+            assert_eq!(code == 0, state == "unknown", "the user's word never beats a view");
+        }
+    }
+}
+
+#[test]
+fn one_peer_that_sees_a_node_up_is_enough() {
+    let scene = Scene::load("2026.1.11/voters-lost-a");
+    let replay = scene.set("system.cluster_status", &[7], "up", &true.into()).serve();
+    assert_eq!(replay.verdict(1, &WITHOUT_REST), "2 NoAnswer");
+    assert_eq!(replay.run("health", 1, &WITHOUT_REST).0, 2);
+}
