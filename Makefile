@@ -40,7 +40,7 @@ bench: ## measure the node beside etcd
 	$(if $(TABLES),--tables $(TABLES)) $(if $(SECONDS),--seconds $(SECONDS)) $(if $(DIR),--dir '$(DIR)')
 
 .PHONY: test
-test: needs verify unit ## check all that this machine can, and name the rest
+test: needs verify unit ssh ## check all that this machine can, and name the rest
 
 .PHONY: unit
 # All tests of the workspace, documentation and clients included.
@@ -55,7 +55,7 @@ needs:
 	@tests/needs
 shellcheck:
 	@if command -v shellcheck >/dev/null; then \
-	shellcheck $$(git grep -lE '^(#!.*bash|# shellcheck shell=)' -- .ci charts images packaging tests) tests/e2e/stories/*; \
+	shellcheck $$(git grep -lE '^(#!.*bash|# shellcheck shell=)' -- .ci charts images packaging src tests) tests/e2e/stories/*; \
 	else echo 'skipped: shellcheck, it is not installed'; fi
 format:
 	$(CARGO) fmt --all --check
@@ -99,6 +99,11 @@ generate: build
 # Cqlsh (two kinds) and the drivers for Python, Go, Java, Node.js and Rust against an upgrading cluster.
 clients:
 	GROUP0_NEED_CLIENTS=1 $(CARGO) test --workspace --test clients -- --nocapture
+
+.PHONY: ssh
+# --ssh with a real sshd, sudo and systemd before recorded nodes. Needs root.
+ssh: build
+	tests/ssh/run.py $(BUILT)/group0-operator
 
 .PHONY: crash
 # Kill a node at each persisted step, before and after, those of the upgrade ROUNDS times each.

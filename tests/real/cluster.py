@@ -1,27 +1,24 @@
-"""A ScyllaDB cluster of processes on loopback, with a login and TLS."""
+"""A ScyllaDB cluster on test machines, as its packages install it."""
 import json
-import os
+import shutil
 import signal
 import subprocess
 import sys
 import time
-import urllib.request
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, TypeVar
 
 SCENES = Path(__file__).resolve().parent.parent / "scenes"
-sys.path.insert(0, str(SCENES))
+sys.path[:0] = [str(SCENES), str(SCENES.with_name("hosts"))]
 import record  # noqa: E402
+import settings  # noqa: E402
+from hosts import Machine, Network  # noqa: E402
 
 T = TypeVar("T")
 SUPERUSER = ("admin", "it's a $ecret")
 # The hash of that password, with which the first node creates the role.
 SALTED = subprocess.check_output(["openssl", "passwd", "-6", SUPERUSER[1]], text=True).strip()
-# With these options a node needs little of the machine, so that many of them share two cores.
-SMALL = """--smp 1 --memory 800M --overprovisioned --developer-mode 1 --task-quota-ms 20 --unsafe-bypass-fsync 1
-           --kernel-page-cache 1 --max-networking-io-control-blocks 200 --blocked-reactor-notify-ms 100000""".split()
-ON_GOSSIP = {"force_gossip_topology_changes": True, "tablets_mode_for_new_keyspaces": "disabled"}
 
 
 def until(what: str, probe: Callable[[], T | None], seconds: float = 600) -> T:
@@ -41,42 +38,40 @@ class Ended(Exception):
     """A node has ended by itself. The text is the error in its log."""
 
 
-class Node:
+class Node(Machine):
     def __init__(self, cluster: "Cluster", number: int, data_center: str, rack: str | None) -> None:
-        self.cluster, self.address = cluster, f"{cluster.net}.{number}"
-        self.folder = cluster.folder / f"node{number}"
-        self.process: subprocess.Popen[bytes] | None = None
+        super().__init__(cluster, number)
+        self.cluster, self.number = cluster, number
         self.settings: dict[str, Any] = {}
+        self.written = ""
         self.has_served = False
-        self.folder.mkdir()
         (self.folder / "cassandra-rackdc.properties").write_text(f"dc={data_center}\nrack={rack or f'rack{number}'}\n")
-        # The steps of ScyllaDB's manual: a certificate without extensions, named in CN only.
-        cluster.openssl(f"req -newkey rsa:2048 -nodes -subj /CN=node{number} -keyout {number}.key -out {number}.csr")
-        cluster.openssl(f"x509 -req -in {number}.csr -CA ca.crt -CAkey ca.key -CAcreateserial -out {number}.crt")
-        self.tls = {"enabled": True, "certificate": str(cluster.folder / f"{number}.crt"),
-                    "keyfile": str(cluster.folder / f"{number}.key")}
+        self.own = settings.SMALL | settings.placed(self.address, f"{cluster.net}.1", self.folder / "data")
+        if cluster.access:
+            # The steps of ScyllaDB's manual: a certificate without extensions, named in CN only.
+            cluster.openssl(f"req -newkey rsa:2048 -nodes -subj /CN=node{number} -keyout {number}.key -out {number}.csr")
+            cluster.openssl(f"x509 -req -in {number}.csr -CA ca.crt -CAkey ca.key -CAcreateserial -out {number}.crt")
+            self.run(f"chown scylla {cluster.folder}/{number}.key")
+            self.own |= settings.secured(SUPERUSER[0], SALTED, cluster.folder / f"{number}.crt")
+        if cluster.is_in_pods:
+            self.forward(10000)
+
+    def configure(self, program: str) -> None:
+        """Writes scylla.yaml only if the story has changed it, so that the changes of `recover` stay."""
+        text = settings.text(program, self.own | self.cluster.settings | self.settings)
+        if text != self.written:
+            self.written = text
+            (self.folder / "scylla.yaml").write_text(text)
 
     def spawn(self, program: str) -> None:
-        addresses = {f"{name}_address": self.address for name in ("listen", "rpc", "api", "prometheus")}
-        seeds = {"class_name": "org.apache.cassandra.locator.SimpleSeedProvider",
-                 "parameters": [{"seeds": next((it for it in self.cluster.nodes if it.runs()), self).address}]}
-        settings = addresses | {
-            "cluster_name": "real", "workdir": str(self.folder / "data"), "seed_provider": [seeds],
-            "endpoint_snitch": "GossipingPropertyFileSnitch", "client_encryption_options": self.tls,
-            "authenticator": "PasswordAuthenticator", "authorizer": "CassandraAuthorizer",
-            "auth_superuser_name": SUPERUSER[0], "auth_superuser_salted_password": SALTED,
-            "abort_on_internal_error": True, "ring_delay_ms": 0, "skip_wait_for_gossip_to_settle": 0,
-            "maintenance_socket": "ignore", "commitlog_segment_size_in_mb": 8, "schema_commitlog_segment_size_in_mb": 32,
-        }
-        (self.folder / "scylla.yaml").write_text(json.dumps(settings | self.cluster.settings | self.settings, indent=1))
-        with open(self.folder / "log", "ab") as log:
-            self.process = subprocess.Popen([program, "--options-file", str(self.folder / "scylla.yaml"), *SMALL],
-                                            env=os.environ | {"SCYLLA_CONF": str(self.folder)}, stdout=log, stderr=log)
+        self.configure(program)
+        self.install(program, settings.options(self.number))
+        self.run("mkdir -p /etc/scylla/data; chown -Rf scylla /etc/scylla/data || true; systemctl start --no-block scylla-server")
 
     def start(self, program: str, needs_login: bool = True) -> None:
         def serves() -> bool:
             if not self.runs():
-                lines = (self.folder / "log").read_text(errors="replace").splitlines()
+                lines = self.log().splitlines()
                 errors = [line for line in lines if "Startup failed" in line or "Aborting" in line]
                 raise Ended(f"{self.address}: {(errors or lines)[-1]}")
             try:
@@ -89,19 +84,26 @@ class Node:
         self.has_served = True
 
     def runs(self) -> bool:
-        return self.process is not None and self.process.poll() is None
+        return self.is_on() and self.run("systemctl show -P ActiveState scylla-server").strip() not in ("inactive", "failed")
 
     def stop(self, how: int = signal.SIGTERM) -> None:
-        if self.process:
-            self.process.send_signal(how)
-            self.process.wait(300)
+        if self.runs():
+            self.run(f"systemctl kill -s {int(how)} scylla-server || true; systemctl stop scylla-server")
+
+    def successor(self) -> "Node":
+        """Returns an empty node in this one's rack. If the seed is lost, the administrator gives it another."""
+        new = self.cluster.add()
+        shutil.copy(self.folder / "cassandra-rackdc.properties", new.folder)
+        new.own["seeds"] = next(it.address for it in self.cluster.nodes if it.runs())
+        return new
 
     def restart(self, program: str) -> None:
         self.stop()
         self.start(program)
 
     def connect(self) -> record.Cql:
-        return record.Cql(self.address, 120, SUPERUSER, record.context(self.cluster.folder / "ca.crt"))
+        tls = record.context(self.cluster.folder / "ca.crt") if self.cluster.access else None
+        return record.Cql(self.address, 120, SUPERUSER, tls, self.cluster.client_port)
 
     def try_cql(self, statement: str, level: str = "ONE") -> dict[str, Any]:
         link = self.connect()
@@ -114,9 +116,11 @@ class Node:
         return answer["rows"]
 
     def rest(self, method: str, path: str, body: object = None) -> Any:
-        request = urllib.request.Request(f"http://{self.address}:10000{path}", json.dumps(body).encode() if body else None, method=method)
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=300) as answer:
-            return json.loads(answer.read() or "null")
+        curl = ["curl", "-sS", "--fail-with-body", "--noproxy", "*", "-m", "300", "-X", method, f"http://127.0.0.1:10000{path}"]
+        result = subprocess.run(self.inside(*curl, *(["--json", json.dumps(body)] if body else [])), capture_output=True, text=True)
+        if result.returncode:
+            raise OSError(result.stderr + result.stdout)
+        return json.loads(result.stdout or "null")
 
     def inject(self, name: str, is_on: bool = True, **parameters: str) -> None:
         self.rest("POST" if is_on else "DELETE", f"/v2/error_injection/injection/{name}?one_shot=false", parameters)
@@ -125,13 +129,21 @@ class Node:
         return self.rest("GET", "/storage_service/hostid/local")
 
 
-class Cluster:
-    """`net` is 127.a.b. Leaving the `with` block kills every node."""
+class Cluster(Network):
+    """Its first node is the seed. Leaving the `with` block switches every machine off."""
 
-    def __init__(self, folder: Path, net: str) -> None:
-        self.folder, self.net = folder, net
+    def __init__(self, folder: Path, number: int) -> None:
+        super().__init__(folder, number)
         self.nodes: list[Node] = []
         self.settings: dict[str, Any] = {}
+        self.access: list[str] = []
+        self.client_port = 9042
+        # There is no kubelet, so each machine's firewall then stands in for the port-forward to its REST API.
+        self.is_in_pods = False
+
+    def secure(self) -> None:
+        """Gives the nodes a login and TLS."""
+        folder = self.folder
         self.openssl("req -x509 -newkey rsa:2048 -nodes -subj /CN=authority -keyout ca.key -out ca.crt")
         (folder / "password").write_text(SUPERUSER[1] + "\n")
         self.access = ["--user", SUPERUSER[0], "--password-file", str(folder / "password"), "--ca", str(folder / "ca.crt")]
@@ -140,8 +152,7 @@ class Cluster:
         return self
 
     def __exit__(self, *_: object) -> None:
-        for node in self.nodes:
-            node.stop(signal.SIGKILL)
+        self.close()
 
     def openssl(self, arguments: str) -> None:
         subprocess.run(["openssl", *arguments.split()], cwd=self.folder, check=True, capture_output=True)
@@ -150,16 +161,16 @@ class Cluster:
         self.nodes.append(Node(self, len(self.nodes) + 1, data_center, rack))
         return self.nodes[-1]
 
-    def found(self, program: str, data_centers: list[str], settings: dict[str, Any]) -> None:
+    def found(self, program: str, data_centers: list[str], about: dict[str, Any]) -> None:
         """Starts one node in each of these data centres, and stores a table, a view and a row on all of them."""
-        self.settings = dict(settings)
+        self.settings |= about
         for name in data_centers:
             # On gossip topology, a login needs a replica of system_auth in the node's data centre.
             self.add(name).start(program, needs_login=name == data_centers[0])
         first = self.nodes[0]
         copies = ", ".join(f"'{name}': {data_centers.count(name)}" for name in set(data_centers))
         replication = f"replication = {{'class': 'NetworkTopologyStrategy', {copies}}}"
-        if "force_gossip_topology_changes" in settings:
+        if "force_gossip_topology_changes" in about and self.access:
             first.cql(f"ALTER KEYSPACE system_auth WITH {replication}")
             for node in self.nodes:
                 job = node.rest("POST", "/storage_service/repair_async/system_auth")
@@ -169,6 +180,12 @@ class Cluster:
         first.cql("CREATE MATERIALIZED VIEW shop.by_item AS SELECT * FROM shop.orders "
                   "WHERE item IS NOT NULL AND id IS NOT NULL PRIMARY KEY (item, id)")
         first.cql("INSERT INTO shop.orders (id, item) VALUES (1, 'tea')")
+
+    def open_to_clients(self) -> None:
+        """Lets the story's own connections pass every firewall, on the shard-aware port."""
+        self.client_port = 19042
+        for node in self.nodes:
+            node.run(f"nft insert rule ip wall input tcp dport {self.client_port} accept")
 
     def allow_the_move(self, program: str) -> None:
         del self.settings["force_gossip_topology_changes"]
@@ -183,6 +200,9 @@ class Cluster:
         serving = [node for node in self.nodes if node.runs() and node.has_served]
         for node in serving:
             node.cql(setting.format("false"))
+            node.forward(10000)
         subprocess.run([sys.executable, SCENES / "record.py", scene, *nodes, "--note", note, "--gap", "3", *self.access], check=True)
         for node in serving:
-            node.cql(setting.format("true"))
+            node.cql(setting.format(json.dumps("abort_on_internal_error" in self.settings)))
+            if not self.is_in_pods:
+                node.reset_firewall()

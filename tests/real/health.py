@@ -7,6 +7,7 @@ from collections.abc import Callable
 from typing import Any
 
 from cluster import Node, until
+from settings import NEVER_JOINING
 from user import User
 
 # How long `health` watches a cluster that only does normal things, in seconds.
@@ -45,20 +46,12 @@ def healthy(user: User) -> None:
     user.say("healthy")
 
 
-def follow(user: User, finding: dict[str, Any], program: str) -> None:
-    """Runs the printed commands of a finding. Processes stand in for systemd."""
+def follow(user: User, finding: dict[str, Any]) -> None:
+    """Runs the printed commands of a finding."""
     assert finding["commands"], finding
     for each in finding["commands"]:
         node = next(node for node in user.cluster.nodes if node.address == each["node"])
-        for command in each["command"].replace(";", " &&").split(" && "):
-            if "systemctl kill" in command:
-                node.stop(signal.SIGKILL)
-            elif "systemctl stop" in command:
-                node.stop(signal.SIGKILL if not node.has_served else signal.SIGTERM)
-            elif "systemctl" in command:
-                node.restart(program)
-            else:
-                user.shell(command, program)
+        user.shell(each["command"], node)
 
 
 def in_background(work: Callable[[], object]) -> None:
@@ -99,7 +92,7 @@ def troubles(user: User, program: str) -> None:
     for suffix in ("", "_for_specified_group"):  # Its name depends on the release.
         node.inject("raft_drop_incoming_append_entries" + suffix, value=group)
     in_background(lambda: first.try_cql("ALTER TABLE shop.orders ADD item text"))
-    follow(user, named(user, "Group0Behind", hosts[node]), program)
+    follow(user, named(user, "Group0Behind", hosts[node]))
     healthy(user)
 
     node = follower()
@@ -107,14 +100,14 @@ def troubles(user: User, program: str) -> None:
     in_background(lambda: first.rest("POST", "/storage_service/tablets/balancing?enabled=false"))
     finding = named(user, "Group0Halted", hosts[node])
     assert "Group0Halted" in user.check()["codes"]
-    follow(user, finding, program)
+    follow(user, finding)
     healthy(user)
 
     third.inject("pause_before_barrier_and_drain")
     move_tablet()
     finding = named(user, "BarrierStuck", hosts[third])
     assert [it["hosts"] for it in health(user, "--api-port", "1")["findings"] if it["code"] == "BarrierStuck"] == [[]]
-    follow(user, finding, program)
+    follow(user, finding)
     healthy(user)
 
     for node in (first, second):
@@ -123,23 +116,22 @@ def troubles(user: User, program: str) -> None:
     finding = named(user, "TabletMoveSlow", hosts[target], "--stuck-after", "20s")
     assert health(user)["exit"] == 0, "a young move is a note"
     (first if target is second else second).inject("block_tablet_streaming", is_on=False)
-    follow(user, finding, program)
+    follow(user, finding)
     healthy(user)
 
-    assert third.process
-    third.process.send_signal(signal.SIGSTOP)
-    follow(user, named(user, "NodeFrozen", hosts[third]), program)
+    third.run("systemctl kill -s STOP scylla-server")
+    follow(user, named(user, "NodeFrozen", hosts[third]))
     healthy(user)
 
     joiner = cluster.add(rack="r1")
-    joiner.settings["error_injections_at_startup"] = ["crash_before_group0_join"]
+    joiner.settings |= NEVER_JOINING
     joiner.spawn(program)
-    follow(user, named(user, "WouldBeJoiner", until("its host id", joiner.host_id)), program)
+    follow(user, named(user, "WouldBeJoiner", until("its host id", joiner.host_id)))
     healthy(user)
 
     third.stop(signal.SIGKILL)
     move_tablet()
-    follow(user, until("the remedy", lambda: (it := named(user, "OperationBlocked", hosts[third]))["commands"] and it), program)
+    follow(user, until("the remedy", lambda: (it := named(user, "OperationBlocked", hosts[third]))["commands"] and it))
     named(user, "Excluded", hosts[third])
 
     def has_moved() -> bool:
@@ -147,13 +139,13 @@ def troubles(user: User, program: str) -> None:
         report = health(user)
         for finding in (it for it in report["findings"] if it["code"] == "BarrierStuck" and it["commands"]):
             user.say(f"BarrierStuck: {finding['evidence']}")
-            follow(user, finding, program)
+            follow(user, finding)
         return not report["clusters"][0]["operations"]
 
     until("the tablet to move", has_moved)
     answer = user.run("ok-to-remove", hosts[third], "--wait", "2m")
     assert answer.returncode == 0, answer.stdout
-    user.shell(f"nodetool -h {first.address} removenode {hosts[third]}", program)
+    user.shell(f"nodetool removenode {hosts[third]}")
     healthy(user)
 
 
@@ -183,7 +175,6 @@ class Writer(threading.Thread):
 def calm(user: User, program: str) -> None:
     """Joins, tablet moves and restarts under load are no problem, and `ok-to-stop` keeps QUORUM."""
     cluster = user.cluster
-    cluster.settings["num_tokens"] = 16
     for rack in "abc":
         cluster.add(rack=rack).start(program)
     first = cluster.nodes[0]

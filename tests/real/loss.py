@@ -1,11 +1,11 @@
 """Clusters with rows that lose their majority, and the comparison of the missing rows with the plan."""
-import signal
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
 from cluster import Node, until
 from health import healthy
+from settings import WITHOUT_HINTS
 from user import User
 
 ROWS = 400
@@ -53,7 +53,7 @@ def lose(user: User, program: str, tables: list[str], nodes: list[Node], then: C
     tokens = {table: until("all rows", lambda: read_or_none(nodes[0], table)) for table in tables}
     lost = {node.host_id(): node for node in nodes}
     for node in nodes:
-        node.stop(signal.SIGKILL)
+        node.switch_off()
     then()
     survivors = [node for node in user.cluster.nodes if node not in nodes]
     until("the nodes to be seen down", lambda: all(len(it.rest("GET", "/gossiper/endpoint/down/")) == len(nodes) for it in survivors))
@@ -67,7 +67,7 @@ def read_or_none(node: Node, table: str) -> dict[int, int] | None:
 
 
 def start(user: User, program: str, data_centers: list[str], **settings: object) -> list[Node]:
-    user.cluster.settings = {"num_tokens": 8, "tablets_initial_scale_factor": 1} | settings
+    user.cluster.settings |= settings
     return [started(user.cluster.add(name, "r1"), program) for name in data_centers]
 
 
@@ -85,7 +85,7 @@ def one_of_three(user: User, program: str, watch: Callable[[], object] = lambda:
 
 def two_of_five(user: User, program: str, watch: Callable[[], object] = lambda: None) -> Loss:
     """The first survivor lacks a change of the schema, and rows that were written at QUORUM."""
-    lagging, other, *rest = start(user, program, ["dc1"] * 5, hinted_handoff_enabled=False)
+    lagging, other, *rest = start(user, program, ["dc1"] * 5, **WITHOUT_HINTS)
     tables = fill(user, {"shop": "'dc1': 3", "ring": "'dc1': 3"})
     watch()
     lagging.stop()

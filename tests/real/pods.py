@@ -1,7 +1,6 @@
 """Stories in which the operator recovers a real cluster, whose nodes stand in the pods of a real API server."""
 import json
 import re
-import shutil
 import subprocess
 import threading
 import time
@@ -57,9 +56,7 @@ class Kubelet:
                     continue
                 self.pods[pod] = uid
                 if claim != self.claims[pod]:
-                    successor = self.user.cluster.add()
-                    shutil.copy(self.nodes[pod].folder / "cassandra-rackdc.properties", successor.folder)
-                    self.nodes[pod], self.claims[pod] = successor, claim
+                    self.nodes[pod], self.claims[pod] = self.nodes[pod].successor(), claim
                 if self.nodes[pod] not in self.loss.lost.values():
                     self.start(pod)
 

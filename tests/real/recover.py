@@ -1,9 +1,7 @@
-"""Stories of `recover` on real clusters. An agent on loopback stands in for ssh and systemd."""
+"""Stories of `recover` on real clusters. An agent stands in for the user's tool that provides machines."""
 import json
 import random
 import re
-import shlex
-import shutil
 import signal
 import subprocess
 import threading
@@ -11,12 +9,11 @@ import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qsl, urlsplit
 
-from cluster import ON_GOSSIP, Node, until
-from loss import Loss, lose, verify
+from cluster import Node, until
+from loss import Loss, lose, two_of_five, verify
+from settings import ABORTING, ON_GOSSIP
 from user import User
 
-# The hooks, each with the variables that it passes on.
-HOOKS = {"restart": [], "configure": ["KEY", "VALUE"], "replace": ["HOST_ID"]}
 PATIENCE = 1800
 
 
@@ -24,32 +21,20 @@ class Agent(ThreadingHTTPServer):
     def __init__(self, user: User, loss: Loss) -> None:
         super().__init__((f"{user.cluster.net}.250", 0), Request)
         self.user, self.loss, self.lock = user, loss, threading.Lock()
-        # The hooks that have run: the name, the node, and when each began and ended.
-        self.calls: list[tuple[str, Node, float, float]] = []
+        self.replaced: list[str] = []
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def options(self) -> list[str]:
-        def command(hook: str) -> str:
-            query = "&".join(f"{name}=${name}" for name in ["NODE", *HOOKS[hook]])
-            return f'curl -fsS --noproxy "*" "http://{self.user.cluster.net}.250:{self.server_port}/{hook}?{query}"'
+        url = f"http://{self.user.cluster.net}.250:{self.server_port}/?NODE=$NODE&HOST_ID=$HOST_ID"
+        return ["--replace", f'curl -fsS --noproxy "*" "{url}"']
 
-        return [word for hook in HOOKS for word in (f"--{hook}", command(hook))]
-
-    def carry_out(self, hook: str, given: dict[str, str]) -> None:
-        cluster, began = self.user.cluster, time.monotonic()
-        node = next(it for it in cluster.nodes if it.address == given["NODE"])
+    def replace(self, given: dict[str, str]) -> None:
         with self.lock:
-            if hook == "restart":
-                node.restart(self.loss.program)
-            elif hook == "configure":
-                node.settings = {key: value for key, value in (node.settings | {given["KEY"]: given.get("VALUE")}).items() if value}
-            else:
-                successor = cluster.add()
-                shutil.copy(node.folder / "cassandra-rackdc.properties", successor.folder)
-                successor.settings = {"replace_node_first_boot": given["HOST_ID"]}
-                successor.spawn(self.loss.program)
-                successor.has_served = True
-        self.calls.append((hook, node, began, time.monotonic()))
+            successor = next(it for it in self.user.cluster.nodes if it.address == given["NODE"]).successor()
+            successor.settings = {"replace_node_first_boot": given["HOST_ID"]}
+            successor.spawn(self.loss.program)
+            successor.has_served = True
+            self.replaced.append(given["HOST_ID"])
 
     def crash(self, node: Node) -> None:
         with self.lock:
@@ -61,8 +46,7 @@ class Request(BaseHTTPRequestHandler):
     server: Agent
 
     def do_GET(self) -> None:
-        url = urlsplit(self.path)
-        self.server.carry_out(url.path[1:], dict(parse_qsl(url.query)))
+        self.server.replace(dict(parse_qsl(urlsplit(self.path).query)))
         self.send_response(204)
         try:
             self.end_headers()
@@ -78,20 +62,46 @@ def kind_of(line: str) -> str:
     return re.sub(r"[0-9a-f-]{36}|[0-9.:]{8,}", "", line).strip()
 
 
-def recover(user: User, loss: Loss, kills: str | None = None, has_rest: bool = True) -> None:
+def own_hooks(user: User) -> list[str]:
+    ssh = f'ssh -F {user.cluster.ssh_config} "$NODE"'
+    edit = """"sudo sed -i -e '/^$KEY:/d' ${VALUE:+-e '1i $KEY: $VALUE'} /etc/scylla/scylla.yaml\""""
+    return ["--restart", f"{ssh} sudo systemctl restart scylla-server", "--nodetool", f"{ssh} nodetool $ARGUMENTS",
+            "--configure", f"{ssh} {edit}"]
+
+
+def as_user_of(node: Node, line: list[str]) -> list[str]:
+    """Returns the command for a user who is logged in on this machine, and whose key works on all others."""
+    folder = node.cluster.folder
+    node.run(f"cp {line[0]} /usr/local/bin; install -o dba -m 600 {folder}/key ~dba/.ssh/id_ed25519; "
+             f"ln -sf {folder}/known_hosts ~dba/.ssh; rm -f ~dba/.ssh/authorized_keys; chown -R dba {folder}/journal")
+    words = [word for word in line[1:] if word not in node.cluster.ssh[1:]]
+    return node.inside("sudo", "-u", "dba", "/usr/local/bin/group0-operator", *words)
+
+
+def starts(loss: Loss) -> int:
+    return sum(it.log().count("Starting scylla-server") for it in loss.survivors)
+
+
+def with_hooks(user: User, program: str) -> None:
+    """Without --ssh, and with abort_on_internal_error, only --nodetool gives the survivors' views."""
+    user.cluster.settings |= ABORTING
+    recover(user, two_of_five(user, program), hooks=own_hooks(user))
+
+
+def recover(user: User, loss: Loss, kills: str | None = None, hooks: list[str] | None = None, is_on_survivor: bool = False) -> None:
     """`kills` is the victim at each kind of step: the `command`, or the `survivor` that the step names."""
-    agent, journal = Agent(user, loss), user.cluster.folder / "journal.json"
-    first = loss.survivors[0]
+    agent, journal = Agent(user, loss), user.cluster.folder / "journal/recovery.json"
+    journal.parent.mkdir()
+    first, started = loss.survivors[0], starts(loss)
     refused = user.run("recover", "--journal", str(journal), "--yes")
     assert refused.returncode == 2 and all(host in refused.stdout for host in loss.lost), refused
     arguments = ["--lost", ",".join(loss.lost), "--journal", str(journal), "--yes", *agent.options()]
-    if not has_rest:
-        arguments += ["--api-port", "1", "--nodetool", f'{shlex.quote(loss.program)} nodetool -h "$NODE" $ARGUMENTS']
+    if hooks:
+        arguments, user.ssh = arguments + hooks, []
     seen: set[str] = set()
-    if not kills:
-        threading.Thread(target=measure, args=(user, loss, agent), daemon=True).start()
     while True:
         line = user.command("recover", *arguments, hosts=[it for it in loss.survivors if it.runs()] or [first])
+        line = as_user_of(first, line) if is_on_survivor else line
         with subprocess.Popen(line, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, stdin=subprocess.DEVNULL) as process:
             limit = threading.Timer(PATIENCE, process.terminate)
             limit.start()
@@ -117,11 +127,12 @@ def recover(user: User, loss: Loss, kills: str | None = None, has_rest: bool = T
                 is_recognised(user, loss)
     assert process.returncode == 0, (user.cluster.folder / "recover.txt").read_text()[-2000:]
     agent.shutdown()
-    assert len([it for it in agent.calls if it[0] == "replace"]) in (0, len(loss.lost)), "no node is replaced twice"
+    assert len(agent.replaced) in (0, len(loss.lost)), "no node is replaced twice"
     if kills:
         user.say(f"killed the {kills} at {len(seen)} steps")
     else:
-        assert sum(it[0] == "restart" for it in agent.calls) == len(loss.survivors), "one restart each"
+        assert starts(loss) - started == len(loss.survivors), "one restart each"
+    assert all((it.folder / "scylla.yaml").read_text() == it.written for it in loss.survivors), "each file is as before"
     verify(user, loss, json.loads(journal.read_text())["status"]["journal"]["databaseRecovery"]["loss"])
     assert user.run("recover", "--journal", str(journal)).returncode == 1, "a second run has nothing to do"
 
@@ -135,30 +146,17 @@ def is_recognised(user: User, loss: Loss) -> None:
         assert result.returncode != 0 and "recovery-plan" in result.stdout, result.stdout
 
 
-def measure(user: User, loss: Loss, agent: Agent) -> None:
-    """Reports the time from the first write until all survivors agree on a new change of the schema."""
-    while len([it for it in agent.calls if it[0] == "restart"]) < len(loss.survivors):
-        time.sleep(0.02)
-    calls = list(agent.calls)
-    loss.survivors[0].cql("ALTER TABLE shop.rows ADD back int")
-    until("the survivors to agree", lambda: len({it.cql("SELECT schema_version FROM system.local")[0][0] for it in loss.survivors}) == 1)
-    whole = time.monotonic() - calls[0][2]
-    restarts = sum(end - begin for hook, _, begin, end in calls if hook == "restart")
-    user.say(f"TIME: {whole:.1f} s, of which {len(loss.survivors)} restarts took {restarts:.1f} s, and the rest {whole - restarts:.1f} s")
-
-
 def on_gossip(user: User) -> None:
     """`recover` runs the procedure with the state `recovery`, and `move-topology` then moves the cluster."""
     cluster, old = user.cluster, user.programs.old
     cluster.found(old, ["dc1"] * 4, ON_GOSSIP)
     first = cluster.nodes[0]
     loss = lose(user, old, [], cluster.nodes[2:])
-    agent, journal = Agent(user, loss), str(cluster.folder / "journal.json")
-    result = user.run("recover", "--lost", ",".join(loss.lost), "--journal", journal, "--yes", *agent.options())
+    started, journal = starts(loss), str(cluster.folder / "journal.json")
+    result = user.run("recover", "--lost", ",".join(loss.lost), "--journal", journal, "--yes")
     assert result.returncode == 0, result.stdout + result.stderr
-    user.say(f"recovered with {len(agent.calls)} restarts")
-    for keyspace in ("shop", "system_auth"):
-        first.cql(f"ALTER KEYSPACE {keyspace} WITH replication = {{'class': 'NetworkTopologyStrategy', 'dc1': 2}}")
+    user.say(f"recovered with {starts(loss) - started} restarts")
+    first.cql("ALTER KEYSPACE shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 2}")
     cluster.allow_the_move(old)
     user.expect(1, "TopologyNotOnRaft")
     journal = str(cluster.folder / "move.json")

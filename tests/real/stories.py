@@ -2,10 +2,10 @@
 import re
 import shutil
 import signal
-import urllib.error
 
-from cluster import ON_GOSSIP, Ended, Node, until
+from cluster import Ended, Node, until
 from kubernetes import Kubernetes
+from settings import ABORTING, ON_GOSSIP
 from user import User
 
 # Each statement takes one start condition of 2026.2 away. With it stands the finding that must follow.
@@ -88,7 +88,7 @@ def with_ghost(user: User) -> str:
     try:
         first.rest("POST", f"/storage_service/remove_node?host_id={ghost}")
         raise AssertionError("the removal did not fail: this story needs a build with error injection")
-    except urllib.error.HTTPError:
+    except OSError:
         pass
     cluster.allow_the_move(old)
     return ghost
@@ -101,21 +101,21 @@ def hang(user: User) -> None:
     user.cluster.nodes[0].rest("POST", "/storage_service/raft_topology/upgrade")
     assert f"--lost {ghost}" in user.expect(1, "GhostInGroup0", "TopologyMoving")["codes"]["GhostInGroup0"]
     carry_out(user, [ghost], old)
-    user.shell(user.expect(1, "TopologyNotOnRaft")["next"], old)
+    user.shell(user.expect(1, "TopologyNotOnRaft")["next"])
     user.expect(0)
 
 
 def obstacles(user: User) -> None:
     """The request is withheld while it would hang, and the printed remedies work."""
     with_ghost(user)
-    first, old = user.cluster.nodes[0], user.programs.old
+    first = user.cluster.nodes[0]
     first.cql("ALTER KEYSPACE system_distributed WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 5}")
     report = user.expect(1, "GhostInGroup0", "TooFewDistributedNodes", "TopologyNotOnRaft")
     assert report["next"] is None
     removal = report["codes"]["GhostInGroup0"].split("run on a node: ")[1]
-    user.shell(removal.replace("nodetool", f"nodetool -h {first.address}"), old)
+    user.shell(removal)
     first.cql(statement_in(report["codes"]["TooFewDistributedNodes"]))
-    user.shell(user.expect(1, "TopologyNotOnRaft")["next"], old)
+    user.shell(user.expect(1, "TopologyNotOnRaft")["next"])
     user.expect(0)
 
 
@@ -124,7 +124,7 @@ def conditions(user: User) -> None:
     cluster, old, new = user.cluster, user.programs.old, user.programs.new
     cluster.found(old, ["dc1"], ON_GOSSIP)
     cluster.allow_the_move(old)
-    user.shell(user.expect(1, "TopologyNotOnRaft")["next"], old)
+    user.shell(user.expect(1, "TopologyNotOnRaft")["next"])
     user.expect(0)
     node = cluster.nodes[0]
     node.stop()
@@ -164,7 +164,7 @@ def conditions(user: User) -> None:
 def recovery(user: User, program: str) -> None:
     """A cluster with tablets loses three of five nodes. Checks harm no node, and the printed plan recovers it."""
     cluster = user.cluster
-    cluster.found(program, ["dc1"] * 5, {})
+    cluster.found(program, ["dc1"] * 5, ABORTING)
     survivors, lost = cluster.nodes[:2], cluster.nodes[2:]
     hosts = [node.host_id() for node in lost]
 
@@ -216,14 +216,13 @@ def carry_out(user: User, lost: list[str], program: str) -> None:
         elif line.startswith("# remove from scylla.yaml: "):
             del node.settings[line.split()[-1]]
         elif "replace_node_first_boot" in line:
-            successor = user.cluster.add()
-            shutil.copy(node.folder / "cassandra-rackdc.properties", successor.folder)
+            successor = node.successor()
             successor.settings = node.settings | {"replace_node_first_boot": line.split()[-1]}
             successor.start(program)
         elif line.endswith("systemctl restart scylla-server"):
-            user.shell(line.split(" && ")[0], program)
-            node.restart(program)
+            node.configure(program)
+            user.shell(line, node)
             if node.settings.get("recovery_leader") == node.host_id():
                 user.record("new-group", "As majority-lost; only the recovery leader has restarted.")
         elif re.search(r"\b(cqlsh|curl|nodetool) ", line) and not line.startswith("#"):
-            user.shell(line, program)
+            user.shell(line, node)

@@ -1,6 +1,5 @@
 """An administrator, who runs `group0-operator` and then the commands that it prints."""
 import json
-import os
 import re
 import subprocess
 import time
@@ -23,6 +22,7 @@ class User:
     def __init__(self, name: str, cluster: Cluster, programs: Programs) -> None:
         self.name, self.cluster, self.programs = name, cluster, programs
         self.began, self.timeout = time.monotonic(), "30s"
+        self.ssh = cluster.ssh
 
     def say(self, text: str) -> None:
         print(f"{self.name} {time.monotonic() - self.began:4.0f} s  {text}", flush=True)
@@ -30,7 +30,7 @@ class User:
     def command(self, name: str, *arguments: str, hosts: list[Node] | None = None) -> list[str]:
         nodes = hosts or [node for node in self.cluster.nodes if node.runs() and node.has_served]
         return [str(self.programs.binaries / "group0-operator"), name, "--hosts", ",".join(it.address for it in nodes),
-                *self.cluster.access, "--skip-name-check", "--timeout", self.timeout, *arguments]
+                *self.cluster.access, *["--skip-name-check"] * bool(self.cluster.access), *self.ssh, "--timeout", self.timeout, *arguments]
 
     def run(self, name: str, *arguments: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run(self.command(name, *arguments), capture_output=True, text=True, stdin=subprocess.DEVNULL)
@@ -63,10 +63,10 @@ class User:
             release = re.split("[-~]", node.rest("GET", "/storage_service/scylla_release_version"))[0]
             self.cluster.record(self.programs.scenes / release / f"{name}.json.gz", note)
 
-    def shell(self, line: str, program: str) -> str:
-        """Runs a printed command. `nodetool` is the one of this server, and `cqlsh` gets the password on its input."""
-        nodetool = 'nodetool() { "$SCYLLA" nodetool "$@"; }; '
-        result = subprocess.run(["bash", "-c", nodetool + line], env=os.environ | {"SCYLLA": program}, text=True,
+    def shell(self, line: str, node: Node | None = None) -> str:
+        """Runs a printed command on the machine of a node. `cqlsh` gets the password on its input."""
+        node = node or next(it for it in self.cluster.nodes if it.runs())
+        result = subprocess.run(node.inside("bash", "-c", line), text=True,
                                 input=SUPERUSER[1] + "\n", capture_output=True, start_new_session=True)
         assert result.returncode == 0, f"{line}\n{result.stdout}{result.stderr}"
         return result.stdout

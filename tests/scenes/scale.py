@@ -23,11 +23,12 @@ TIMEOUT, GAP = 5, 5
 SIZES = [(20, 20_000), (200, 20_000), (20, 200_000), (200, 200_000)]
 
 
-def generated(net: str, count: int, tablets: int) -> dict[str, Any]:
-    scene = replay.load(Path(__file__).parent / "2026.1.11/tablet-stuck-a.json.gz", net, False)
+def generated(net: str, count: int, tablets: int, is_healthy: bool = False) -> dict[str, Any]:
+    name = "healthy-3-a" if is_healthy else "tablet-stuck-a"
+    scene = replay.load(Path(__file__).parent / f"2026.1.11/{name}.json.gz", net, False)
     first = scene["nodes"][0]
     nodes = {f"{net}.{number + 1}": str(uuid.UUID(int=number + 1, version=4)) for number in range(count)}
-    hosts, silent = list(nodes.values()), list(nodes)[count - count // 10:]
+    hosts, silent = list(nodes.values()), [] if is_healthy else list(nodes)[count - count // 10:]
     rack = {address: f"r{number % 3}" for number, address in enumerate(nodes)}
 
     def like(name: str, rows: list[dict[str, Any]], which: int = 0) -> dict[str, Any]:
