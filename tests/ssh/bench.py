@@ -33,7 +33,7 @@ def measure(cluster: Replayed) -> None:
     machine = cluster.serve_many(NODES)
     health()
     rounds = [(seconds(logins), seconds(health), seconds(lambda: health(*cluster.ssh))) for _ in range(ROUNDS)]
-    assert machine.log().count("Accepted publickey") == 2 * NODES * ROUNDS
+    assert machine.whole_log().count("Accepted publickey") == 2 * NODES * ROUNDS
     for name, times in zip([f"{NODES} x ssh HOST true", "health", "health --ssh"], zip(*rounds, strict=True), strict=True):
         print(f"{name:20} {statistics.median(times):5.2f} s")
     ratios = [ours / (ssh + plain) for ssh, plain, ours in rounds]

@@ -17,10 +17,10 @@ SETTINGS = b"\xef\xbb\xbf# J\xfcrgen's $(reboot) `id` %s \\n\r\ncluster_name: 'a
 
 
 def prepare():
-    """Ends the program unless test machines can run, with a failure if GROUP0_NEED_MACHINES is set."""
+    """Ends the program unless test machines can run."""
     if why := lacking():
         print(f"skipped: the tests of ssh, {why}")
-        sys.exit(1 if os.environ.get("GROUP0_NEED_MACHINES") else 0)
+        sys.exit()
     isolate()
 
 

@@ -2,6 +2,7 @@
 """Tests --ssh with a real sshd, sudo and systemd before replayed nodes: run.py PROGRAM [-k PATTERN]"""
 import json
 import re
+import shlex
 import subprocess
 import sys
 import time
@@ -47,7 +48,7 @@ class Reading(Case):
         machines = self.cluster.serve("healthy-3-a", 1, 2, 3)
         self.expect(0, "NoRestApi", "health")
         self.assertNotIn("NoRestApi", self.expect(0, "leader", "health", *self.ssh))
-        self.assertEqual([it.log().count("Accepted publickey") for it in machines], [1, 1, 1])
+        self.assertEqual([it.whole_log().count("Accepted publickey") for it in machines], [1, 1, 1])
         self.expect_nothing_left()
 
     def test_an_alias_behind_a_jump_host_is_read_and_a_kill_leaves_nothing(self):
@@ -64,7 +65,7 @@ class Reading(Case):
         self.cluster.serve_many(30)
         jump = self.cluster.behind_jump_host()
         self.assertNotIn("NoRestApi", self.expect(0, "healthy", "health", "--timeout", "30", *self.ssh))
-        self.assertEqual((jump.log().count("Accepted publickey"), "MaxStartups" in jump.log()), (30, False))
+        self.assertEqual((jump.whole_log().count("Accepted publickey"), "MaxStartups" in jump.whole_log()), (30, False))
 
     def test_each_failure_has_its_message_and_is_no_death(self):
         _, second, _ = self.cluster.serve("healthy-3-a", 1, 2, 3)
@@ -90,7 +91,7 @@ class Reading(Case):
         machines = self.cluster.serve("healthy-gossip-b", 1, 2, 3)
         self.expect(1, "Add --ssh", "move-topology", "--yes")
         self.spawn("move-topology", "--yes", *self.ssh)
-        until(lambda: any("POST /storage_service/raft_topology/upgrade" in it.log() for it in machines))
+        until(lambda: any("POST /storage_service/raft_topology/upgrade" in it.whole_log() for it in machines))
 
 
 class Recovery(Case):
@@ -107,7 +108,7 @@ class Recovery(Case):
         return "".join(f"{'UN' if it['state'] == 'up' else of_lost} {it['node']} ? 8 ? {it['hostId']} r\n" for it in self.nodes)
 
     def written(self):
-        return [it for it in self.survivors if "write:" in it.log()]
+        return [it for it in self.survivors if "write:" in it.whole_log()]
 
     def test_a_route_that_fails_is_named_before_the_first_write(self):
         first, second, third, last = self.survivors
@@ -134,8 +135,9 @@ class Recovery(Case):
         self.assertRegex(text, "nodetool on its machine .* restarts: your --restart, which was not tried: mine")
 
     def test_a_host_that_returns_before_the_deletion_or_the_restart_stops_it(self):
-        for sign, deletions in [("test -e configured", 0), ("grep -q raft_group0_id node*/log", 1)]:
-            nodetool = f"sleep 0.3; if {sign}; then echo '{self.status('UN')}'; else echo '{self.status('DN')}'; fi"
+        logs = ";".join(shlex.join(it.inside("sh", "-c", "journalctl --sync; journalctl")) for it in self.survivors)
+        for sign, deletions in [("test -e configured", 0), (f"({logs}) | grep -q raft_group0_id", 1)]:
+            nodetool = f"if {sign}; then echo '{self.status('UN')}'; else echo '{self.status('DN')}'; fi"
             hooks = ["--nodetool", nodetool, "--configure", "touch configured", "--restart", "touch restarted"]
             process = self.spawn(*self.recover, "--yes", "--journal", f"journal{deletions}", *hooks)
             self.assertIn("waiting", next(it for it in process.stdout if re.match(r"\S+  (restart|waiting: [0-9a-f]{8}-)", it)))
@@ -147,11 +149,11 @@ class Recovery(Case):
             machine.run("cd /etc/scylla; mv scylla.yaml 'my file'; ln -s 'my file' scylla.yaml; chown scylla 'my file'; chmod 640 'my file';"
                         "echo 'ExecStop=sleep 3' >>/run/units/scylla-server.service; systemctl daemon-reload")
         process = self.spawn(*self.recover, "--yes", *self.ssh)
-        until(lambda: any("Stopping scylla-server" in it.log() for it in self.written()))
+        until(lambda: any("Stopping scylla-server" in it.whole_log() for it in self.written()))
         process.kill()
         self.assertIn("sudo systemctl restart scylla-server", " ".join(process.stdout.read().split()))
         [leader] = self.written()
-        until(lambda: leader.log().count("Started scylla-server") == 2)
+        until(lambda: leader.whole_log().count("Started scylla-server") == 2)
         for machine in self.survivors:
             rest = re.subn(rb"recovery_leader: [-0-9a-f]{36}\r\n", b"", (machine.folder / "my file").read_bytes())
             self.assertEqual(rest, (SETTINGS, 1))
