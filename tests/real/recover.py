@@ -127,6 +127,7 @@ def recover(user: User, loss: Loss, kills: str | None = None, hooks: list[str] |
                 is_recognised(user, loss)
     assert process.returncode == 0, (user.cluster.folder / "recover.txt").read_text()[-2000:]
     agent.shutdown()
+    assert "refuses your key" not in (user.cluster.folder / "recover.txt").read_text()
     assert len(agent.replaced) in (0, len(loss.lost)), "no node is replaced twice"
     if kills:
         user.say(f"killed the {kills} at {len(seen)} steps")

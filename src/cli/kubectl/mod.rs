@@ -95,7 +95,9 @@ pub async fn run(plugin: &Plugin) -> Result<u8, Error> {
             return status::run(cluster, arguments).await.map(|()| 0);
         }
         PluginCommand::Plan(target) => return plan(cluster, target).await,
-        PluginCommand::Check(arguments) => return check::run(cluster, &arguments.target).await,
+        PluginCommand::Check(arguments) => {
+            return Box::pin(check::run(cluster, &arguments.target)).await;
+        }
         PluginCommand::Report(arguments) => return report::run(cluster, arguments).await,
         PluginCommand::Approve(arguments) => {
             let consent = Consent { yes: arguments.yes, name: arguments.confirm.clone() };

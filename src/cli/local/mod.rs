@@ -98,7 +98,7 @@ struct RunningCluster {
 async fn upgrade(cluster: &mut RunningCluster, arguments: &LocalArguments) -> Result<(), Error> {
     let RunningCluster { platform, changed } = cluster;
     let watched = watch_file(arguments.file.clone(), changed.clone());
-    let result = reconcile_until_over(platform, changed, arguments).await;
+    let result = Box::pin(reconcile_until_over(platform, changed, arguments)).await;
     watched.abort();
     result
 }

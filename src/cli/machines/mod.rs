@@ -162,7 +162,8 @@ async fn carry_out(mut run: Run, ways: &[String], facts: Option<&Path>) -> Resul
                 code: RefusalCode::NoView | RefusalCode::LostNodeAlive,
                 ..
             }) => {
-                if run.wait(&plan).await >= GIVE_UP_AFTER {
+                let waited = run.wait(&plan).await;
+                if waited >= GIVE_UP_AFTER {
                     say("The recovery has stopped. The same command continues it.");
                     return Ok(2);
                 }

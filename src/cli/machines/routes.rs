@@ -24,7 +24,7 @@ pub(super) async fn add_views(access: &Access, hooks: &Hooks, cluster: &mut Clus
         match views::read(access, hooks, route, facts.host_id).await {
             Ok(up) => facts.add_view(&up),
             Err(why) => {
-                eprintln!("{name} does not say which nodes it sees up: {}.", printable(&why))
+                eprintln!("{name} does not say which nodes it sees up: {}.", printable(&why));
             }
         }
     };

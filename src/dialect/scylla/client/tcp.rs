@@ -2,7 +2,7 @@
 
 use std::{
     io,
-    net::{SocketAddr, UdpSocket},
+    net::{IpAddr, SocketAddr, UdpSocket},
     pin::pin,
     time::Duration,
 };
@@ -52,13 +52,14 @@ pub(super) fn describe(error: &io::Error) -> String {
 
 /// Whether this host is a network address of this machine, other than a loopback address.
 pub(super) async fn is_this_machine(host: &str) -> bool {
-    // With `ip_nonlocal_bind` any address can be bound, but only an own one has a route to itself.
-    // No packet is sent.
-    let is_own = |it: SocketAddr| {
-        !it.ip().is_loopback()
-            && UdpSocket::bind(it).and_then(|socket| socket.connect(socket.local_addr()?)).is_ok()
-    };
-    lookup_host((host, 0)).await.is_ok_and(|mut addresses| addresses.any(is_own))
+    lookup_host((host, 0)).await.is_ok_and(|mut addresses| addresses.any(|it| is_own(it.ip())))
+}
+
+/// The same for an address. With `ip_nonlocal_bind` any address can be bound, but only an own one has
+/// a route to itself. No packet is sent.
+pub(super) fn is_own(address: IpAddr) -> bool {
+    let to_itself = |socket: UdpSocket| socket.connect(socket.local_addr()?);
+    !address.is_loopback() && UdpSocket::bind((address, 0)).and_then(to_itself).is_ok()
 }
 
 /// Returns the first success, or both failures. `second` begins when `first` has failed, or after
@@ -69,16 +70,17 @@ pub(super) async fn prefer<T, A, B>(
     second: impl Future<Output = Result<T, B>>,
 ) -> Result<T, (A, B)> {
     let (mut first, mut second) = (pin!(first), pin!(second));
-    let ended = match timeout(head_start, &mut first).await {
-        Ok(ended) => ended,
-        Err(_) => tokio::select! {
+    let ended = if let Ok(ended) = timeout(head_start, &mut first).await {
+        ended
+    } else {
+        tokio::select! {
             biased;
             ended = &mut first => ended,
             other = &mut second => return match other {
                 Ok(value) => Ok(value),
                 Err(why) => first.await.map_err(|it| (it, why)),
             },
-        },
+        }
     };
     match ended {
         Ok(value) => Ok(value),

@@ -253,7 +253,6 @@ impl<'a> Judge<'a> {
         let join_max = if lives { START_MAX } else { UNSEEN_JOIN_MAX };
         match why {
             _ if !is_seen && self.is_excluded(host, status) => State::Excluded,
-            ReadFailure::OtherHost { cluster: Some(_), .. } if is_dead => State::Down,
             ReadFailure::Other(_) if JOINING.contains(&status) => State::Joining,
             ReadFailure::Other(_) if LEAVING.contains(&status) => State::Leaving,
             ReadFailure::Other(_) => match mode {

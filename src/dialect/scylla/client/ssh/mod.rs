@@ -8,7 +8,7 @@ mod master;
 mod mux;
 pub(crate) mod shell;
 
-use super::tcp::{HEAD_START, LOOPBACK, Stream, is_this_machine, prefer};
+use super::tcp::{HEAD_START, LOOPBACK, Stream, is_own, is_this_machine, prefer};
 use error::{Cause, SshError};
 use futures::{
     FutureExt as _,
@@ -114,6 +114,8 @@ impl SshMachine {
         let login = self.ssh.logins().get(&self.host)?.clone();
         match login.now_or_never()? {
             Ok(master) => master.is_forbidden().then(|| self.error(Cause::Forwarding)),
+            // This very machine needs no login.
+            Err(_) if self.host.parse().is_ok_and(is_own) => None,
             Err((cause, _)) => Some(self.error(cause)),
         }
     }
