@@ -2,13 +2,18 @@
 
 use crate::{ALL, HEALTHY, WITHOUT_REST, scene::Scene};
 
+/// Moves the joins of a scene into the past, because a new node may still have its CQL port closed.
+fn settled(name: &str) -> Scene {
+    Scene::load(name).set("system.topology_requests", &[1, 2, 3, 6, 7], "end_time", &1000.into())
+}
+
 #[test]
 fn a_closed_port_gives_no_lost_quorum_no_kill_no_yes_and_no_plan() {
     for (aborts, state, refusal) in
         [("false", "unreadable", "LostNodeAlive"), ("true", "unknown", "NoView")]
     {
         for how in ["refused", "hangs"] {
-            let scene = Scene::load(HEALTHY).setting(ALL, "abort_on_internal_error", aborts);
+            let scene = settled(HEALTHY).setting(ALL, "abort_on_internal_error", aborts);
             let replay = scene.closed(&[2, 3], how).serve();
             let report = |command, more: &[&str]| {
                 replay.report(command, 1, &[&WITHOUT_REST, &["--timeout", "2"], more].concat())
@@ -38,7 +43,7 @@ fn a_closed_port_gives_no_lost_quorum_no_kill_no_yes_and_no_plan() {
 
 #[test]
 fn one_peer_that_sees_a_node_up_is_enough() {
-    let scene = Scene::load("2026.1.11/voters-lost-a");
+    let scene = settled("2026.1.11/voters-lost-a");
     let replay = scene.set("system.cluster_status", &[7], "up", &true.into()).serve();
     assert_eq!(replay.verdict(1, &WITHOUT_REST), "2 NoAnswer");
     assert_eq!(replay.run("health", 1, &WITHOUT_REST).0, 2);
