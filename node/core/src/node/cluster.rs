@@ -264,18 +264,11 @@ impl Node {
         let has = |it: Option<&Endpoint>| it.is_some_and(|it| it.features.contains(name));
         if !self.local.has_feature(name)
             && self.boot.is_completed()
-            && self.has_commit_log()
             && self.member_endpoints().all(has)
         {
             tracing::info!(target: "gossip", "feature {name} is enabled");
             self.local.add_feature(&mut self.effects.persist, name);
         }
-    }
-
-    /// Whether this node advertises [`feature::SCHEMA_COMMITLOG`].
-    fn has_commit_log(&self) -> bool {
-        self.settings.config.get("force_schema_commit_log").is_none_or(|value| value != "false")
-            || self.local.has_feature(feature::SCHEMA_COMMITLOG)
     }
 
     /// Enables each feature that every known member advertises. The Raft feature starts the upgrade
@@ -316,7 +309,7 @@ impl Node {
         let is_rest_published = (published.status, published.group) == (status, group)
             && (published.incarnation, published.is_final, feature::has(&published.features))
                 == (incarnation, is_final, advertises)
-            && published.features.contains(feature::SCHEMA_COMMITLOG) == self.has_commit_log()
+            && published.features.contains(feature::SCHEMA_COMMITLOG)
             && !published.tokens.is_empty();
         let creators = std::mem::take(&mut self.cluster.creators);
         if is_rest_published && published.schema_version == schema_version {
@@ -346,8 +339,7 @@ impl Node {
     /// The cluster features that this node advertises.
     pub(super) fn advertised(&self) -> BTreeSet<String> {
         let raft = self.flag().advertises().then_some(feature::SUPPORTS_RAFT_CLUSTER_MANAGEMENT);
-        let commit_log = self.has_commit_log().then_some(feature::SCHEMA_COMMITLOG);
-        raft.into_iter().chain(commit_log).map(String::from).collect()
+        raft.into_iter().chain([feature::SCHEMA_COMMITLOG]).map(String::from).collect()
     }
 
     fn ring_status(&self) -> RingStatus {

@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 pub const SUPPORTS_RAFT_CLUSTER_MANAGEMENT: &str = "SUPPORTS_RAFT_CLUSTER_MANAGEMENT";
 
 /// The cluster feature that ScyllaDB needs before `consistent_cluster_management`, and that scripts
-/// therefore wait for. A node advertises it unless `force_schema_commit_log` is false. It changes
+/// therefore wait for. Every node advertises it, whatever `force_schema_commit_log` says. It changes
 /// nothing else: this node always logs its schema changes.
 pub const SCHEMA_COMMITLOG: &str = "SCHEMA_COMMITLOG";
 
