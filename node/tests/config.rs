@@ -324,6 +324,9 @@ fn no_plain_port_opens_unasked_beside_one_that_demands_certificates() {
         (true, "native_transport_port: 0", 9142),
         (true, "native_transport_port: 9042", 9042),
         (false, "", 9042),
+        (false, "native_transport_port: null", 9142),
+        (false, "native_transport_port: ~", 9142),
+        (false, "native_transport_port: ''", 9042),
         (false, "native_transport_port: 9142", 9142),
     ] {
         let file = format!(
@@ -334,6 +337,7 @@ fn no_plain_port_opens_unasked_beside_one_that_demands_certificates() {
         assert_eq!((config.cql.port(), config.cql_tls_port), (port, Some(9142)), "{file}");
         assert_eq!(config.warnings.concat().contains("without TLS"), port == 9042, "{file}");
     }
+    assert!(read("native_transport_port: null\nnative_transport_port_ssl: 9142", &[]).is_err());
 }
 
 #[test]

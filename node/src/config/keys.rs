@@ -63,6 +63,11 @@ impl Keys {
         self.left.get(key).is_some_and(is_empty)
     }
 
+    /// The same for an explicit null. An empty text, as of a variable that is not filled in, is none.
+    pub fn is_null(&self, key: &str) -> bool {
+        self.left.get(key).is_some_and(Value::is_null)
+    }
+
     /// The value of a key, if it has one. An empty text means that it has none.
     pub fn optional<T: Setting + ToString>(
         &mut self,
