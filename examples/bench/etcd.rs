@@ -51,7 +51,7 @@ pub fn program() -> Result<PathBuf, Why> {
     if program.exists() {
         return Ok(program);
     }
-    Err(format!("{} does not exist; build it with: tests/cluster/tools kube", program.display()))
+    Err(format!("{} does not exist; get it with: tests/cluster/tools etcd", program.display()))
 }
 
 impl Etcd {

@@ -29,26 +29,27 @@ ENV container=docker
 STOPSIGNAL SIGRTMIN+3
 ENTRYPOINT ["/usr/local/bin/entrypoint", "/sbin/init"]
 
-# The Debian programs that these pods need, with their libraries. `start` selects the program for
-# the three images that are started without a command.
+# The Debian programs that these pods need, with their libraries. Packaged Go programs need libraries, too.
 FROM base AS userland
+COPY bin/etcd bin/kube-proxy /tmp/
 RUN set -e; \
     mkdir -p /out/usr/local/bin /out/bin /out/tmp /out/etc; \
     programs="/usr/sbin/iptables /usr/sbin/ip6tables /usr/sbin/iptables-save /usr/sbin/ip6tables-save /usr/sbin/iptables-restore \
       /usr/sbin/ip6tables-restore /usr/sbin/conntrack /usr/sbin/nft $(echo /usr/lib/*/xtables/*.so)"; \
-    tar -ch $programs $(ldd $programs | grep -o '/[^ ]*\.so[^ :]*' | sort -u) 2>/dev/null | tar -x -C /out; \
+    tar -ch $programs $(ldd $programs /tmp/etcd /tmp/kube-proxy | grep -o '/[^ ]*\.so[^ :]*' | sort -u) 2>/dev/null | tar -x -C /out; \
     cp /bin/busybox /out/bin/; \
     for applet in sh mkdir rm sleep; do ln -s busybox /out/bin/$applet; done; \
-    for name in etcd kube-apiserver kube-controller-manager kube-proxy kube-scheduler; do ln -s kube /out/usr/local/bin/$name; done; \
+    ln -s /start /out/usr/local/bin/etcd; \
     echo root:x:0:0:root:/root:/bin/sh > /out/etc/passwd; \
     echo hosts: files dns > /out/etc/nsswitch.conf; \
-    { echo '#!/bin/sh'; echo '[ "$1" != -conf ] || exec coredns "$@"'; echo '[ -z "$POD_SUBNET" ] || exec kindnetd'; \
-      echo 'exec sleep 2147483647'; } > /out/start; \
-    chmod 0755 /out/start; chmod 1777 /out/tmp
+    printf '%s\n' '.:53 {' errors health ready 'kubernetes cluster.local in-addr.arpa ip6.arpa' '}' > /out/Corefile; \
+    chmod 1777 /out/tmp
 
 FROM scratch AS pods
 COPY --from=userland /out/ /
-COPY bin/kube bin/coredns bin/kindnetd bin/local-path-provisioner /usr/local/bin/
+COPY start-pod /start
+COPY bin/etcd /opt/
+COPY bin/kube-* bin/coredns bin/kindnetd bin/local-path-provisioner /usr/local/bin/
 ENV PATH=/usr/local/bin:/usr/sbin:/bin
 ENTRYPOINT ["/start"]
 
