@@ -416,7 +416,7 @@ async fn a_connection_whose_client_has_vanished_is_noticed() {
 }
 
 /// Runs a CQL server on 127.0.0.1:19042, for manual tests with CQL drivers and cqlsh. Start it with
-/// `cargo test --test cql_clients -- --ignored serve`.
+/// `make cql-server`.
 #[tokio::test]
 #[ignore = "serves until it is killed"]
 async fn serve() {

@@ -2,25 +2,24 @@
 //! allows. The excess clients must get an error that explains the refusal, and existing connections
 //! must keep working.
 //!
-//! The tests are skipped with a message if the machine has no `prlimit`.
+//! The tests need `prlimit`.
 
 use group0_core::cql::frame::{Header, Request, Response, read_response};
 use group0_node::cql::client::CqlClient;
 use group0_testkit::{
     http,
-    running::{self, WAIT_MAX, eventually, skip, until},
+    running::{self, WAIT_MAX, eventually, until},
 };
 use std::{
     fs::{self, File},
     net::{Ipv4Addr, SocketAddr},
-    process::Stdio,
     time::Duration,
 };
 use tempfile::TempDir;
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
     net::TcpStream,
-    process::{Child, Command},
+    process::Child,
     time::{sleep, timeout},
 };
 
@@ -31,22 +30,19 @@ struct Node {
 }
 
 impl Node {
-    /// Starts a node with these soft and hard limits of open files. `None` if the machine has no
-    /// `prlimit`.
-    async fn start(address: Ipv4Addr, soft: u32, hard: u32) -> Option<Self> {
-        if Command::new("prlimit").arg("--version").stdout(Stdio::null()).status().await.is_err() {
-            skip("there is no prlimit on this machine");
-            return None;
-        }
+    /// Starts a node with these soft and hard limits of open files.
+    async fn start(address: Ipv4Addr, soft: u32, hard: u32) -> Self {
         let folder = tempfile::tempdir().expect("a directory");
         let log = File::create(folder.path().join("log")).expect("a file");
         let line =
             ["prlimit", &format!("--nofile={soft}:{hard}"), env!("CARGO_BIN_EXE_group0-node")];
-        let process =
-            running::node(&line, address, folder.path()).stderr(log).spawn().expect("it starts");
+        let process = running::node(&line, address, folder.path())
+            .stderr(log)
+            .spawn()
+            .expect("prlimit is installed");
         let node = Self { address, process, folder };
         node.serves().await;
-        Some(node)
+        node
     }
 
     fn at(&self, port: u16) -> SocketAddr {
@@ -96,7 +92,7 @@ impl Node {
 
 #[tokio::test]
 async fn clients_get_half_of_what_the_hard_limit_allows() {
-    let Some(node) = Node::start(Ipv4Addr::new(127, 28, 0, 1), 64, 200).await else { return };
+    let node = Node::start(Ipv4Addr::new(127, 28, 0, 1), 64, 200).await;
     let _clients = node.connect(9042, 150).await;
     until("half of 200", async || node.metrics().await.contains("group0_cql_connections 100\n"))
         .await;
@@ -104,7 +100,7 @@ async fn clients_get_half_of_what_the_hard_limit_allows() {
 
 #[tokio::test]
 async fn a_client_too_many_is_told_in_its_version_and_the_log_has_one_line() {
-    let Some(node) = Node::start(Ipv4Addr::new(127, 28, 0, 3), 200, 200).await else { return };
+    let node = Node::start(Ipv4Addr::new(127, 28, 0, 3), 200, 200).await;
     let mut clients = Vec::new();
     while clients.len() < 100 {
         clients.extend(CqlClient::connect(node.at(9042)).await);
@@ -129,7 +125,7 @@ async fn a_client_too_many_is_told_in_its_version_and_the_log_has_one_line() {
 
 #[tokio::test]
 async fn clients_that_do_not_start_give_their_places_to_others() {
-    let Some(node) = Node::start(Ipv4Addr::new(127, 28, 0, 4), 200, 200).await else { return };
+    let node = Node::start(Ipv4Addr::new(127, 28, 0, 4), 200, 200).await;
     let mut unfinished = node.connect(9042, 100).await;
     for socket in &mut unfinished {
         socket.write_all(&[4]).await.expect("written");
@@ -144,7 +140,7 @@ async fn clients_that_do_not_start_give_their_places_to_others() {
 
 #[tokio::test]
 async fn a_node_without_descriptors_says_so_waits_and_recovers() {
-    let Some(node) = Node::start(Ipv4Addr::new(127, 28, 0, 2), 64, 64).await else { return };
+    let node = Node::start(Ipv4Addr::new(127, 28, 0, 2), 64, 64).await;
     let peers = node.connect(7000, 100).await;
     until("it says so", async || node.log().contains("accepting a connection failed")).await;
     let before = node.ticks();

@@ -3,7 +3,7 @@
 //! start it must still have every acknowledged change.
 //!
 //! The full disk is a small tmpfs in a separate mount namespace. The failing disk is simulated by
-//! `strace`, which makes system calls of the node fail. The tests are skipped with a message if the
+//! `strace`, which makes system calls of the node fail. The tests fail if the
 //! machine does not permit such a mount or such tracing, or has no `strace`.
 
 #![expect(clippy::panic, reason = "a test fails by a panic that says what it saw")]
@@ -11,7 +11,7 @@
 use group0_node::cql::client::{Answer, CqlClient};
 use group0_testkit::{
     http,
-    running::{self, WAIT_MAX, eventually, skip, until},
+    running::{self, WAIT_MAX, eventually, until},
 };
 use std::{
     fs::{self, File},
@@ -192,10 +192,7 @@ impl SmallDisk {
 
 #[tokio::test]
 async fn a_node_whose_disk_is_full_says_so_and_goes_on_when_there_is_space() {
-    let disk = match SmallDisk::mount(16).await {
-        Ok(disk) => disk,
-        Err(why) => return skip(&format!("the test of a full disk: {why}")),
-    };
+    let disk = SmallDisk::mount(16).await.expect("this machine can mount a small disk");
     let address = Ipv4Addr::new(127, 25, 0, 1);
     let node = disk.start(address);
     node.client().await.query(KEYSPACE).await.expect("there is space");
@@ -212,10 +209,7 @@ async fn a_node_whose_disk_is_full_says_so_and_goes_on_when_there_is_space() {
 
 #[tokio::test]
 async fn a_node_does_not_start_on_a_full_disk_and_says_why() {
-    let disk = match SmallDisk::mount(16).await {
-        Ok(disk) => disk,
-        Err(why) => return skip(&format!("the test of a full disk: {why}")),
-    };
+    let disk = SmallDisk::mount(16).await.expect("this machine can mount a small disk");
     disk.fill();
     let address = Ipv4Addr::new(127, 25, 0, 2);
     let mut node = disk.start(address);
@@ -255,11 +249,7 @@ async fn can_make_calls_fail() -> bool {
 
 #[tokio::test]
 async fn a_node_whose_disk_fails_says_so_and_has_lost_nothing_that_it_confirmed() {
-    if !can_make_calls_fail().await {
-        return skip(
-            "the test of a failing disk: this machine has no strace, or strace may not trace",
-        );
-    }
+    assert!(can_make_calls_fail().await, "strace is missing, or may not trace");
     for (number, call) in ["fdatasync", "pwrite64"].into_iter().enumerate() {
         let folder = tempfile::tempdir().expect("a directory");
         let address = Ipv4Addr::new(127, 25, 1, u8::try_from(number + 1).expect("a small number"));
@@ -277,11 +267,7 @@ async fn a_node_whose_disk_fails_says_so_and_has_lost_nothing_that_it_confirmed(
 /// hanging, the node must report the stall and must be able to shut down on request.
 #[tokio::test]
 async fn a_node_whose_disk_hangs_says_so_and_ends_all_the_same() {
-    if !can_make_calls_fail().await {
-        return skip(
-            "the test of a hanging disk: this machine has no strace, or strace may not trace",
-        );
-    }
+    assert!(can_make_calls_fail().await, "strace is missing, or may not trace");
     let (folder, address) =
         (tempfile::tempdir().expect("a directory"), Ipv4Addr::new(127, 25, 2, 1));
     let through = failing("fdatasync", "delay_enter=35000000", 100);

@@ -2,8 +2,7 @@
 //! kinds of cqlsh and the drivers for Python, Go, Java, Node.js and Rust.
 //!
 //! Their packages are installed from the registry of each language, and kept under `GROUP0_CACHE`
-//! or the build folder. If a client cannot be installed, its tests are skipped with a message. With
-//! `GROUP0_NEED_CLIENTS` set, they fail instead.
+//! or the build folder. If a client cannot be installed, its tests fail.
 
 mod application;
 mod cqlsh;
@@ -33,25 +32,19 @@ const HANDS_MAX: Duration = Duration::from_mins(10);
 /// The number of changes that each application must get acknowledged between two restarts.
 const CHANGES_BETWEEN: usize = 2;
 
-/// Prints a line directly to stderr. The test runner would hide the output of `println!`, but
-/// people must see that a test was skipped.
+/// Prints a line directly to stderr. The test runner would hide the output of `println!`.
 fn tell(line: &str) {
     writeln!(std::io::stderr(), "clients: {line}").expect("standard error takes text");
 }
 
-/// Returns the clients. If they cannot be installed, prints a message and returns `None`, and the
-/// test is skipped. With `GROUP0_NEED_CLIENTS` set, the test fails instead.
-fn had<T>(clients: Result<T, String>) -> Option<T> {
-    let told = |reason: &String| {
-        assert!(std::env::var_os("GROUP0_NEED_CLIENTS").is_none(), "{reason}");
-        tell(&format!("skipped: {reason}"));
-    };
-    clients.inspect_err(told).ok()
+/// Returns the clients. A test whose clients cannot be installed fails.
+fn had<T>(clients: Result<T, String>) -> T {
+    clients.expect("the clients can be installed")
 }
 
 #[tokio::test]
 async fn a_lost_majority_is_recovered_by_hand() {
-    let Some(environments) = had(environment::set_up()) else { return };
+    let environments = had(environment::set_up());
     let subnet = Subnet::take();
     let mut script = Command::new(environments.apache("python"));
     script
@@ -73,7 +66,7 @@ async fn a_lost_majority_is_recovered_by_hand() {
 
 #[tokio::test]
 async fn clients_before_during_and_after() {
-    let Some(shells) = had(environment::set_up()) else { return };
+    let shells = had(environment::set_up());
     let go = had(Go::build());
     let mut cluster = Cluster::new(NODES);
     cluster.start(&Start::default()).await;
@@ -83,7 +76,7 @@ async fn clients_before_during_and_after() {
 
     let mut driver = Driver::connect(shells.apache("python"), &addresses).await;
     undisturbed("before", &mut driver, [&apache, &scylla], &addresses).await;
-    go_driver("before", go.as_ref(), &addresses).await;
+    go_driver("before", &go, &addresses).await;
     driver.quit().await;
 
     // Make each node kill itself right before it completes the upgrade. When the first node does
@@ -131,7 +124,7 @@ async fn clients_before_during_and_after() {
     cluster.settled().await;
     let mut driver = Driver::connect(shells.apache("python"), &addresses).await;
     undisturbed("after", &mut driver, [&apache, &scylla], &addresses).await;
-    go_driver("after", go.as_ref(), &addresses).await;
+    go_driver("after", &go, &addresses).await;
     driver.quit().await;
     cluster.same_schema().await;
 }
@@ -141,7 +134,7 @@ async fn clients_before_during_and_after() {
 /// example that the table already exists.
 #[tokio::test]
 async fn no_driver_repeats_a_change_while_nodes_restart() {
-    let programs: Vec<_> = drivers::install().into_iter().filter_map(had).collect();
+    let programs: Vec<_> = drivers::install().into_iter().map(had).collect();
     let mut cluster = Cluster::new(NODES);
     cluster.start(&Start::default()).await;
     workload::create_keyspace(&cluster.nodes()[0]).await;
@@ -194,18 +187,16 @@ async fn undisturbed(phase: &str, driver: &mut Driver, shells: [&Cqlsh; 2], addr
     }
 }
 
-async fn go_driver(phase: &str, go: Option<&Go>, addresses: &[String]) {
-    if let Some(go) = go {
-        go.undisturbed(addresses).await;
-        tell(&format!("{phase}: Go driver: all statements answered"));
-    }
+async fn go_driver(phase: &str, go: &Go, addresses: &[String]) {
+    go.undisturbed(addresses).await;
+    tell(&format!("{phase}: Go driver: all statements answered"));
 }
 
 /// Runs `tests/compare` with a second node in the place of ScyllaDB. Each node's dump of the generated
 /// schemas must load in the other one.
 #[tokio::test]
 async fn two_nodes_agree_on_generated_statements_and_dumps() {
-    let Some(environments) = had(environment::set_up()) else { return };
+    let environments = had(environment::set_up());
     let mut clusters = [Cluster::new(1), Cluster::new(1)];
     for cluster in &mut clusters {
         cluster.node(0).start(&Start::default());

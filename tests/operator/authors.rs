@@ -18,11 +18,11 @@ use std::process::Command;
 
 const APPROVE: &str = "needs the verb \"approve\"";
 
-/// Installs the policy and the role of the chart for the namespace of the scene. `None` without Helm.
-async fn install(scene: &Scene) -> Option<()> {
+/// Installs the policy and the role of the chart for the namespace of the scene.
+async fn install(scene: &Scene) {
     let chart = format!("{}/charts/group0-operator", env!("CARGO_MANIFEST_DIR"));
     let watched = format!("--set=watchNamespaces={{{}}}", scene.namespace);
-    let output = Command::new(control_plane::helm()?)
+    let output = Command::new(control_plane::tool("helm", "helm"))
         .args(["template", &scene.namespace, &chart, &watched, "--kube-version=1.30.0"])
         .args(["--show-only", "templates/policy.yaml"])
         .output()
@@ -37,7 +37,6 @@ async fn install(scene: &Scene) -> Option<()> {
     // The API server loads a policy within about a second.
     let probe = User::with(scene, "probe", &[]).await;
     probe.eventually("probe", &upgrade(&json!({})), "needs the right to patch").await;
-    Some(())
 }
 
 fn rule(group: &str, resource: &str, verb: &str, names: &[String]) -> Value {
@@ -79,7 +78,7 @@ impl User {
             "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": kind, "name": role}});
         let binding = serde_json::from_value(binding).unwrap();
         scene.api::<RoleBinding>().create(&PostParams::default(), &binding).await.unwrap();
-        let file = Kubeconfig::read_from(control_plane::kubeconfig().unwrap()).unwrap();
+        let file = Kubeconfig::read_from(control_plane::kubeconfig()).unwrap();
         let options = KubeConfigOptions::default();
         let mut config = Config::from_custom_kubeconfig(file, &options).await.unwrap();
         config.auth_info.impersonate = Some(name.into());
@@ -120,8 +119,8 @@ impl User {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_author_needs_the_right_to_each_object_that_the_upgrade_names() {
-    let Some(scene) = Scene::empty().await else { return };
-    let Some(()) = install(&scene).await else { return };
+    let scene = Scene::empty().await;
+    install(&scene).await;
     let sets: Vec<_> = (0..16).map(|rack| format!("rack{rack}")).collect();
     let scylla = json!({"credentialsSecretRef": "login", "caConfigMapRef": "ca"});
     let everything = upgrade(&json!({
@@ -161,8 +160,8 @@ async fn an_author_needs_the_right_to_each_object_that_the_upgrade_names() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn allowing_more_needs_the_right_to_approve_and_taking_it_back_does_not() {
-    let Some(scene) = Scene::empty().await else { return };
-    let Some(()) = install(&scene).await else { return };
+    let scene = Scene::empty().await;
+    install(&scene).await;
     let author = User::with(&scene, "author", &[patch_sets(&[])]).await;
     let administrator = User::bound(&scene, "administrator", "ClusterRole", "admin").await;
     let dead =
@@ -211,10 +210,10 @@ async fn allowing_more_needs_the_right_to_approve_and_taking_it_back_does_not() 
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_upgrade_older_than_the_policy_completes_and_records_its_true_approver() {
-    let Some(scene) = Scene::new(1).await else { return };
+    let scene = Scene::new(1).await;
     let operator = scene.operator(0);
     scene.upgrade(json!({"mode": "Supervised"})).await;
-    let Some(()) = install(&scene).await else { return };
+    install(&scene).await;
     let run = scene.awaiting_approval().await.run_id;
     let alice = User::with(&scene, "alice", &[patch_sets(&[]), approve()]).await;
     let bob = User::with(&scene, "bob", &[patch_sets(&[])]).await;
@@ -228,7 +227,7 @@ async fn an_upgrade_older_than_the_policy_completes_and_records_its_true_approve
         let mut command = Command::new(env!("CARGO_BIN_EXE_group0-operator"));
         command.args(["kubectl", "approve", UPGRADE, "--yes"]);
         command.args(["-n", &scene.namespace, "--as", user]);
-        command.env("KUBECONFIG", control_plane::kubeconfig().unwrap()).output().unwrap()
+        command.env("KUBECONFIG", control_plane::kubeconfig()).output().unwrap()
     };
     let refusal = String::from_utf8(plugin("bob").stderr).unwrap();
     assert!(

@@ -7,7 +7,7 @@ use kube::{
 };
 use std::{
     env, fs,
-    io::{self, BufRead as _, BufReader, Write as _},
+    io::{BufRead as _, BufReader},
     path::{Path, PathBuf},
     process::{Child, ChildStdin, Command, Stdio},
     sync::OnceLock,
@@ -20,58 +20,32 @@ struct Running {
     _stdin: ChildStdin,
 }
 
-/// The path of a kubeconfig with all rights. `None` if the program of the control plane is missing.
-pub fn kubeconfig() -> Option<&'static Path> {
-    static RUNNING: OnceLock<Option<Running>> = OnceLock::new();
-    RUNNING
-        .get_or_init(|| program().map(|program| start(&program)))
-        .as_ref()
-        .map(|running| running.kubeconfig.as_path())
+/// The path of a kubeconfig with all rights.
+pub fn kubeconfig() -> &'static Path {
+    static RUNNING: OnceLock<Running> = OnceLock::new();
+    &RUNNING.get_or_init(|| start(&tool("kube", "kube"))).kubeconfig
 }
 
 /// Returns a Kubernetes client with all rights. Each test needs its own client, because connections
 /// end with the async runtime that created them, and each test has its own runtime.
-pub async fn client() -> Option<Client> {
-    let kubeconfig = Kubeconfig::read_from(kubeconfig()?).unwrap();
+pub async fn client() -> Client {
+    let kubeconfig = Kubeconfig::read_from(kubeconfig()).unwrap();
     let mut config =
         Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await.unwrap();
     config.default_retry = false;
-    Some(Client::try_from(config).unwrap())
+    Client::try_from(config).unwrap()
 }
 
-/// The program that `tests/cluster/tools kube` builds.
-pub fn program() -> Option<PathBuf> {
+/// Returns a program that `tests/cluster/tools PACKAGE` provides, or else one from the `PATH`.
+pub fn tool(name: &str, package: &str) -> PathBuf {
     let cache = env::var_os("GROUP0_CACHE").map(PathBuf::from);
     let cache =
-        cache.or_else(|| Some(PathBuf::from(env::var_os("HOME")?).join(".cache/group0")))?;
-    let program = cache.join("cluster/bin/kube");
-    if program.exists() {
-        return Some(program);
-    }
-    assert!(
-        env::var_os("GROUP0_NEED_CLUSTER").is_none(),
-        "{} does not exist: run tests/cluster/tools kube",
-        program.display()
-    );
-    // A test captures printed text, but not text that is written to standard error directly.
-    let why = format!("{} does not exist (tests/cluster/tools kube builds it)", program.display());
-    writeln!(io::stderr(), "operator: skipped: {why}").expect("standard error takes text");
-    None
-}
-
-/// Helm, from the `PATH` or from `tests/cluster/tools helm`.
-pub fn helm() -> Option<PathBuf> {
+        cache.or_else(|| Some(PathBuf::from(env::var_os("XDG_CACHE_HOME")?).join("group0")));
+    let cache = cache.unwrap_or_else(|| env::home_dir().unwrap().join(".cache/group0"));
     let path = env::var_os("PATH").unwrap_or_default();
-    let folders = env::split_paths(&path).chain(program()?.parent().map(Path::to_owned));
-    let helm = folders.map(|folder| folder.join("helm")).find(|helm| helm.exists());
-    if helm.is_none() {
-        writeln!(
-            io::stderr(),
-            "operator: skipped: the policy, helm is missing (tests/cluster/tools helm)"
-        )
-        .expect("standard error takes text");
-    }
-    helm
+    let folders = [cache.join("cluster/bin")].into_iter().chain(env::split_paths(&path));
+    let found = folders.map(|folder| folder.join(name)).find(|program| program.exists());
+    found.unwrap_or_else(|| panic!("{name} is missing: run tests/cluster/tools {package}"))
 }
 
 fn start(program: &Path) -> Running {

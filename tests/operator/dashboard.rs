@@ -22,10 +22,7 @@ const PAUSE: Duration = Duration::from_millis(250);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_query_of_the_dashboard_returns_data() {
-    if !Prometheus::is_installed() {
-        return;
-    }
-    let Some(scene) = Scene::new(3).await else { return };
+    let scene = Scene::new(3).await;
     let operator = scene.operator(0);
     let prometheus = Prometheus::start(&scene, &targets(&scene).await).await;
     scene.upgrade(json!({})).await;
@@ -41,10 +38,7 @@ async fn each_query_of_the_dashboard_returns_data() {
 /// panels that show the operator's metrics.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_dashboard_shows_the_upgrade_of_a_scylladb_cluster() {
-    if !Prometheus::is_installed() {
-        return;
-    }
-    let Some(scene) = Scene::of_scylla(3).await else { return };
+    let scene = Scene::of_scylla(3).await;
     let operator = scene.operator(0);
     let prometheus = Prometheus::start(&scene, &targets(&scene).await[..1]).await;
     let cluster = json!({"clusterRef": {"dialect": "ScyllaDB"}});

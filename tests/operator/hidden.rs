@@ -17,7 +17,7 @@ fn is_hidden(status: &Group0UpgradeStatus) -> bool {
 /// point of no return. Afterwards the upgrade must complete.
 #[tokio::test(flavor = "multi_thread")]
 async fn pods_of_a_recreated_stateful_set_are_remembered() {
-    let Some(scene) = Scene::new(3).await else { return };
+    let scene = Scene::new(3).await;
     let operator = scene.operator(0);
     scene.upgrade(json!({"mode": "Supervised"})).await;
     scene.awaiting_approval().await;
@@ -54,7 +54,7 @@ async fn pods_of_a_recreated_stateful_set_are_remembered() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_upgrade_without_pods_is_not_complete() {
-    let Some(scene) = Scene::new(0).await else { return };
+    let scene = Scene::new(0).await;
     let operator = scene.operator(0);
     scene.upgrade(json!({})).await;
     let status = scene.until("asking for pods", |status| status.blocked_by == "NoPods").await;
@@ -68,7 +68,7 @@ async fn an_upgrade_without_pods_is_not_complete() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_missing_stateful_set_is_named() {
-    let Some(scene) = Scene::new(0).await else { return };
+    let scene = Scene::new(0).await;
     let operator = scene.operator(0);
     scene.upgrade_of(UPGRADE, "typo", json!({})).await;
     let status = scene.until("asking for it", is_hidden).await;
@@ -86,7 +86,7 @@ async fn a_missing_stateful_set_is_named() {
 /// object. The operator must not pass the point of no return for such an object.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_deleted_upgrade_does_not_pass_the_point_of_no_return() {
-    let Some(scene) = Scene::new(1).await else { return };
+    let scene = Scene::new(1).await;
     let operator = scene.operator(0);
     scene.upgrade(json!({"mode": "Supervised"})).await;
     let waiting = scene.awaiting_approval().await;

@@ -23,7 +23,7 @@ const SETTLED: Duration = Duration::from_secs(3);
 #[tokio::test(flavor = "multi_thread")]
 async fn upgrades_that_are_complete_cost_no_write() {
     let (count, seconds) = (asked("GROUP0_IDLE_OBJECTS", 6), asked("GROUP0_IDLE_SECONDS", 10));
-    let Some(scene) = Scene::of_clusters(count).await else { return };
+    let scene = Scene::of_clusters(count).await;
     let proxy = Proxy::start(
         scene.client.clone(),
         scene.host(),

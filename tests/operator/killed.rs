@@ -34,9 +34,8 @@ async fn the_next_operator_finishes_a_run_killed_at_any_write() {
             continue;
         }
         match killed_after(number).await {
-            Some(Killed::After(write)) => eprintln!("killed after write {number}: {write}"),
-            Some(Killed::Never) => return eprintln!("a run has {} writes", number - 1),
-            None => return,
+            Killed::After(write) => eprintln!("killed after write {number}: {write}"),
+            Killed::Never => return eprintln!("a run has {} writes", number - 1),
         }
     }
 }
@@ -56,8 +55,8 @@ fn is_asked(number: usize) -> bool {
     }
 }
 
-async fn killed_after(number: usize) -> Option<Killed> {
-    let scene = Scene::new(1).await?;
+async fn killed_after(number: usize) -> Killed {
+    let scene = Scene::new(1).await;
     let rule = move |asked: &crate::proxy::Asked| {
         if asked.write == number { Fate::Unanswered } else { Fate::Passed }
     };
@@ -69,7 +68,7 @@ async fn killed_after(number: usize) -> Option<Killed> {
     let mut stuck = proxy.stuck();
     tokio::select! {
         reached = timeout(WRITE_MAX, stuck.wait_for(|stuck| *stuck)) => drop(reached.expect("a write in time").unwrap()),
-        _ = scene.complete() => return Some(Killed::Never),
+        _ = scene.complete() => return Killed::Never,
     }
     first.kill().await;
     let write = proxy.writes()[number - 1].clone();
@@ -77,5 +76,5 @@ async fn killed_after(number: usize) -> Option<Killed> {
     scene.complete().await;
     assert_eq!(scene.starts(1), [2], "killed after write {number}, {write}");
     second.terminate().await;
-    Some(Killed::After(write))
+    Killed::After(write)
 }

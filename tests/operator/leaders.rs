@@ -6,7 +6,7 @@ use std::time::Instant;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_standby_takes_over_when_the_leader_releases_its_lease() {
-    let Some(scene) = Scene::new(1).await else { return };
+    let scene = Scene::new(1).await;
     let (first, second) = (scene.operator(0), scene.operator(1));
     scene.upgrade(json!({})).await;
     let status = scene.complete().await;
@@ -23,7 +23,7 @@ async fn the_standby_takes_over_when_the_leader_releases_its_lease() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_standby_takes_over_when_the_lease_of_a_killed_leader_expires() {
-    let Some(scene) = Scene::new(1).await else { return };
+    let scene = Scene::new(1).await;
     let first = scene.operator(0);
     scene.upgrade(json!({"mode": "Supervised"})).await;
     let status = scene.awaiting_approval().await;

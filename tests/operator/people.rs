@@ -14,7 +14,7 @@ use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_paused_run_stops_and_resumes() {
-    let Some(scene) = Scene::new(3).await else { return };
+    let scene = Scene::new(3).await;
     let operator = scene.operator(0);
     scene.upgrade(json!({})).await;
     scene.until("rolling", |status| status.phase == Phase::Rolling).await;
@@ -31,7 +31,7 @@ async fn a_paused_run_stops_and_resumes() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_budget_that_blocks_an_eviction_is_named() {
-    let Some(scene) = Scene::new(1).await else { return };
+    let scene = Scene::new(1).await;
     let budgets = scene.api::<PodDisruptionBudget>();
     let allow = |pods: u32| Patch::Merge(json!({"spec": {"maxUnavailable": pods}}));
     budgets.patch(SET, &PatchParams::default(), &allow(0)).await.unwrap();
@@ -55,7 +55,7 @@ async fn a_budget_that_blocks_an_eviction_is_named() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cancelled_run_is_rolled_back_and_can_start_again() {
-    let Some(scene) = Scene::new(3).await else { return };
+    let scene = Scene::new(3).await;
     let operator = scene.operator(0);
     scene.upgrade(json!({"mode": "Supervised"})).await;
     let waiting = scene.awaiting_approval().await;
@@ -71,7 +71,7 @@ async fn a_cancelled_run_is_rolled_back_and_can_start_again() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_recreated_upgrade_continues_the_deleted_one() {
-    let Some(scene) = Scene::new(3).await else { return };
+    let scene = Scene::new(3).await;
     let operator = scene.operator(0);
     scene.upgrade(json!({})).await;
     scene.until("rolling", |status| status.phase == Phase::Rolling).await;
@@ -84,7 +84,7 @@ async fn a_recreated_upgrade_continues_the_deleted_one() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_api_server_refuses_invalid_specs_with_a_reason() {
-    let Some(scene) = Scene::new(0).await else { return };
+    let scene = Scene::new(0).await;
     scene.upgrade(json!({})).await;
     let cases = [
         (
@@ -112,7 +112,7 @@ async fn the_api_server_refuses_invalid_specs_with_a_reason() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_dry_run_writes_nothing_but_status() {
-    let Some(scene) = Scene::new(3).await else { return };
+    let scene = Scene::new(3).await;
     let before = uids(&scene.pods().await);
     let operator = scene.operator(0);
     scene.upgrade(json!({"dryRun": true})).await;

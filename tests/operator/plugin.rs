@@ -94,7 +94,7 @@ impl Person {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_person_steers_an_upgrade_with_the_plugin() {
-    let Some(scene) = Scene::new(3).await else { return };
+    let scene = Scene::new(3).await;
     let person = Person::new(&scene);
     let said = person.group0("status");
     assert!(said.code == 2 && said.err.contains("has no Group0Upgrade"), "{said:?}");
@@ -183,7 +183,7 @@ async fn report(scene: &Scene, person: &Person) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_person_recovers_a_lost_majority_with_the_plugin() {
-    let Some(scene) = Scene::with_volumes(3).await else { return };
+    let scene = Scene::with_volumes(3).await;
     let person = Person::new(&scene);
     let operator = scene.operator(0);
     scene.upgrade(json!({"recovery": {"deadAfter": "1s", "replaceLostNodes": false}})).await;
@@ -226,7 +226,7 @@ fn lose_a_majority_silently(scene: &Scene) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_plugin_moves_a_scylladb_cluster() {
-    let Some(scene) = Scene::of_scylla(3).await else { return };
+    let scene = Scene::of_scylla(3).await;
     let person = Person::new(&scene);
     let operator = scene.operator(0);
     scene.replace_nodes(false).await;
@@ -247,7 +247,7 @@ async fn the_plugin_moves_a_scylladb_cluster() {
 /// No operator runs in this test, so the status of the upgrade is what the test has written.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn what_is_approved_is_what_the_person_saw() {
-    let Some(scene) = Scene::new(0).await else { return };
+    let scene = Scene::new(0).await;
     scene.upgrade(json!({})).await;
     let write = async |status: Value| {
         let patch = Patch::Merge(json!({"status": status}));
@@ -313,13 +313,11 @@ async fn what_is_approved_is_what_the_person_saw() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn kubectl_runs_the_plugin_and_completes_its_arguments() {
-    let Some(scene) = Scene::new(0).await else { return };
+    let scene = Scene::new(0).await;
     let person = Person::new(&scene);
     scene.upgrade(json!({})).await;
     scene.upgrade_of("second", "other", json!({})).await;
-    let Some(kubectl) = control_plane::program().map(|kube| kube.with_file_name("kubectl")) else {
-        return;
-    };
+    let kubectl = control_plane::tool("kubectl", "kube");
     let namespace = scene.namespace.as_str();
     let said = person.run(&kubectl, &["group0", "status", "-n", namespace]);
     assert_eq!(said.code, 2, "{said:?}");
@@ -349,7 +347,7 @@ async fn kubectl_runs_the_plugin_and_completes_its_arguments() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_failure_says_what_to_do() {
-    let Some(scene) = Scene::new(0).await else { return };
+    let scene = Scene::new(0).await;
     let person = Person::new(&scene);
     let said = person.group0("status none");
     assert!(said.code == 2 && said.err.contains("has no Group0Upgrade named none"), "{said:?}");

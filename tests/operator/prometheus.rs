@@ -1,12 +1,10 @@
 //! Runs a Prometheus server on an address of the test.
 
-use crate::{operator::tail, scene::Scene};
+use crate::{control_plane::tool, operator::tail, scene::Scene};
 use serde_json::{Value, json};
 use std::{
-    env, fs,
-    io::{self, Write as _},
+    fs,
     net::SocketAddr,
-    path::PathBuf,
     process::Stdio,
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
@@ -33,19 +31,6 @@ pub struct Prometheus {
 }
 
 impl Prometheus {
-    /// Whether the programs exist. Otherwise says that the test is skipped.
-    pub fn is_installed() -> bool {
-        let is = ["prometheus", "promtool"].iter().all(|name| program(name).is_some());
-        if !is {
-            // A test captures printed text, but not text that is written to standard error
-            // directly.
-            let why = "prometheus is not installed (tests/cluster/tools prometheus)";
-            writeln!(io::stderr(), "operator: skipped: the dashboard, {why}")
-                .expect("standard error takes text");
-        }
-        is
-    }
-
     /// Starts a Prometheus server, and waits until it has scraped each target. The metrics get the
     /// same labels as they would in Kubernetes.
     pub async fn start(scene: &Scene, targets: &[Target]) -> Self {
@@ -62,7 +47,7 @@ impl Prometheus {
         let file = folder.join("prometheus.yml");
         fs::write(&file, config.to_string()).unwrap();
         let log = folder.join("prometheus.log");
-        let mut command = Command::new(program("prometheus").unwrap());
+        let mut command = Command::new(tool("prometheus", "prometheus"));
         command.arg(format!("--config.file={}", file.display()));
         command.arg(format!("--storage.tsdb.path={}", folder.join("prometheus").display()));
         command.arg(format!("--web.listen-address={address}"));
@@ -86,7 +71,7 @@ impl Prometheus {
     }
 
     async fn try_query(&self, query: &str, is_instant: bool) -> Result<usize, String> {
-        let mut command = Command::new(program("promtool").unwrap());
+        let mut command = Command::new(tool("promtool", "prometheus"));
         command.args(["query", if is_instant { "instant" } else { "range" }, "--format=json"]);
         if !is_instant {
             command.arg(format!("--start={}", self.started)).arg(format!("--end={}", now()));
@@ -111,13 +96,4 @@ fn has_number(series: &Value) -> bool {
 
 fn now() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs()
-}
-
-/// Finds a program in `PATH`, or where `tests/cluster/tools prometheus` puts it.
-fn program(name: &str) -> Option<PathBuf> {
-    let cache = env::var_os("GROUP0_CACHE").map(PathBuf::from);
-    let cache = cache.or_else(|| Some(PathBuf::from(env::var_os("HOME")?).join(".cache/group0")));
-    let path = env::var_os("PATH").unwrap_or_default();
-    let folders = env::split_paths(&path).chain(cache.map(|cache| cache.join("cluster/bin")));
-    folders.map(|folder| folder.join(name)).find(|program| program.is_file())
 }

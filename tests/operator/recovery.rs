@@ -44,7 +44,7 @@ pub async fn lose_a_majority(scene: &Scene) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_lost_majority_is_recovered_and_replaced() {
-    let Some(scene) = Scene::with_volumes(3).await else { return };
+    let scene = Scene::with_volumes(3).await;
     let operator = as_installed(&scene).await;
     scene.upgrade(unattended()).await;
     let before = scene.complete().await;
@@ -65,7 +65,7 @@ async fn a_lost_majority_is_recovered_and_replaced() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_lost_minority_is_removed_and_replaced() {
-    let Some(scene) = Scene::with_volumes(3).await else { return };
+    let scene = Scene::with_volumes(3).await;
     let operator = as_installed(&scene).await;
     scene.upgrade(unattended()).await;
     let before = scene.complete().await;
@@ -84,7 +84,7 @@ async fn a_lost_minority_is_removed_and_replaced() {
 /// and must not replace it with an empty one.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_operator_waits_for_a_node_whose_volume_moves() {
-    let Some(scene) = Scene::with_moving_volumes(3).await else { return };
+    let scene = Scene::with_moving_volumes(3).await;
     let operator = as_installed(&scene).await;
     scene.upgrade(unattended()).await;
     let before = scene.complete().await;
@@ -111,7 +111,7 @@ async fn the_operator_waits_for_a_node_whose_volume_moves() {
 /// the upgrade.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_lost_before_group0_exists_is_removed_and_replaced() {
-    let Some(scene) = Scene::with_volumes(3).await else { return };
+    let scene = Scene::with_volumes(3).await;
     let operator = as_installed(&scene).await;
     let mut spec = unattended();
     spec["mode"] = json!("Supervised");

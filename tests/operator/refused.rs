@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 /// Upgrades a cluster of one pod. `rule` decides which requests of the operator fail, and how. The
 /// upgrade must complete nevertheless, and the pod must be restarted exactly once.
 async fn runs(rule: Rule) {
-    let Some(scene) = Scene::new(1).await else { return };
+    let scene = Scene::new(1).await;
     let proxy = Proxy::start(scene.client.clone(), scene.host(), scene.folder.path(), rule).await;
     let operator =
         Operator::start(&Start { kubeconfig: proxy.kubeconfig.clone(), ..scene.start(0) });

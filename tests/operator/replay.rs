@@ -35,7 +35,7 @@ const EPOCH: u64 = 1;
 #[tokio::test(flavor = "multi_thread")]
 async fn the_simulated_api_server_agrees_with_a_real_one() {
     for (name, script) in scripts() {
-        let Some(scene) = Scene::new(PODS).await else { return };
+        let scene = Scene::new(PODS).await;
         scene.upgrade(json!({})).await;
         let mut real = Real { scene, set: None, pods: Vec::new(), object: None, count: 0 };
         real.settle().await;

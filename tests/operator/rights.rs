@@ -151,7 +151,7 @@ async fn operator(scene: &Scene, rights: &Rights) -> Operator {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_permissions_of_the_chart_suffice() {
-    let Some(scene) = Scene::new(1).await else { return };
+    let scene = Scene::new(1).await;
     let operator = as_installed(&scene).await;
     run_twice(&scene).await;
     operator.terminate().await;
@@ -208,7 +208,7 @@ async fn die_before_an_eviction(scene: &Scene) {
 /// Runs an operator that lacks `right`. Returns `right` if the operator does not report that.
 async fn is_missed(rights: Rights, right: Right) -> Option<Right> {
     let deletes = right.verb == "delete";
-    let scene = if deletes { Scene::with_volumes(3).await? } else { Scene::new(1).await? };
+    let scene = if deletes { Scene::with_volumes(3).await } else { Scene::new(1).await };
     if right.resource == "pods" && right.verb == "patch" {
         die_before_an_eviction(&scene).await;
     }

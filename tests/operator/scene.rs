@@ -79,33 +79,32 @@ impl Drop for Scene {
 
 impl Scene {
     /// Creates a namespace with a cluster of `replicas` pods, and waits until all pods are Ready.
-    /// Returns `None` if the control plane's executable is missing.
-    pub async fn new(replicas: usize) -> Option<Self> {
+    pub async fn new(replicas: usize) -> Self {
         Self::of(replicas, |scene| stateful_set(SET, 0, replicas, &[scene.pod])).await
     }
 
-    async fn of(replicas: usize, set: impl FnOnce(&Self) -> StatefulSet) -> Option<Self> {
-        let scene = Self::empty().await?;
+    async fn of(replicas: usize, set: impl FnOnce(&Self) -> StatefulSet) -> Self {
+        let scene = Self::empty().await;
         scene.add_cluster(set(&scene)).await;
         scene.until_ready(replicas).await;
-        Some(scene)
+        scene
     }
 
     /// Creates a cluster of nodes that imitate ScyllaDB. Their schema is already on Raft, and their
     /// topology is not. The StatefulSet looks as if scylla-operator had created it, and
     /// scylla-operator may replace nodes by itself.
-    pub async fn of_scylla(replicas: usize) -> Option<Self> {
-        let scene = Self::empty().await?;
+    pub async fn of_scylla(replicas: usize) -> Self {
+        let scene = Self::empty().await;
         let owners = scylla_operator::owners(&scene.client, &scene.namespace, true).await;
         let mut set = serde_json::to_value(stateful_set(SET, 0, replicas, &[scene.pod])).unwrap();
         scylla_operator::shape(&mut set, owners);
         scene.add_cluster(as_scylla(serde_json::from_value(set).unwrap())).await;
         scene.until_ready(replicas).await;
-        Some(scene)
+        scene
     }
 
     /// Like [`Self::of_scylla`], but with local volumes, and with a StatefulSet that has no owner.
-    pub async fn of_scylla_with_volumes(replicas: usize) -> Option<Self> {
+    pub async fn of_scylla_with_volumes(replicas: usize) -> Self {
         Self::of(replicas, |it| {
             as_scylla(on_volumes(stateful_set(SET, 0, replicas, &[it.pod]), None))
         })
@@ -118,24 +117,24 @@ impl Scene {
     }
 
     /// The same as `new`, but with volumes that move with their pods.
-    pub async fn with_moving_volumes(replicas: usize) -> Option<Self> {
+    pub async fn with_moving_volumes(replicas: usize) -> Self {
         Self::on(replicas, Some(NETWORK)).await
     }
 
     /// The same as `new`, but with local volumes.
-    pub async fn with_volumes(replicas: usize) -> Option<Self> {
+    pub async fn with_volumes(replicas: usize) -> Self {
         Self::on(replicas, None).await
     }
 
-    async fn on(replicas: usize, class: Option<&str>) -> Option<Self> {
+    async fn on(replicas: usize, class: Option<&str>) -> Self {
         let set = |it: &Self| stateful_set(SET, 0, replicas, &it.pods_at[..replicas]);
         Self::of(replicas, |scene| on_volumes(set(scene), class)).await
     }
 
     /// Creates a namespace with `count` single-pod clusters, and waits until all pods are Ready.
     /// The clusters are named `db0`, `db1` and so on.
-    pub async fn of_clusters(count: usize) -> Option<Self> {
-        let scene = Self::empty().await?;
+    pub async fn of_clusters(count: usize) -> Self {
+        let scene = Self::empty().await;
         for number in 0..count {
             scene
                 .add_cluster(stateful_set(
@@ -147,13 +146,13 @@ impl Scene {
                 .await;
         }
         scene.until_ready(count).await;
-        Some(scene)
+        scene
     }
 
     /// Creates a namespace without a cluster.
-    pub async fn empty() -> Option<Self> {
+    pub async fn empty() -> Self {
         static NUMBER: AtomicU32 = AtomicU32::new(0);
-        let client = control_plane::client().await?;
+        let client = control_plane::client().await;
         // The program may have to be built first.
         tokio::task::spawn_blocking(binary::group0_node).await.unwrap();
         let namespace = format!("test-{}", NUMBER.fetch_add(1, Ordering::Relaxed));
@@ -173,9 +172,9 @@ impl Scene {
             MACHINES,
             machines.clone(),
         );
-        let kubeconfig = control_plane::kubeconfig()?.to_owned();
+        let kubeconfig = control_plane::kubeconfig().to_owned();
         let pods = tokio::spawn(kubelet.run());
-        Some(Self {
+        Self {
             client,
             namespace,
             folder,
@@ -186,7 +185,7 @@ impl Scene {
             host,
             machines,
             pods,
-        })
+        }
     }
 
     async fn add_cluster(&self, set: StatefulSet) {

@@ -11,7 +11,7 @@ use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn its_topology_moves_after_approval_and_no_pod_is_touched() {
-    let Some(scene) = Scene::of_scylla(3).await else { return };
+    let scene = Scene::of_scylla(3).await;
     let before = uids(&scene.pods().await);
     let operator = scene.operator(0);
     scene.upgrade(json!({"clusterRef": {"dialect": "ScyllaDB"}, "mode": "Automatic"})).await;

@@ -79,7 +79,7 @@ async fn finish(scene: &Scene, mut operator: Operator, kills: Kills) -> Operator
 }
 
 async fn recover(replicas: usize, topology: Topology, kills: Kills) {
-    let Some(scene) = Scene::of_scylla_with_volumes(replicas).await else { return };
+    let scene = Scene::of_scylla_with_volumes(replicas).await;
     let keyspace = format!(
         "CREATE KEYSPACE ks WITH replication = {{'class': 'SimpleStrategy', 'replication_factor': {replicas}}}"
     );

@@ -5,7 +5,7 @@ use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_upgrade_recreates_each_pod_once() {
-    let Some(scene) = Scene::new(3).await else { return };
+    let scene = Scene::new(3).await;
     let before = uids(&scene.pods().await);
     let operator = scene.operator(0);
     scene.upgrade(json!({})).await;

@@ -19,7 +19,7 @@ fn with(program: &Path, flag_and_hold: bool) -> Start {
 /// updated after the move.
 async fn nodes(early: usize) {
     for release in Release::all() {
-        let Some(former) = release.programs() else { continue };
+        let former = release.programs();
         let (former, today) = (former.node, Programs::today().node);
         let mut cluster = Cluster::new(NODES);
         cluster.start(&with(&former, false)).await;
@@ -81,7 +81,7 @@ async fn a_cluster_with_one_node_of_a_former_release_moves_to_group0() {
 #[tokio::test]
 async fn todays_operator_completes_the_run_of_a_former_one() {
     for release in Release::all() {
-        let Some(former) = release.programs() else { continue };
+        let former = release.programs();
         let today = Programs { operator: Programs::today().operator, node: former.node.clone() };
         operators(&former, &today).await;
     }
@@ -93,7 +93,7 @@ async fn todays_operator_completes_the_run_of_a_former_one() {
 #[tokio::test]
 async fn a_former_operator_completes_the_run_of_todays() {
     for release in Release::all() {
-        let Some(former) = release.programs() else { continue };
+        let former = release.programs();
         let today = Programs::today();
         let back = Programs { operator: former.operator, node: today.node.clone() };
         operators(&today, &back).await;

@@ -346,7 +346,7 @@ fn asked() -> Option<Release> {
 #[ignore = "writes the files of a release: tests/released/record COMMIT"]
 async fn clusters_and_objects() {
     let release = asked().expect("GROUP0_RECORD names the commit");
-    let programs = release.programs().expect("tests/released/build COMMIT has built them");
+    let programs = release.programs();
     fs::create_dir_all(release.path("objects")).expect("the folder can be written");
     let recorder = Recorder { release, programs, kept: Kept::default() };
     recorder.before().await;

@@ -3,7 +3,6 @@
 use group0_testkit::binary;
 use std::{
     env, fs,
-    io::{self, Write as _},
     path::{Path, PathBuf},
 };
 
@@ -63,25 +62,20 @@ impl Release {
         self.path(SURFACE)
     }
 
-    /// Its programs. If this machine has none, prints that the test is skipped.
-    pub fn programs(&self) -> Option<Programs> {
+    /// Its programs. The test fails if this machine has none.
+    pub fn programs(&self) -> Programs {
         let cache = env::var_os("GROUP0_CACHE").map(PathBuf::from);
         let cache =
             cache.or_else(|| Some(PathBuf::from(env::var_os("HOME")?).join(".cache/group0")));
         let folder = cache.unwrap_or_default().join("released").join(&self.commit);
         let programs =
             Programs { operator: folder.join("group0-operator"), node: folder.join("group0-node") };
-        if programs.operator.exists() && programs.node.exists() {
-            return Some(programs);
-        }
-        // The test harness captures `println!`, but not direct writes to standard error.
-        let why = format!(
-            "the programs of {} are not in {} (tests/released/build builds them)",
-            self.commit,
+        assert!(
+            programs.operator.exists() && programs.node.exists(),
+            "{} is missing: run tests/released/build",
             folder.display()
         );
-        writeln!(io::stderr(), "released: skipped: {why}").expect("standard error takes text");
-        None
+        programs
     }
 }
 

@@ -5,7 +5,6 @@ use rustix::process::{Pid, Signal, kill_process};
 use std::{
     ffi::OsStr,
     fmt::Debug,
-    io::Write as _,
     path::Path,
     process::{Output, Stdio},
     time::Duration,
@@ -66,12 +65,6 @@ pub async fn frame(socket: &mut TcpStream) -> (Header, Vec<u8>) {
 pub async fn response(socket: &mut TcpStream) -> (Header, Response) {
     let (header, frame) = frame(socket).await;
     (header, read_response(&header, &frame[HEADER_LEN..]).unwrap())
-}
-
-/// Reports a test that this machine cannot run. The test runner would hide `println!`.
-pub fn skip(why: &str) {
-    let mut errors = std::io::stderr();
-    writeln!(errors, "skipped: {why}").unwrap();
 }
 
 /// Runs a command until it has this exit code, and returns its output. Nodes see a change late.
