@@ -12,6 +12,7 @@ endif
 # dist gives the figures of a fully optimised node, and takes longer to build.
 PROFILE ?= dev
 CARGO ?= cargo
+FAST = $(CARGO) test --profile fast --workspace
 BUILT = $(or $(CARGO_TARGET_DIR),target)/$(FOLDER)
 FOLDER = $(if $(filter dev test,$(PROFILE)),debug,$(PROFILE))
 
@@ -39,24 +40,40 @@ bench: ## measure the node beside etcd
 	$(BUILT)/examples/bench $(if $(ONLY),--only $(ONLY)) \
 	$(if $(TABLES),--tables $(TABLES)) $(if $(SECONDS),--seconds $(SECONDS)) $(if $(DIR),--dir '$(DIR)')
 
+# The suites that `make test` runs in full. recovery_plan upgrades and recovers real node processes.
+FIRST = plan scenes recovery_plan
+# Its seeds follow those that `make test-all` runs. That also has the core's tests of whole nodes, which need optimisation.
 .PHONY: test
-test: needs verify unit ssh ## check all that this machine can, and name the rest
+test: needs ## unit tests, planner, scenes, some seeds, an upgrade and a recovery
+	$(CARGO) test --workspace --no-run --lib --bins $(addprefix --test ,$(FIRST) sim scylla_sim)
+	$(CARGO) test --quiet --workspace --no-fail-fast --lib --bins $(addprefix --test ,$(FIRST)) -- --skip node::tests::
+	GROUP0_SCYLLA_FIRST_SEED=300 GROUP0_SCYLLA_SEEDS=10 $(CARGO) test --quiet --workspace --test scylla_sim -- without_harm
+	for seed in 1001 1002 1003; do SEED=$$seed $(CARGO) test --quiet --workspace --test sim; done
 
-.PHONY: unit
-# All tests of the workspace, documentation and clients included.
-unit:
-	CARGO='$(CARGO)' tests/unit
+.PHONY: test-all
+test-all: needs verify ## all else that this machine can check; names the rest
+	CARGO='$(CARGO)' tests/all $(FIRST) tidy
+
+.PHONY: test-slow cql-server
+# The ignored tests, which take minutes each. tests/released/record runs those that write a release.
+test-slow:
+	$(FAST) --lib --test operator -- --ignored
+# A CQL server on 127.0.0.1:19042, to try drivers by hand. It runs until you end it.
+cql-server:
+	$(CARGO) test --workspace --test cql_clients -- --ignored serve
 
 .PHONY: verify
-verify: format lint shellcheck doc tidy deny charts ## format, lints, documentation, shape, generated files
+verify: format lint shellcheck python doc tidy deny charts ## format, lints, documentation, shape, generated files
 
-.PHONY: needs format lint shellcheck doc tidy deny charts
+.PHONY: needs format lint shellcheck python doc tidy deny charts
 needs:
 	@tests/needs
 shellcheck:
 	@if command -v shellcheck >/dev/null; then \
 	shellcheck $$(git grep -lE '^(#!.*bash|# shellcheck shell=)' -- .ci charts images packaging src tests) tests/e2e/stories/*; \
 	else echo 'skipped: shellcheck, it is not installed'; fi
+python:
+	@tests/lint-python
 format:
 	$(CARGO) fmt --all --check
 lint:
@@ -77,11 +94,11 @@ fix: ## format, and apply clippy's corrections
 	$(CARGO) clippy --workspace --all-targets --quiet --fix --allow-dirty --allow-staged
 	$(CARGO) fmt --all
 
-# The profile dev is unoptimised. Tests of whole nodes would take a minute: `make unit` has them.
+# Tests of whole nodes would take minutes: `make test-all` has them.
 .PHONY: quick
 quick: format ## format, check, and run the suites that take seconds
 	$(CARGO) check --quiet --workspace --all-targets
-	$(CARGO) test --profile dev --quiet --workspace --lib --test plan --test tidy -- --skip node::tests
+	$(CARGO) test --quiet --workspace --lib --test plan --test tidy -- --skip node::tests
 
 MANUAL = $(abspath $(or $(CARGO_TARGET_DIR),target)/manual)
 .PHONY: docs
@@ -98,7 +115,7 @@ generate: build
 .PHONY: clients
 # Cqlsh (two kinds) and the drivers for Python, Go, Java, Node.js and Rust against an upgrading cluster.
 clients:
-	GROUP0_NEED_CLIENTS=1 $(CARGO) test --workspace --test clients -- --nocapture
+	$(FAST) --test clients -- --nocapture
 
 .PHONY: ssh
 # --ssh with a real sshd, sudo and systemd before recorded nodes. Needs root.
@@ -108,29 +125,29 @@ ssh: build
 .PHONY: crash
 # Kill a node at each persisted step, before and after, those of the upgrade ROUNDS times each.
 crash:
-	GROUP0_CRASH_ROUNDS=$(or $(ROUNDS),5) $(CARGO) test --workspace --test crash -- --nocapture
+	GROUP0_CRASH_ROUNDS=$(or $(ROUNDS),5) $(FAST) --test crash -- --nocapture
 
 .PHONY: linear
 # Kill real nodes at random under clients, and check the answers against the history: RUNS clusters.
 linear:
-	GROUP0_LINEAR_RUNS=$(or $(RUNS),10) $(CARGO) test --workspace --test linear -- --nocapture
+	GROUP0_LINEAR_RUNS=$(or $(RUNS),10) $(FAST) --test linear -- --nocapture
 
 .PHONY: resume
 # Kill the operator again and again during an upgrade, and go on from its journal: ROUNDS upgrades.
 resume:
-	GROUP0_RESUME_ROUNDS=$(or $(ROUNDS),50) $(CARGO) test --workspace --test steer -- --nocapture a_killed_operator
+	GROUP0_RESUME_ROUNDS=$(or $(ROUNDS),50) $(FAST) --test steer -- --nocapture a_killed_operator
 
 .PHONY: idle
 # OBJECTS upgrades over as many clusters, all complete, for SECONDS: nothing is written, and what the operator has in memory.
 idle:
-	GROUP0_NEED_CLUSTER=1 GROUP0_IDLE_OBJECTS=$(or $(OBJECTS),100) GROUP0_IDLE_SECONDS=$(or $(SECONDS),300) \
-	$(CARGO) test --workspace --test operator -- --nocapture complete_cost_no_write
+	GROUP0_IDLE_OBJECTS=$(or $(OBJECTS),100) GROUP0_IDLE_SECONDS=$(or $(SECONDS),300) \
+	$(FAST) --test operator -- --nocapture complete_cost_no_write
 
 .PHONY: sim
 # Whole clusters in simulated worlds: SEEDS=n [FIRST_SEED=m], SEED=n, KILL=world:m or STORY=n [LOG=1]; WITHOUT=fault,… makes worlds smaller, all have WITH=fault,….
 sim:
 	@KILL='$(KILL)' STORY='$(STORY)' SEEDS='$(SEEDS)' FIRST_SEED='$(FIRST_SEED)' SEED='$(SEED)' LOG='$(LOG)' WITH='$(WITH)' WITHOUT='$(WITHOUT)' NODES='$(NODES)' CHANGES='$(CHANGES)' \
-	$(CARGO) test --quiet --workspace --test sim
+	$(FAST) --quiet --test sim
 
 .PHONY: mutants
 # Plant one bug after the other in operator and node, and expect each to be caught; MUTANT=name for one, MUTANT=--list for the table.
@@ -186,4 +203,4 @@ clean: ## remove build output and what the demo left
 .PHONY: dashboard
 # Each query of the Grafana dashboard and each alert on a real Prometheus, which has watched an upgrade.
 dashboard:
-	GROUP0_NEED_CLUSTER=1 $(CARGO) test --workspace --test operator -- --nocapture dashboard::
+	$(FAST) --test operator -- --nocapture dashboard::

@@ -19,10 +19,10 @@ pub fn group0_node() -> &'static Path {
 fn build() -> PathBuf {
     let folder = profile_folder();
     let mut cargo = cargo();
-    // Build the same targets as `make build`. With different targets, Cargo would choose different
-    // features for the dependencies and build them again.
+    // Build one test, too. Without one, Cargo would choose other features for the dependencies, and
+    // build them again.
     cargo
-        .args(["build", "--quiet", "--workspace", "--bins", "--examples", "--target-dir"])
+        .args(["build", "--quiet", "--workspace", "--bins", "--test", "process", "--target-dir"])
         .arg(target_folder());
     let profile = folder.file_name().filter(|name| *name != "debug");
     cargo.arg("--profile").arg(profile.unwrap_or("test".as_ref()));

@@ -47,11 +47,13 @@ pub trait Story: Sized {
 }
 
 /// Demands that each seed reaches its goal without harm, and that each of the story's `traps` is
-/// armed often.
+/// armed often. Fewer than 100 seeds may miss a trap.
 fn assert_harmless<S: Story>(traps: usize) {
-    let seeds: u32 = std::env::var("GROUP0_SCYLLA_SEEDS").map_or(300, |text| text.parse().unwrap());
+    let number = |name, usual: u32| std::env::var(name).map_or(usual, |text| text.parse().unwrap());
+    let (first, seeds) =
+        (number("GROUP0_SCYLLA_FIRST_SEED", 0), number("GROUP0_SCYLLA_SEEDS", 300));
     let (mut armed, mut requests) = (BTreeMap::<S::Trap, u32>::new(), 0);
-    for seed in 0..seeds {
+    for seed in first..first + seeds {
         let (world, has_ended) = S::run(seed.into(), None);
         assert!(world.cluster.harm.is_empty(), "seed {seed}: {:#?}", world.cluster.harm);
         let status = world.api.object.status.as_ref().map(|it| (&it.blocked_by, &it.message));
@@ -62,7 +64,8 @@ fn assert_harmless<S: Story>(traps: usize) {
         requests += world.requests;
     }
     println!("{seeds} clusters, {requests} requests; traps armed: {armed:?}");
-    assert!(armed.len() == traps && armed.values().all(|count| *count >= seeds / 20), "{armed:?}");
+    let is_often = armed.len() == traps && armed.values().all(|count| *count >= seeds / 20);
+    assert!(is_often || seeds < 100, "{armed:?}");
 }
 
 /// Demands that one of the seeds does harm without any one of these guards. A run that is only
