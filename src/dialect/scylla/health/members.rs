@@ -304,8 +304,14 @@ impl<'a> Judge<'a> {
     fn has_restarted(&self, host: Uuid) -> bool {
         let survey = self.survey;
         let started = survey.pulses.get(&host).and_then(|pulse| pulse.started);
+        let is_down = |it: &Vitals| Some(it.down.as_ref()?.contains(&host));
+        // Peers that merely disagree show no start.
+        let is_back = |(peer, before)| {
+            is_down(before) == Some(true)
+                && survey.vitals.get(peer).and_then(is_down) == Some(false)
+        };
         survey.earlier.contains_key(&host)
-            || survey.earlier.values().flat_map(|it| &it.down).any(|down| down.contains(&host))
+            || survey.earlier.iter().any(is_back)
             || started.is_some_and(|at| survey.at.duration_since(at) < RESTART_MAX)
     }
 }
