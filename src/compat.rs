@@ -15,7 +15,8 @@ use crate::{
     engine, model, platform,
 };
 
-/// Defines deprecated modules. Each names the module that has its items now.
+/// Defines deprecated modules. Each names the module that has its items now. A name of this file, such
+/// as `args`, is ambiguous in a glob, so a module must list it.
 macro_rules! former {
     ($($name:ident: $successor:literal { $($item:item)* })+) => {$(
         #[deprecated(note = $successor)]
@@ -36,7 +37,7 @@ former! {
         pub use platform::kubernetes::RunArguments;
     }
     check: "use cli::check" {
-        pub use cli::check::*;
+        pub use cli::check::{args, *};
         pub mod find {
             pub use crate::cli::check::find::*;
             use crate::cli::check::args::Host;
@@ -65,7 +66,8 @@ former! {
         pub use model::journal::*;
     }
     kubectl: "use cli::kubectl" {
-        pub use cli::kubectl::*;
+
+        pub use cli::kubectl::{args, check, *};
         pub mod change {
             pub use crate::cli::kubectl::change::{ChangeRefusal as Refusal, *};
         }
