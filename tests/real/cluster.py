@@ -53,7 +53,7 @@ class Node(Machine):
             cluster.openssl(f"x509 -req -in {number}.csr -CA ca.crt -CAkey ca.key -CAcreateserial -out {number}.crt")
             self.run(f"chown scylla {cluster.folder}/{number}.key")
             self.own |= settings.secured(SUPERUSER[0], SALTED, cluster.folder / f"{number}.crt")
-        if cluster.is_in_pods:
+        if cluster.offers_rest:
             self.forward(10000)
 
     def configure(self, program: str) -> None:
@@ -138,8 +138,8 @@ class Cluster(Network):
         self.settings: dict[str, Any] = {}
         self.access: list[str] = []
         self.client_port = 9042
-        # There is no kubelet, so each machine's firewall then stands in for the port-forward to its REST API.
-        self.is_in_pods = False
+        # Each machine's firewall then offers its REST API. For pods that stands in for the kubelet's port-forward.
+        self.offers_rest = False
 
     def secure(self) -> None:
         """Gives the nodes a login and TLS."""
@@ -158,7 +158,7 @@ class Cluster(Network):
         subprocess.run(["openssl", *arguments.split()], cwd=self.folder, check=True, capture_output=True)
 
     def add(self, data_center: str = "dc1", rack: str | None = None) -> Node:
-        self.nodes.append(Node(self, len(self.nodes) + 1, data_center, rack))
+        self.nodes.append(Node(self, len(self.machines) + 1, data_center, rack))
         return self.nodes[-1]
 
     def found(self, program: str, data_centers: list[str], about: dict[str, Any]) -> None:
@@ -204,5 +204,5 @@ class Cluster(Network):
         subprocess.run([sys.executable, SCENES / "record.py", scene, *nodes, "--note", note, "--gap", "3", *self.access], check=True)
         for node in serving:
             node.cql(setting.format(json.dumps("abort_on_internal_error" in self.settings)))
-            if not self.is_in_pods:
+            if not self.offers_rest:
                 node.reset_firewall()

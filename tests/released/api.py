@@ -3,6 +3,7 @@
 
     api.py record [--paths]    prints the API of the workspace in the current folder
     api.py check RELEASE...    compares it with api.txt in each of these folders
+    api.py uses RELEASE        prints Rust code that imports each path of its api.txt
 
 A line of api.txt is `PATH` or `PATH: SIGNATURE`. In a signature, one of our types is `{PATH}`. Two
 such paths are equal if they lead to the same type today, so a type may move or be renamed.
@@ -213,9 +214,31 @@ def complaints(api: Api, release: Path) -> Iterator[str]:
     recorded = [line for entry in entries(release / "api.txt") for line in unpacked(entry)]
     if not recorded:
         yield f"{release.name} has no api.txt"
+    imports = release.parent / f"paths/r{release.name}.rs"
+    if not imports.exists() or imports.read_text() != uses(release) or f"mod {imports.stem};" not in imports.with_stem("mod").read_text():
+        yield f"{imports} must be the output of `api.py uses`, and a module of its mod.rs"
     for line in recorded:
         if api.normal(line) not in today:
             yield f"{line} of {release.name} is gone or has changed: keep it in the crate's compat.rs"
+
+
+def uses(release: Path) -> str:
+    """Returns a `use` of each module, type, function and constant. Rustdoc does not see an ambiguous glob."""
+    tree: Json = {}
+    for line in entries(release / "api.txt"):
+        level = tree
+        for name in line.split(": ")[0].split("::"):
+            level = level.setdefault(name, {})
+            if name[0].isupper():
+                break
+
+    def lines(path: str, level: Json) -> Iterator[str]:
+        yield f"const _: () = {{ use {path}::{{{', '.join(sorted(level))}}}; }};"
+        for name in sorted(level):
+            yield from lines(f"{path}::{name}", level[name]) if level[name] else ()
+
+    head = "//! Imports each path of this release. Written by `tests/released/api.py uses`. Do not edit."
+    return "\n".join([head, *(line for name in sorted(tree) for line in lines(name, tree[name]))]) + "\n"
 
 
 def main() -> int:
@@ -223,6 +246,9 @@ def main() -> int:
         case ["record", *options]:
             print("# The public Rust API of this release. Written by tests/released/api.py. Do not edit.")
             print("\n".join(packed(Api(documented()).lines(only_paths="--paths" in options))))
+            return 0
+        case ["uses", release]:
+            print(uses(Path(release)), end="")
             return 0
         case ["check", *releases] if releases:
             api = Api(documented())

@@ -4,34 +4,25 @@
 //!
 //! Each former release has a folder here, named after its commit. The folder holds archived
 //! clusters ([`stored`]), `Group0Upgrade` objects ([`objects`]) and a list of all names that users
-//! depend on ([`surface`]). [`rust`] checks its Rust API.
+//! depend on ([`surface`]). [`rust`] and [`paths`] check its Rust API, and
+//! [`machines`] its saved facts and journals.
 //! [`mixed`] runs the programs of both releases in one cluster.
 //! `tests/released/record` creates the folder of a new release, with the tests in [`record`].
 
 mod archive;
+mod d7c5a0f7;
 #[expect(deprecated, reason = "it uses the names of former releases")]
 mod dc952efb;
 #[expect(deprecated, reason = "it uses the names of former releases")]
 mod e0b12b8;
 mod local;
+mod machines;
 mod mixed;
 mod objects;
+mod paths;
 mod record;
 mod release;
 #[expect(deprecated, reason = "it uses the names of former releases")]
 mod rust;
 mod stored;
 mod surface;
-
-/// The file is from a real run of `recover`, with other addresses.
-#[test]
-fn a_journal_of_recover_opens_whole() {
-    let stored: serde_json::Value =
-        serde_json::from_str(include_str!("recover-journal.json")).unwrap();
-    let object: group0_operator::model::crd::Group0Upgrade =
-        serde_json::from_value(stored.clone()).unwrap();
-    let recovery =
-        |object: &serde_json::Value| object["status"]["journal"]["databaseRecovery"].clone();
-    assert!(recovery(&stored)["loss"].is_array());
-    assert_eq!(recovery(&serde_json::to_value(object).unwrap()), recovery(&stored));
-}

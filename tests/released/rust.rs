@@ -1,6 +1,6 @@
 //! Tests that programs written against a former release still compile, and still work.
 
-use crate::{dc952efb, e0b12b8, release::Release};
+use crate::{d7c5a0f7, dc952efb, e0b12b8, release::Release};
 use group0_testkit::{
     binary::cargo,
     cluster::{Cluster, Start},
@@ -38,4 +38,8 @@ async fn the_programs_of_each_release_work() {
     let status = dc952efb::planner::status(&node, &observed);
     assert_eq!(status.nodes[0].host_id, Some(first.host.to_string()));
     assert_eq!(dc952efb::planner::status(&scylla, &observed).blocked_by, "ClusterNotReady");
+
+    let third = d7c5a0f7::admin::status(address).await.expect("the node answers");
+    let status = d7c5a0f7::planner::status(&d7c5a0f7::crd::upgrade().spec, third);
+    assert_eq!(status.nodes[0].host_id, Some(first.host.to_string()));
 }

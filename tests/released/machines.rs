@@ -1,0 +1,70 @@
+//! Tests that this release opens the saved facts and the journals of former ones. The story
+//! `journals` of `tests/real` recorded them on real ScyllaDB clusters.
+
+use crate::release::{Programs, Release};
+use flate2::read::GzDecoder;
+use group0_operator::model::crd::Group0Upgrade;
+use serde::Deserialize;
+use serde_json::Value;
+use std::{fs, process::Command};
+
+/// One run of `recover` or `move-topology`.
+#[derive(Deserialize)]
+struct Run {
+    /// The file of `health --save` before the run.
+    facts: Value,
+    /// The report of that command.
+    health: Value,
+    /// The journal at each step.
+    journals: Vec<Value>,
+}
+
+fn runs() -> Vec<Run> {
+    let folders = Release::all().into_iter().flat_map(|it| fs::read_dir(it.path("machines")));
+    let files = folders.flatten().map(|entry| fs::File::open(entry.unwrap().path()).unwrap());
+    let runs: Vec<Run> =
+        files.map(|file| serde_json::from_reader(GzDecoder::new(file)).unwrap()).collect();
+    assert!(runs.len() >= 3 && runs.iter().all(|run| run.journals.len() > 1));
+    runs
+}
+
+/// Fails unless `today` has each value of `stored`. It may have more fields.
+fn assert_kept(stored: &Value, today: &Value, path: &str) {
+    match stored {
+        Value::Object(fields) => {
+            for (name, value) in fields {
+                assert_kept(value, &today[name], &format!("{path}.{name}"));
+            }
+        }
+        Value::Array(items) => {
+            assert_eq!(today.as_array().map(Vec::len), Some(items.len()), "{path}");
+            for (index, item) in items.iter().enumerate() {
+                assert_kept(item, &today[index], &format!("{path}[{index}]"));
+            }
+        }
+        _ => assert_eq!(today, stored, "{path}"),
+    }
+}
+
+#[test]
+fn the_journal_of_each_step_opens_whole() {
+    let first = serde_json::from_str(include_str!("recover-journal.json")).unwrap();
+    for stored in runs().into_iter().flat_map(|run| run.journals).chain([first]) {
+        let object = Group0Upgrade::deserialize(&stored).unwrap();
+        assert_kept(&stored, &serde_json::to_value(object).unwrap(), "");
+    }
+}
+
+#[test]
+fn saved_facts_give_the_same_verdict_and_nodes() {
+    for run in runs() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        fs::write(&file, run.facts.to_string()).unwrap();
+        let mut command = Command::new(Programs::today().operator);
+        let output = command.args(["health", "-o", "json", "--from"]).arg(file.path()).output();
+        let today: Value = serde_json::from_slice(&output.unwrap().stdout).unwrap();
+        for path in ["/status", "/clusters/0/nodes"] {
+            assert_kept(run.health.pointer(path).unwrap(), today.pointer(path).unwrap(), path);
+        }
+    }
+}

@@ -1,0 +1,10 @@
+//! Lets the compiler check, from outside the crates, that each released path still resolves.
+
+#![expect(deprecated, unused_imports, reason = "only the imports matter")]
+
+#[rustfmt::skip]
+mod rd7c5a0f7;
+#[rustfmt::skip]
+mod rdc952efb;
+#[rustfmt::skip]
+mod re0b12b8;
