@@ -48,7 +48,7 @@ test: needs ## unit tests, planner, scenes, some seeds, an upgrade and a recover
 	$(CARGO) test --workspace --no-run --lib --bins $(addprefix --test ,$(FIRST) sim scylla_sim)
 	$(CARGO) test --quiet --workspace --no-fail-fast --lib --bins $(addprefix --test ,$(FIRST)) -- --skip node::tests::
 	GROUP0_SCYLLA_FIRST_SEED=300 GROUP0_SCYLLA_SEEDS=10 $(CARGO) test --quiet --workspace --test scylla_sim -- without_harm
-	for seed in 1001 1002 1003; do SEED=$$seed $(CARGO) test --quiet --workspace --test sim; done
+	for seed in 1001 1002 1003; do SEED=$$seed $(CARGO) test --quiet --workspace --test sim 2>&1 | grep -vE '^ +[0-9]+ '; done
 
 .PHONY: test-all
 test-all: needs verify ## all else that this machine can check; names the rest
