@@ -21,9 +21,9 @@ struct Run {
 
 fn runs() -> Vec<Run> {
     let folders = Release::all().into_iter().flat_map(|it| fs::read_dir(it.path("machines")));
-    let files = folders.flatten().map(|entry| fs::File::open(entry.unwrap().path()).unwrap());
+    let files = folders.flatten().flatten().map(|it| fs::File::open(it.path()).expect("a file"));
     let runs: Vec<Run> =
-        files.map(|file| serde_json::from_reader(GzDecoder::new(file)).unwrap()).collect();
+        files.map(|it| serde_json::from_reader(GzDecoder::new(it)).expect("a run")).collect();
     assert!(runs.len() >= 3 && runs.iter().all(|run| run.journals.len() > 1));
     runs
 }

@@ -194,7 +194,7 @@ async fn reconciled(object: Group0Upgrade, owner: Option<Owner>) -> (Group0Upgra
 /// StatefulSet. The recorder needs this simulation, because `group0-operator local` manages only
 /// one object and so never reaches this phase.
 pub async fn failed(object: Group0Upgrade) -> Group0Upgrade {
-    reconciled(object, Some(Owner { uid: "another object".into(), exists: true })).await.0
+    Box::pin(reconciled(object, Some(Owner { uid: "another object".into(), exists: true }))).await.0
 }
 
 #[tokio::test]
@@ -223,7 +223,7 @@ async fn the_journal_of_a_released_object_is_restored() {
                 "{}: the facts that today's operator reads",
                 what.display()
             );
-            let (after, has_begun) = reconciled(object, None).await;
+            let (after, has_begun) = Box::pin(reconciled(object, None)).await;
             assert!(
                 !has_begun,
                 "{}: an operator begins nothing on a cluster that it cannot observe",
