@@ -64,9 +64,9 @@ def journals(former: Former, folder: Path) -> None:
 
 
 def handover(former: Former, user: User) -> None:
-    """The former release is killed with the leader's record deleted. This one finishes with only --ssh and --replace."""
+    """The former release is killed past the point of no return. This one finishes with only --ssh and --replace."""
     loss, journal = one_of_three(user, user.programs.old), former.journal("recover")
-    former.kill_at("restart", [*former.recovery(loss), *journal])
+    former.kill_at("exclude", [*former.recovery(loss), *journal])
     loss.survivors[0].reset_firewall()
     user.cluster.offers_rest = False
     result = user.run("recover", *journal, *Agent(user, loss).options())
