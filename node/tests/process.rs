@@ -104,7 +104,7 @@ async fn a_program_that_is_gone_cannot_begin_anew_and_says_so() {
     let program = directory.path().join("group0-node");
     // If this process wrote the copy, a child of another test could inherit the open file, and the
     // start would fail with "Text file busy".
-    let copy = std::process::Command::new("cp").arg(PROGRAM).arg(&program).status();
+    let copy = Command::new("cp").arg(PROGRAM).arg(&program).status();
     assert!(copy.expect("cp runs").success());
     let mut process = running::node(&[&program], "127.23.0.4", directory.path());
     let process = process.stderr(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("it starts");

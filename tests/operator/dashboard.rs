@@ -9,7 +9,7 @@ use crate::{
 use group0_node::cql::client::CqlClient;
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, fs, net::SocketAddr, path::Path, time::Duration};
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 /// An upgrade of the same StatefulSet. It cannot begin, so the dashboard has a stall to show.
 const SECOND: &str = "second";
@@ -61,13 +61,18 @@ fn is_of_health(query: &str) -> bool {
 async fn check_queries(prometheus: &Prometheus, namespace: &str, is_meant: impl Fn(&str) -> bool) {
     let dashboard: Value =
         serde_json::from_str(&chart_file("dashboard.json")).expect("the dashboard is JSON");
-    let mut missing = Vec::new();
+    let (mut missing, began) = (Vec::new(), Instant::now());
     for (title, query, is_instant) in queries(&dashboard) {
         if !is_meant(&query) {
             continue;
         }
         let query = with_variables(&query, namespace);
-        let found = prometheus.query(&query, is_instant).await;
+        let mut found = prometheus.query(&query, is_instant).await;
+        // On a busy machine, the scrape comes after the query.
+        while found == 0 && began.elapsed() < Duration::from_mins(1) {
+            sleep(PAUSE).await;
+            found = prometheus.query(&query, is_instant).await;
+        }
         eprintln!("{found} series: {title}");
         if found == 0 {
             missing.push(format!("{title}: {query}"));
