@@ -58,9 +58,9 @@ class Client:
             execution_profiles={EXEC_PROFILE_DEFAULT: profile},
             connect_timeout=REQUEST_SECONDS_MAX,
             # Clients that change the schema do not follow schema events. After an event the driver
-            # also waits for schema agreement, some time in the next 2 s and under the same lock as
-            # its own changes. That would delay the next change, and the test would blame the nodes.
-            schema_event_refresh_window=2 if follows_events else -1,
+            # also waits for schema agreement, under the same lock as its own changes. That would
+            # delay the next change, and the test would blame the nodes.
+            schema_event_refresh_window=0 if follows_events else -1,
         )
         self.clock = CountingTime()
         self.cluster.control_connection._time = self.clock
@@ -92,6 +92,13 @@ def eventually(what, holds):
         time.sleep(0.02)
 
 
+def all_see(observers, what, sees):
+    """Call this between changes that depend on each other. The driver handles events on two threads,
+    and drops a table that it has read before its keyspace."""
+    for observer in observers:
+        eventually(f"{observer.address} sees {what}", lambda: sees(observer))
+
+
 def changes(clients, name):
     taken = []
     observers = [Client(client.address, follows_events=True) for client in clients]
@@ -99,11 +106,13 @@ def changes(clients, name):
         keyspace = f"{name}_{number}"
         replication = "{'class': 'SimpleStrategy', 'replication_factor': 3}"
         taken.append(client.change(f"CREATE KEYSPACE {keyspace} WITH replication = {replication}"))
+        all_see(observers, keyspace, lambda it: keyspace in it.cluster.metadata.keyspaces)
         taken.append(client.change(f"CREATE TABLE {keyspace}.t (a int, b text, c set<uuid>, PRIMARY KEY (a, b)) WITH comment = 'x'"))
+        all_see(observers, f"{keyspace}.t", lambda it: it.sees(keyspace, "t", "a"))
         taken.append(client.change(f"ALTER TABLE {keyspace}.t ADD d frozen<map<text, bigint>>"))
         assert client.sees(keyspace, "t", "d"), f"{client.address} does not see what it changed"
+        all_see(observers, f"{keyspace}.t.d", lambda it: it.sees(keyspace, "t", "d"))
         for observer in observers:
-            eventually(f"{observer.address} sees {keyspace}.t", lambda: observer.sees(keyspace, "t", "d"))
             assert list(observer.execute(f"SELECT * FROM {keyspace}.t")) == []
         taken.append(client.change(f"CREATE TABLE {keyspace}.gone (a int PRIMARY KEY)"))
         taken.append(client.change(f"DROP TABLE {keyspace}.gone"))
