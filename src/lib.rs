@@ -1,7 +1,8 @@
 //! The operator, which moves a live cluster from gossip to Raft (group 0) and recovers it.
 //!
-//! It works on any pair of a *dialect* (the software of the nodes) and a *platform* (where they
-//! run). Each module imports only those above it:
+//! It joins a *dialect* (the software of the nodes) with a *platform* (where they run): `group0-node`
+//! in Kubernetes or on this machine, and ScyllaDB in Kubernetes or on machines.
+//! Each module imports only those above it:
 //!
 //! | module | job |
 //! |---|---|

@@ -6,14 +6,40 @@ use super::{
     kubectl::args::{ExplainArguments, Plugin},
     local::args::LocalCommand,
     machines::args::{MoveArguments, RecoverArguments},
+    terminal::{WIDTH, wrapped},
 };
 use crate::{model::manual, platform::kubernetes::RunArguments};
 use clap::{Args, Parser, Subcommand};
 use std::path::PathBuf;
 
-/// Moves the schema of a live cluster from gossip to Raft (group 0), without downtime.
+/// The headings of `--help`, each with its commands.
+const GROUPS: [(&str, &[&str]); 5] = [
+    ("See the health of group 0", &["health", "ok-to-stop", "ok-to-remove", "explain"]),
+    ("Move to Raft", &["check", "move-topology"]),
+    ("Recover a lost majority", &["recovery-plan", "recover"]),
+    ("In Kubernetes", &["kubectl", "run", "crd"]),
+    ("With group0-node", &["local"]),
+];
+
+/// Returns the layout of `--help`. clap has no headings for commands.
+fn overview() -> String {
+    let all = Command::augment_subcommands(clap::Command::new(""));
+    let mut text = "{about}\n\n{usage-heading} {usage}\n".to_owned();
+    for (heading, names) in GROUPS {
+        text.extend(["\n", heading, ":\n"]);
+        for command in names.iter().filter_map(|name| all.find_subcommand(name)) {
+            let about = command.get_about().map(ToString::to_string).unwrap_or_default();
+            text +=
+                &wrapped(&about, &format!("  {:15}", command.get_name()), &" ".repeat(17), WIDTH);
+        }
+    }
+    text + "\nOptions:\n{options}\n\nExit codes: group0-operator explain operator/exit-codes\n"
+}
+
+/// Moves a live ScyllaDB cluster from gossip to Raft ("group 0"). Says whether group 0 is healthy, and
+/// which node may stop. Recovers a cluster that has permanently lost its majority.
 #[derive(Parser, Debug)]
-#[command(name = "group0-operator", version)]
+#[command(name = "group0-operator", version, help_template = overview(), verbatim_doc_comment)]
 pub struct Arguments {
     /// A URL template for the pages of the manual, in which {page} stands for a page's path. If it
     /// is set, status messages link to these pages instead of only naming them.
@@ -68,6 +94,14 @@ mod tests {
     use crate::cli::check::args::Host;
     use std::time::Duration;
     use uuid::Uuid;
+
+    #[test]
+    fn the_help_lists_each_command() {
+        let (all, help) = (Command::augment_subcommands(clap::Command::new("")), overview());
+        for command in all.get_subcommands() {
+            assert!(help.contains(&format!("\n  {} ", command.get_name())), "{command}");
+        }
+    }
 
     #[test]
     fn lists_and_durations_are_read_as_people_type_them() {

@@ -62,8 +62,8 @@ pub async fn perform(
             tracing::warn!(%action, %failure, "the action failed, or its outcome is unknown");
         }
         // An action without an answer may have taken place, so it gets an event, too.
-        if let Some(event) =
-            event(action).filter(|_| matches!(outcome, Ok(()) | Err(Failure::Unknown(_))))
+        if let Some(event) = event(action)
+            .filter(|_| matches!(outcome, Ok(()) | Err(Failure::Unknown(_) | Failure::Running)))
         {
             platform.event(&event).await;
         }

@@ -257,7 +257,7 @@ impl Decision {
         let journal = &mut self.plan.journal;
         let mut again_after = RETRY_AFTER;
         for (action, outcome) in self.plan.actions.iter().zip(outcomes) {
-            if !matches!(outcome, Err(Failure::Unknown(_))) {
+            if !matches!(outcome, Err(Failure::Unknown(_) | Failure::Running)) {
                 journal.intents.retain(|intent| intent.action != *action);
             }
             match outcome {
@@ -285,7 +285,7 @@ impl Decision {
                         recovery.contradiction = Some(Contradiction { answer, generation });
                     }
                 }
-                Err(Failure::Unknown(_)) => {}
+                Err(Failure::Unknown(_) | Failure::Running) => {}
             }
         }
         let failed = self
@@ -297,6 +297,7 @@ impl Decision {
         journal.failed_action = failed.map(|(action, failure)| FailedAction {
             action: action.request(),
             error: failure.to_string(),
+            is_running: *failure == Failure::Running,
         });
         status::write_journal(journal, &mut self.status);
         self.plan.reconcile_at = self.at

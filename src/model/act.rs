@@ -28,16 +28,17 @@ pub enum Failure {
     /// The database refused the action, because a host that is declared lost is alive. Only a person
     /// lets the action be repeated.
     HostAlive(String),
+    /// A long task goes on. The same action asks how far it is.
+    Running,
 }
 
 impl Failure {
-    /// The text of the unknown outcome of a long task that goes on. The same action asks again.
-    pub(crate) const RUNNING: &str = "it is still running";
-
     /// Returns the text without its class.
     pub(crate) fn reason(&self) -> &str {
-        let (Self::Refused(why) | Self::Unknown(why) | Self::HostAlive(why)) = self;
-        why
+        match self {
+            Self::Refused(why) | Self::Unknown(why) | Self::HostAlive(why) => why,
+            Self::Running => "it is still running",
+        }
     }
 }
 
@@ -45,7 +46,9 @@ impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Refused(why) | Self::HostAlive(why) => write!(f, "refused: {why}"),
-            Self::Unknown(why) => write!(f, "the outcome is unknown: {why}"),
+            Self::Unknown(_) | Self::Running => {
+                write!(f, "the outcome is unknown: {}", self.reason())
+            }
         }
     }
 }

@@ -93,6 +93,12 @@ codes! {
         VotersInOneRack,
         NonVoters,
         NoRestApi,
+        NodeLeaving,
+        CqlClosed,
+        DiskFull,
+        OperationSlow,
+        AbandonedRequest,
+        NoRecovery,
     }
 }
 
@@ -103,6 +109,7 @@ codes! {
         MissingRights, SurvivorStarting, SurvivorUnstable, SurvivorsApart, UnknownRelease,
         MixedReleases, TopologyDiffers, Tablets, GroupsDiffer, TemplatePending, OrderedPods,
         NodesReplaced, SurvivorUnreadable, NoLeader, UnknownState, NoView,
+        WouldNotStart,
     }
 }
 

@@ -1,7 +1,6 @@
 //! The plan of one reconcile: its actions, its journal, and why it waits.
 
 use super::{
-    act::Failure,
     blocker::Blocker,
     crd::{HealthStatus, Phase},
     journal::{Action, Journal, StallClass, Step},
@@ -141,11 +140,7 @@ impl Plan {
 
     /// The last failure, if the same action is planned again.
     pub(crate) fn last_failure(&self) -> Option<Blocker> {
-        let failed = self
-            .journal
-            .failed_action
-            .clone()
-            .filter(|it| !it.error.ends_with(Failure::RUNNING))?;
+        let failed = self.journal.failed_action.clone().filter(|it| !it.is_running)?;
         let is_planned = self.actions.iter().any(|action| action.request() == failed.action);
         is_planned.then_some(Blocker::NotDone { action: failed.action, why: failed.error })
     }

@@ -25,7 +25,7 @@ use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
 
 const RUN: &str = "run-1";
-const RECORDED: &str = include_str!("../../src/dialect/scylla/readiness/recorded/answers.json");
+const RECORDED: &str = include_str!("../../src/dialect/scylla/cluster/recorded/answers.json");
 
 fn now() -> Timestamp {
     "2026-12-01T12:00:00Z".parse().unwrap()
@@ -39,9 +39,9 @@ fn journal() -> Journal {
     Journal { epoch: 1, ..Journal::begin(RUN.into(), now()) }
 }
 
-/// Returns heartbeats of all members at two moments, which show that every member is alive.
+/// Returns heartbeats at two moments, which show that each member that is seen up is alive.
 fn heartbeats(facts: &Facts) -> HeartbeatPair {
-    let hosts = || facts.members.iter().filter_map(|member| member.host_id).map(HostId);
+    let hosts = || facts.members.iter().filter(|it| it.up).filter_map(|it| it.host_id).map(HostId);
     let heard = |version| {
         hosts().map(|host| (host, Heartbeat { generation: 7, version })).collect::<Heartbeats>()
     };

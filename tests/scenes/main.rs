@@ -3,13 +3,17 @@
 
 #![expect(clippy::unwrap_used, reason = "a panic reports the failure of a test")]
 
+mod advice;
+mod facts;
 mod gate;
 mod health;
 mod liveness;
 mod manual;
+mod properties;
 mod saved;
 mod scene;
 mod screens;
+mod stops;
 
 use scene::{FOLDER, Scene};
 use serde_json::{Value, json};
@@ -121,10 +125,8 @@ fn every_node_is_asked_once_however_it_is_found() {
 /// Returns the titles of the steps of the plan for a scene whose nodes 3 to 5 are lost.
 fn steps(release: &str) -> Vec<String> {
     let replay = Scene::load("2026.1.11/voters-lost-a").on_release(&[1, 2, 6, 7], release).serve();
-    let (_, report) = replay.report("check", 1, &[]);
-    let lost = report["nodes"].as_array().unwrap().iter().filter(|it| it["release"].is_null());
-    let lost: Vec<_> = lost.map(|node| node["hostId"].as_str().unwrap()).collect();
-    let (code, report) = replay.report("recovery-plan", 1, &["--lost", &lost.join(",")]);
+
+    let (code, report) = replay.report("recovery-plan", 1, &["--lost", &replay.lost()]);
     assert_eq!((code, &report["plan"]["procedure"]), (0, &json!("RecoveryLeader")), "{report}");
     assert!(!report.to_string().contains("'recovery'"), "a node would not start: {report}");
     let steps = report["plan"]["steps"].as_array().unwrap().iter();

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures `health` on generated clusters, and `ok-to-stop` on those with few nodes: scale.py PROGRAM
+"""Measures `health` and `ok-to-stop` on generated clusters: scale.py PROGRAM
 
 Each cluster is a recorded scene with more nodes and tablets. A tenth of its nodes accept connections and stay
 silent, and a tablet moves. Each command runs twice, and the second run counts: the replay then has its answers ready.
@@ -60,7 +60,7 @@ def generated(net: str, count: int, tablets: int, is_healthy: bool = False) -> d
         scene["tables"][name] = {it: [own[it] if name == "system.local" else shared.get(name, answers[first][1])] * 2 for it in nodes}
     endpoints = [endpoint(address) for address in nodes]
     for route, answers in scene["rest"].items():
-        bodies = {replay.GOSSIP: endpoints, "GET /raft/leader_host": hosts[0]}
+        bodies = {replay.GOSSIP: endpoints, "GET /raft/leader_host": hosts[0], "GET /gossiper/endpoint/down/": silent}
         scene["rest"][route] = {it: [answers[first][1] | {"body": nodes[it] if route.endswith("hostid/local") else bodies.get(route, answers[first][1]["body"])}] * 2 for it in nodes}
     states = {it: ["hangs" if it in silent else "open"] * 2 for it in nodes}
     scene["ports"] = {"cql": states, "rest": states, "metrics": {}}
@@ -93,12 +93,14 @@ def main() -> None:
         server.start()
         assert ready.wait(300), "the replay has not started"
         options = ["--hosts", f"{net}.1", "--gap", str(GAP), "-o", "json", "--timeout"]
-        for command in [["health"]] + [["ok-to-stop", f"{net}.2"]] * (count == 20):
+        for command in [["health"], ["ok-to-stop", f"{net}.2"]]:
             measure(sys.argv[1], *command, *options, "20")
             seconds, processor, memory, text = measure(sys.argv[1], *command, *options, str(TIMEOUT))
             if command == ["health"]:
                 report = json.loads(text)
                 assert len(report["findings"][0]["hosts"]) == count // 10 and "1 tablet" in text, [(it["code"], len(it["hosts"]), it["evidence"]) for it in report["findings"]]
+            else:
+                assert {it["code"] for it in json.loads(text)["reasons"]} <= {"Replicas"}, text
             print(f"{count:5}  {tablets:7}  {command[0]:10}  {seconds:5.1f} s   {processor:5.2f} s    {memory:3.0f} MB", flush=True)
         server.kill()
 

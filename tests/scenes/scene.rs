@@ -95,6 +95,40 @@ impl Scene {
         self
     }
 
+    /// Lets these nodes answer a GET of this path.
+    pub fn rest(mut self, nodes: &[u8], path: &str, body: &Value) -> Self {
+        for address in
+            self.0["nodes"].clone().as_array().unwrap().iter().map(|it| it.as_str().unwrap())
+        {
+            let answers = &mut self.0["rest"][format!("GET {path}")][address];
+            if nodes.iter().any(|node| address.ends_with(&format!(".{node}"))) {
+                *answers = json!(vec![json!({"status": 200, "body": body}); 2]);
+                self.0["ports"]["rest"][address] = json!(["open", "open"]);
+            } else if answers.is_null() {
+                *answers = json!(vec![json!({"status": 404, "body": null}); 2]);
+            }
+        }
+        self
+    }
+
+    /// Moves everything that has happened into the past.
+    pub fn older(mut self, seconds: i64) -> Self {
+        for time in self.0["times"].as_array_mut().unwrap() {
+            *time = json!(time.as_i64().unwrap() + seconds * 1000);
+        }
+        self
+    }
+
+    /// Replaces a text in all answers.
+    pub fn renamed(self, from: &str, to: &str) -> Self {
+        Self(
+            serde_json::from_str(
+                &self.0.to_string().replace(&json!(from).to_string(), &json!(to).to_string()),
+            )
+            .unwrap(),
+        )
+    }
+
     /// Serves the second sample.
     pub fn serve(self) -> Replay {
         self.serve_with("--sample=2")
@@ -153,6 +187,32 @@ impl Replay {
         (code, out)
     }
 
+    /// Runs a command line in which `.N` stands for a node. Returns its exit code and its output, on one line.
+    pub fn says(&self, line: &str) -> String {
+        let word = |word: &str| {
+            word.strip_prefix('.')
+                .map_or_else(|| word.to_owned(), |node| self.address(node.parse().unwrap()))
+        };
+        let words: Vec<_> = line.split(' ').map(word).collect();
+        let (code, text) =
+            self.run(&words[0], 1, &words[1..].iter().map(String::as_str).collect::<Vec<_>>());
+        format!("{code} {}", text.split_whitespace().collect::<Vec<_>>().join(" "))
+    }
+
+    /// Demands this exit code and these words. One that begins with `!` must be missing.
+    #[track_caller]
+    pub fn expect(&self, line: &str, code: char, words: &[&str]) {
+        let text = self.says(line);
+        assert!(text.starts_with(code), "{line}: {text}");
+        for word in words {
+            assert_eq!(
+                text.contains(word.trim_start_matches('!')),
+                !word.starts_with('!'),
+                "{line}: {word}: {text}"
+            );
+        }
+    }
+
     /// The same, with the report on the cluster as JSON.
     pub fn report(&self, command: &str, node: u8, more: &[&str]) -> (i32, Value) {
         let (code, text) = self.run(command, node, &[more, &["-o", "json"]].concat());
@@ -169,6 +229,13 @@ impl Replay {
         words.dedup();
         words.extend(report["next"].is_string().then_some("request"));
         format!("{code} {}", words.join(" ")).trim_end().into()
+    }
+
+    /// Returns the ids of the hosts that do not answer, with commas.
+    pub fn lost(&self) -> String {
+        let (_, report) = self.report("check", 1, &[]);
+        let lost = report["nodes"].as_array().unwrap().iter().filter(|it| it["release"].is_null());
+        lost.map(|node| node["hostId"].as_str().unwrap()).collect::<Vec<_>>().join(",")
     }
 
     /// Ends the replay, and returns each request that it has got, after the node's address.

@@ -120,6 +120,8 @@ pub struct RecoveryPlanArguments {
     pub lost: Option<Lost>,
     /// Whether the user vouches that these hosts are down.
     pub assume_down: bool,
+    /// The lost hosts that get a new node in any case.
+    pub replace_host: Vec<Uuid>,
 }
 
 /// The same as they are typed, where `--lost` may be repeated.
@@ -143,15 +145,19 @@ struct TypedRecoveryPlan {
     /// lost nodes down. If one of them lives, the plan splits the cluster.
     #[arg(long)]
     assume_down: bool,
+    /// A lost host that gets a new node, even if the cluster could do without it.
+    #[arg(long, value_name = "HOST_ID", value_delimiter = ',')]
+    replace_host: Vec<Uuid>,
 }
 
 impl FromArgMatches for RecoveryPlanArguments {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        let TypedRecoveryPlan { cluster, lost, assume_down } =
+        let TypedRecoveryPlan { cluster, lost, assume_down, replace_host } =
             TypedRecoveryPlan::from_arg_matches(matches)?;
         Ok(Self {
             cluster,
             assume_down,
+            replace_host,
             lost: lost.into_iter().reduce(|all, more| Lost(&all.0 | &more.0)),
         })
     }

@@ -5,8 +5,8 @@ use super::{pods::Found, settings::Settings, shell::Shell};
 use crate::{
     dialect::scylla::{
         client::route::Route,
-        health::finding::Remedy,
-        readiness::verdict::Node,
+        cluster::answer::Node,
+        findings::finding::Remedy,
         recovery::{
             pods::{self, MANAGED_FILE},
             steps::{NodeRequest, Request, repair_arguments},
@@ -101,15 +101,27 @@ impl Commands<'_> {
     pub fn remedy(&self, node: &str, remedy: &Remedy) -> Vec<String> {
         let (target, pod) = (self.target(node), shell_word(node));
         let line = match (remedy, &target.pod) {
+            // A node drains itself when it stops, and a drain by nodetool fails on a damaged one.
+            (Remedy::Restart, None) => "sudo systemctl restart scylla-server".into(),
             (Remedy::Restart, _) => return self.of(&NodeRequest::new(node, Request::Restart)),
             (Remedy::Nodetool(arguments), _) => target.inside("", &target.nodetool(arguments)),
+            (Remedy::Remove(host), _) => {
+                target.inside("", &target.nodetool(&format!("removenode {host}")))
+            }
+            (Remedy::Exclude(hosts), _) => {
+                let ids: Vec<_> = hosts.iter().map(ToString::to_string).collect();
+                target.inside("", &target.nodetool(&format!("excludenode {}", ids.join(" "))))
+            }
+            (Remedy::Log, None) => "sudo journalctl -u scylla-server -n 100 --no-pager".into(),
+            (Remedy::Log, Some((kubectl, namespace, container))) => {
+                format!("{kubectl} logs -n {namespace} {pod} -c {container} --tail=100")
+            }
             (Remedy::Rest(method, path), _) => target.rest(method, path),
             (Remedy::Start, None) => "sudo systemctl start scylla-server".into(),
             (Remedy::Stop, None) => "sudo systemctl stop scylla-server".into(),
-            (Remedy::Kill, None) => {
-                "sudo systemctl kill -s KILL scylla-server; sudo systemctl restart scylla-server"
-                    .into()
-            }
+            (Remedy::Kill, None) => "sudo systemctl kill -s KILL scylla-server; sudo systemctl \
+                                     restart scylla-server"
+                .into(),
             // Kubernetes starts a pod by itself, unless something keeps it from that.
             (Remedy::Start, Some((kubectl, namespace, _))) => {
                 format!("{kubectl} describe pod -n {namespace} {pod}")
@@ -137,13 +149,13 @@ impl Commands<'_> {
         let pod = shell_word(&order.node);
         // A change of a ConfigMap takes a minute to reach a pod. A restart before that misses it.
         // A replacement runs in a new pod, which has the change at once.
-        let edit = |comment: String, word: &str, text: &str| {
+        let edit = |comment: String, key: &str, word: &str, text: &str| {
             let wait =
                 format!("{word} grep -qsF {} {MANAGED_FILE}; do sleep 2; done", shell_word(text));
             let wait = target.inside("", &format!("bash -c {}", shell_word(&wait)));
-            [comment.clone()]
+            [comment]
                 .into_iter()
-                .chain((is_managed && !comment.contains(REPLACE_KEY)).then_some(wait))
+                .chain((is_managed && key != REPLACE_KEY).then_some(wait))
                 .collect()
         };
         match (&order.request, &target.pod) {
@@ -188,11 +200,11 @@ impl Commands<'_> {
                     .into(),
             ],
             (Request::AddSetting(line), _) => {
-                let value = line.rsplit(' ').next().unwrap_or(line);
-                edit(format!("# add to {file}: {line}"), "until", value)
+                let (key, value) = line.split_once(": ").unwrap_or((line, line));
+                edit(format!("# add to {file}: {line}"), key, "until", value)
             }
             (Request::RemoveSetting(key), _) => {
-                edit(format!("# remove from {file}: {key}"), "while", key)
+                edit(format!("# remove from {file}: {key}"), key, "while", key)
             }
             (Request::Replace { host, ignore }, in_pod) => {
                 let ignore =
@@ -203,8 +215,8 @@ impl Commands<'_> {
                     return ignore.into_iter().chain(empty).collect();
                 }
                 let start = format!(
-                    "# start a node with an empty disk in the same rack, with this in scylla.yaml: \
-                     {REPLACE_KEY}: {host}"
+                    "# start a node with an empty disk in the same rack, with this in \
+                     scylla.yaml: {REPLACE_KEY}: {host}"
                 );
                 let open = in_pod.as_ref().map(|(kubectl, namespace, _)| {
                     let first =
@@ -231,7 +243,8 @@ impl Commands<'_> {
             let (pod, ports) = (shell_word(target.node), format!("{FORWARDED_PORT}:{port}"));
             let cqlsh = self.cqlsh_here("127.0.0.1", FORWARDED_PORT, &script);
             return format!(
-                "{kubectl} port-forward -n {namespace} pod/{pod} {ports} & sleep 3; {cqlsh}; kill $!"
+                "{kubectl} port-forward -n {namespace} pod/{pod} {ports} & sleep 3; {cqlsh}; kill \
+                 $!"
             );
         }
         let user = access.login.as_ref().map(|login| user_option(&login.user));
@@ -257,8 +270,8 @@ impl Commands<'_> {
             (Some((cert, key)), _) => {
                 let (cert, key) = (path_word(cert), path_word(key));
                 line = format!(
-                    "rc=$(mktemp) && printf '[ssl]\\nusercert = %s\\nuserkey = %s\\n' {cert} {key} \
-                     > \"$rc\" && {line} --cqlshrc \"$rc\""
+                    "rc=$(mktemp) && printf '[ssl]\\nusercert = %s\\nuserkey = %s\\n' {cert} \
+                     {key} > \"$rc\" && {line} --cqlshrc \"$rc\""
                 );
             }
             (_, Some(path)) => drop(write!(line, " --cqlshrc {}", path_word(path))),

@@ -9,7 +9,7 @@ use super::{
 };
 use crate::dialect::scylla::{
     client::{route::Route, sample::Sampler, ssh::Ssh},
-    readiness::{addresses::addresses, facts::Facts, identity::unlisted, verdict::Node},
+    cluster::{addresses::addresses, answer::Node, facts::Facts, identity::unlisted},
 };
 use futures::{StreamExt as _, future::join_all, stream::FuturesUnordered};
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};

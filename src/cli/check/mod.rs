@@ -23,9 +23,7 @@ pub(crate) mod ssh;
 use super::terminal::Output;
 use crate::{
     dialect::scylla::{
-        client::ask::Access,
-        health::{STUCK_AFTER, assess},
-        readiness::judge,
+        client::ask::Access, findings::STUCK_AFTER, health::assess, readiness::judge,
     },
     model::{error::Error, finding::Outcome, text::printable_json},
 };
@@ -45,7 +43,7 @@ pub async fn run(arguments: &CheckArguments) -> Result<u8, Error> {
 pub(crate) async fn of_source(mut source: Source, output: Output) -> Result<u8, Error> {
     let clusters = source.read(Purpose::Check).await?;
     let report = |Cluster { found, survey, .. }: &Cluster| {
-        let verdict = assess(survey, STUCK_AFTER).readiness;
+        let verdict = assess(survey, None, STUCK_AFTER).readiness;
         CheckReport::new(&survey.nodes, verdict, source.settings.access.api_port, &found.shell)
     };
     print_all(&clusters.iter().map(report).collect::<Vec<_>>(), output)

@@ -15,9 +15,9 @@ use crate::{
             route::Route,
             sample::{Depth, Sampler},
         },
-        readiness::{
+        cluster::{
+            answer::{Node, ReadFailure},
             identity::{add_remote, keep_strangers_out},
-            verdict::{Node, ReadFailure},
         },
         recovery::refusal::{self, Refusal, RestartedPod},
     },
@@ -318,7 +318,7 @@ fn known(node: &Node) -> BTreeSet<Uuid> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::dialect::scylla::readiness::recorded::recorded;
+    use crate::dialect::scylla::cluster::recorded::recorded;
     use crate::model::finding::RefusalCode;
     use serde_json::{Value, json};
 

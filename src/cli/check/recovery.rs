@@ -23,7 +23,8 @@ use crate::{
         text::{printable, shell_word},
     },
 };
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
+use uuid::Uuid;
 
 /// Prints the plan. Returns the exit code: 0 if there is a plan, 1 if no recovery is needed, 2 if a
 /// safety check refuses the recovery.
@@ -33,8 +34,10 @@ pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
     let mut code = 1;
     let (mut texts, mut reports) = (Vec::new(), Vec::new());
     for cluster in &clusters {
-        let (found, situation) =
+        let (found, mut situation) =
             (&cluster.found, situation(cluster, arguments.lost.as_ref(), arguments.assume_down));
+        situation.to_replace =
+            among_lost("--replace-host", &arguments.replace_host, &situation.lost)?;
         let outcome = plan(&situation);
         code = code_of(&outcome, code);
         let title = cluster.name();
@@ -78,6 +81,20 @@ fn code_of(outcome: &Result<RecoveryPlan, Vec<Refusal>>, before: u8) -> u8 {
         Err(refusals) if refusals.iter().any(|refusal| refusal.code != RefusalCode::NotNeeded) => 2,
         Err(_) => before,
     }
+}
+
+/// Returns the hosts of an option, if all of them are lost.
+pub(crate) fn among_lost(
+    option: &str,
+    hosts: &[Uuid],
+    lost: &BTreeSet<Uuid>,
+) -> Result<BTreeSet<Uuid>, Error> {
+    let checked = |host: &Uuid| {
+        lost.get(host).copied().ok_or_else(|| {
+            Error::mistake(format!("{option} {host}: this host is not among --lost"))
+        })
+    };
+    hosts.iter().map(checked).collect()
 }
 
 pub(crate) fn situation(

@@ -2,11 +2,14 @@
 
 use super::{commands::Target, shell::Shell};
 use crate::{
-    dialect::scylla::readiness::{
-        facts::{Facts, Migration},
-        quorum::Gossip,
-        release::{Release, Rule},
-        verdict::{Next, Node, ReadFailure, Verdict},
+    dialect::scylla::{
+        cluster::{
+            answer::{Node, ReadFailure},
+            facts::{Facts, Migration},
+            quorum::Gossip,
+            release::{Release, Rule},
+        },
+        readiness::verdict::{Next, Verdict},
     },
     model::{
         finding::{Finding, Outcome},
@@ -94,7 +97,7 @@ impl CheckReport {
             let _ = writeln!(text, "{line}");
         }
         if let Some(Quorum { up, voters }) = self.quorum {
-            let _ = writeln!(text, "\nquorum: {up} of {voters} voters of group 0 are seen up");
+            let _ = writeln!(text, "\nquorum: {up} of {voters} voters of group 0 take part");
         }
         let _ = writeln!(text, "\n{}", self.summary);
         text.extend(self.findings.iter().map(|finding| self.line(finding)));
@@ -106,7 +109,8 @@ impl CheckReport {
             let _ = writeln!(
                 text,
                 "\nNext, on one node, once:\n\n  {command}\n\nBefore you run this command, make \
-                 sure that nobody changes the schema and that no repair runs. Do not add, replace, \
+                 sure that nobody changes the schema, that no repair runs, and that `nodetool \
+                 status` shows no node that leaves. Do not add, replace, \
                  remove or start a node in the 2 minutes before the command, or while it runs. A \
                  node that is still starting would be left out of the cluster permanently."
             );

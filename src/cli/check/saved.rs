@@ -4,7 +4,7 @@
 use super::{files::unreadable, pods::Found, shell::Shell};
 use crate::{
     dialect::scylla::{
-        health::survey::Survey,
+        cluster::survey::Survey,
         placement::Placement,
         recovery::{refusal::Refusal, survivors::Details},
     },

@@ -1,12 +1,12 @@
 //! Decides which addresses to ask for the nodes of a cluster, and which member each answer belongs
 //! to. Each address is asked once, so the search ends. Does no I/O.
 
-use crate::dialect::scylla::readiness::{
+use crate::dialect::scylla::cluster::{
     addresses::{ADDRESSES_MAX, addresses},
+    answer::{Api, Node, ReadFailure},
     facts::Facts,
     identity::{belongs, main_cluster},
     rows::HOSTS_MAX,
-    verdict::{Api, Node, ReadFailure},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -229,7 +229,7 @@ fn name_apart(nodes: &mut [(Node, Address)]) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::dialect::scylla::readiness::facts::{Member, Peer};
+    use crate::dialect::scylla::cluster::facts::{Member, Peer};
 
     fn ip(host: u8) -> IpAddr {
         IpAddr::from([192, 0, 2, host])

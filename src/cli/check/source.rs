@@ -18,11 +18,14 @@ use crate::{
             sample::{Depth, Sampler},
             ssh::Ssh,
         },
-        readiness::{
+        cluster::{
+            answer::{Node, ReadFailure},
             facts::Table,
             release::Behavior,
-            verdict::{Node, ReadFailure},
+            view::View,
         },
+        findings::STUCK_AFTER,
+        gate::advice::needs_placement,
         recovery::{
             refusal::Refusal,
             rehearsal,
@@ -33,6 +36,7 @@ use crate::{
     platform::kubernetes::kubeconfig::Choice,
 };
 use futures::{StreamExt as _, stream};
+use k8s_openapi::jiff::SignedDuration;
 use std::{
     path::{Path, PathBuf},
     time::Duration,
@@ -65,6 +69,8 @@ pub(crate) struct Source {
     fallback: Option<Result<Settings, Error>>,
     pub ssh: Option<Ssh>,
     pub warnings: Warnings,
+    /// Decides which advice `health` gives, and so what it must read.
+    pub stuck_after: SignedDuration,
     place: Place,
     gap: Duration,
     save: Option<PathBuf>,
@@ -97,8 +103,17 @@ impl Source {
         let path = cqlshrc::default_path().filter(|_| is_plain && matches!(place, Place::Hosts(_)));
         let fallback = path.map(|path| Settings::new(arguments, Some(&path)));
         let (ssh, warnings) = (ssh::connections(arguments)?, Warnings::default());
-        Self { settings, fallback, place, ssh, warnings, gap: arguments.gap, save: None }
-            .saving(arguments.save.as_deref())
+        Self {
+            settings,
+            fallback,
+            place,
+            ssh,
+            warnings,
+            gap: arguments.gap,
+            stuck_after: STUCK_AFTER,
+            save: None,
+        }
+        .saving(arguments.save.as_deref())
     }
 
     pub fn of_namespace(namespace: Namespace, access: Access) -> Self {
@@ -117,6 +132,7 @@ impl Source {
             ssh: None,
             warnings: Warnings::default(),
             gap: GAP,
+            stuck_after: STUCK_AFTER,
             save: None,
         }
     }
@@ -172,6 +188,7 @@ impl Source {
         let wants = |wanted: &[Purpose]| self.save.is_some() || wanted.contains(&purpose);
         let depth = match (&self.place, purpose) {
             (Place::Hosts(_), Purpose::Health) if self.save.is_none() => Depth::Views,
+            (Place::Hosts(_), Purpose::Gate) if self.save.is_none() => Depth::Down,
             _ => Depth::AllViews,
         };
         let sampler = Sampler::new(&self.settings.access, depth);
@@ -194,15 +211,24 @@ impl Source {
                 purpose == Purpose::Recovery && answers.any(|it| it.has(Behavior::RecoveryLeader));
             if (is_open || has_leader) && !survey.is_quiet() {
                 sampler.again(&mut survey, &found.routes, self.gap).await;
+            } else if purpose == Purpose::Check {
+                sampler.add_probes(&mut survey, &found.routes).await;
             }
-            if is_open {
+            if is_open || purpose == Purpose::Check {
                 sampler.add_activity(&mut survey, &found.routes).await;
+            }
+            let is_gated = wants(&[Purpose::Gate])
+                || (purpose == Purpose::Health
+                    && View::of(&survey).is_some_and(|it| needs_placement(&it, self.stuck_after)));
+            // In a troubled cluster the disks often keep their reader waiting.
+            if is_gated || (is_open && survey.is_quiet()) {
+                sampler.add_disks(&mut survey, &found.routes).await;
             }
             let mut cluster = Cluster::new(found, survey);
             if wants(&[Purpose::Recovery]) {
                 add_details(sampler.access, &mut cluster).await;
             }
-            if wants(&[Purpose::Gate, Purpose::Recovery]) {
+            if is_gated || purpose == Purpose::Recovery {
                 let read = sampler.placement(&cluster.survey, &cluster.found.routes).await;
                 cluster.placement = read.map_err(|why| why.to_string());
             }

@@ -5,7 +5,7 @@ use crate::{
         check::args::{CheckArguments, seconds},
         terminal::Output,
     },
-    dialect::scylla::health::gate::Consistency,
+    dialect::scylla::gate::answer::Consistency,
     model::{
         finding::{Code, Severity},
         text::meant,
@@ -15,14 +15,15 @@ use clap::{
     ArgGroup, Args,
     builder::{PossibleValuesParser, TypedValueParser},
 };
+use k8s_openapi::jiff::SignedDuration;
 use std::time::Duration;
 
-pub(crate) const HEALTH_EXIT_CODES: &str = "Exit code: 0 if there is no problem, 1 if there is one, \
-                                            2 if the command cannot tell.";
+pub(crate) const HEALTH_EXIT_CODES: &str =
+    "Exit code: 0 if there is no problem, 1 if there is one, 2 if the command cannot tell.";
 
 pub(crate) const GATE_EXIT_CODES: &str = "Exit code: 0 for yes, 1 for no, 2 for wrong arguments. \
-                                          Unknown is no.\n\nA yes is no lock: another node can fail, \
-                                          or somebody else can stop one, a moment later.";
+                                          Unknown is no.\n\nA yes is no lock: another node can \
+                                          fail, or somebody else can stop one, a moment later.";
 
 /// Arguments of `health`.
 #[derive(Args, Debug)]
@@ -44,12 +45,18 @@ pub(crate) struct HealthOptions {
     /// Findings with these codes are shown, but do not count. Can be given several times.
     #[arg(long, value_name = "CODE", value_delimiter = ',', value_parser = code)]
     pub ignore: Vec<Code>,
-    /// A move that stands still for this time is a problem.
+    /// An operation that stands still for this time is a problem.
     #[arg(long, value_name = "DURATION", default_value = "30m", value_parser = time)]
     pub stuck_after: Duration,
     /// Read the cluster again and again, until you press Ctrl-C.
     #[arg(short, long, conflicts_with = "from")]
     pub watch: bool,
+}
+
+impl HealthOptions {
+    pub fn stuck_after(&self) -> SignedDuration {
+        self.stuck_after.try_into().unwrap_or(SignedDuration::MAX)
+    }
 }
 
 /// Arguments of `ok-to-stop`.
@@ -75,6 +82,9 @@ pub(crate) struct Stop {
     /// All nodes of this data centre.
     #[arg(long, alias = "datacenter", value_name = "NAME")]
     pub data_center: Option<String>,
+    /// A finding of these nodes whose remedy is this very restart. Voters and replicas still count.
+    #[arg(long, value_name = "CODE", value_delimiter = ',', value_parser = code)]
+    pub allow: Vec<Code>,
     #[command(flatten)]
     pub options: GateOptions,
 }

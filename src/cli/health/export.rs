@@ -2,7 +2,7 @@
 
 use super::judged::Judged;
 use crate::{
-    dialect::scylla::health::{Status, finding::ExplainedFinding},
+    dialect::scylla::{findings::finding::ExplainedFinding, health::Status},
     model::text::printable_json,
 };
 use serde_json::{Value, json};

@@ -6,16 +6,20 @@ use crate::{
         check::source::{Cluster, Purpose, Source},
         terminal::{self, Output, text_width, wrapped},
     },
-    dialect::scylla::health::{
-        Health, STUCK_AFTER, assess,
-        gate::{Gate, Objection},
-        members::Member,
+    dialect::scylla::{
+        cluster::{members::Member, view::View},
+        findings::{self, STUCK_AFTER},
+        gate::{
+            self, Gate,
+            answer::{Objection, Ruling},
+        },
     },
     model::{
         error::Error,
-        text::{listed, printable, printable_json},
+        text::{listed, printable, printable_json, span},
     },
 };
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::{collections::BTreeSet, net::IpAddr, time::Duration};
 use tokio::{
     net::lookup_host,
@@ -36,9 +40,9 @@ struct Answer {
     hosts: BTreeSet<Uuid>,
     /// The subject of the question, as in `stop 10.0.0.1`.
     deed: String,
-    objections: Vec<Objection>,
-    /// The reason for a yes.
-    assurance: String,
+    ruling: Ruling,
+    /// When the facts were read.
+    at: Timestamp,
 }
 
 /// Prints the answer. Returns exit code 0 for yes, and 1 for no.
@@ -52,7 +56,9 @@ pub(crate) async fn answer(
     let answer = loop {
         let clusters = source.read(Purpose::Gate).await?;
         let answer = question.judge(&clusters, &source).await?;
-        let Some(Objection { message, .. }) = answer.objections.first() else { break answer };
+        let Some(Objection { message, .. }) = answer.ruling.objections.first() else {
+            break answer;
+        };
         if wait.is_none_or(|wait| began.elapsed() + ASK_EVERY >= wait) {
             break answer;
         }
@@ -61,18 +67,50 @@ pub(crate) async fn answer(
         }
         sleep(ASK_EVERY).await;
     };
-    let Answer { hosts, deed, objections, assurance } = answer;
-    let (is_ok, width) = (objections.is_empty(), text_width());
     terminal::write(&if output == Output::Json {
-        let report = serde_json::json!({"ok": is_ok, "hosts": hosts, "reasons": objections});
-        printable_json(&format!("{report:#}\n"))
-    } else if is_ok {
-        wrapped(&format!("yes: you may {deed}. {assurance}"), "", "  ", width)
+        answer.json()
     } else {
-        let reasons = objections.iter().map(|it| wrapped(&it.message, "- ", "  ", width));
-        wrapped(&format!("no: do not {deed} now."), "", "  ", width) + &reasons.collect::<String>()
+        answer.text(source.is_live())
     });
-    Ok((!is_ok).into())
+    Ok((!answer.ruling.objections.is_empty()).into())
+}
+
+impl Answer {
+    fn json(&self) -> String {
+        let Ruling { objections, covers, caveats } = &self.ruling;
+        let is_ok = objections.is_empty();
+        let covers = if is_ok { &covers[..] } else { &[] };
+        let report = serde_json::json!({
+            "ok": is_ok, "hosts": self.hosts, "reasons": objections,
+            "covers": covers, "notCovered": caveats, "time": self.at,
+        });
+        printable_json(&format!("{report:#}\n"))
+    }
+
+    fn text(&self, is_live: bool) -> String {
+        let (Self { deed, ruling, at, .. }, width) = (self, text_width());
+        let (line, item) = (
+            |text: &str| wrapped(text, "", "  ", width),
+            |text: &str| wrapped(text, "- ", "  ", width),
+        );
+        let mut text;
+        if ruling.objections.is_empty() {
+            text = line(&format!("yes: you may {deed}."));
+            text.extend(ruling.covers.iter().map(|it| item(it)));
+            text.extend(ruling.caveats.first().map(|_| line("Not covered:")));
+            text.extend(ruling.caveats.iter().map(|it| item(&it.message)));
+        } else {
+            text = line(&format!("no: do not {deed} now."));
+            text.extend(ruling.objections.iter().map(|it| item(&it.message)));
+        }
+        if !is_live {
+            text += &line(&format!(
+                "These facts were saved {} ago, at {at:.0}. Ask the cluster before you act.",
+                span(*at, Timestamp::now())
+            ));
+        }
+        text
+    }
 }
 
 impl Question<'_> {
@@ -86,9 +124,22 @@ impl Question<'_> {
     async fn judge(self, clusters: &[Cluster], source: &Source) -> Result<Answer, Error> {
         let (mut answers, mut mistake) = (Vec::new(), None);
         for cluster in clusters {
-            let health = assess(&cluster.survey, STUCK_AFTER);
-            match self.hosts(cluster, &health, source).await {
-                Ok(hosts) => answers.push(self.of(cluster, &health, hosts)),
+            let Some(view) = View::of(&cluster.survey) else {
+                let deed =
+                    if matches!(self, Self::Stop(_)) { "stop any node" } else { "remove any node" };
+                let ruling = gate::doubts(&findings::of_unread(&cluster.survey));
+                answers.push(Answer {
+                    hosts: BTreeSet::new(),
+                    deed: deed.into(),
+                    ruling,
+                    at: cluster.survey.at,
+                });
+                continue;
+            };
+            let view =
+                View { placement: cluster.placement.as_ref().map_err(String::as_str), ..view };
+            match self.hosts(&view, source).await {
+                Ok(hosts) => answers.push(self.of(&view, hosts)),
                 Err(why) => mistake = Some(why),
             }
         }
@@ -102,70 +153,51 @@ impl Question<'_> {
         answers.pop().ok_or_else(|| Error::mistake(printable(&mistake.unwrap_or_default())))
     }
 
-    fn of(self, cluster: &Cluster, health: &Health, hosts: BTreeSet<Uuid>) -> Answer {
+    fn of(self, view: &View<'_>, hosts: BTreeSet<Uuid>) -> Answer {
         let GateOptions { consistency, ignore_keyspace, .. } = self.options();
-        let gate = Gate {
-            survey: &cluster.survey,
-            health,
-            placement: cluster.placement.as_ref().map_err(String::as_str),
-            levels: consistency,
-            ignored: ignore_keyspace,
-        };
-        let named: Vec<_> =
-            health.members.iter().filter(|it| hosts.contains(&it.host_id)).collect();
-        let list = listed(&named.iter().map(|member| &member.node).collect::<Vec<_>>());
-        let is_dead = named.iter().all(|member| member.state.is_dead());
-        let levels: Vec<_> = consistency.iter().map(|level| level.name()).collect();
-        let kept =
-            format!("Group 0 keeps its majority, and every keyspace {}.", levels.join(" and "));
-        match self {
-            Self::Stop(_) => Answer {
-                deed: format!("stop {}", if list.is_empty() { "any node" } else { &list }),
-                objections: gate.against_stop(&hosts),
-                assurance: if is_dead { "It is down already.".into() } else { kept },
-                hosts,
-            },
-            Self::Remove(Remove { host: name, .. }) => {
-                let host = hosts.first().copied().unwrap_or_default();
-                let how = if is_dead {
+        let allowed = if let Self::Stop(stop) = self { &stop.allow[..] } else { &[] };
+        // A user who allows a finding may have seen it with a shorter --stuck-after.
+        let findings = &findings::of(
+            view,
+            if allowed.is_empty() { STUCK_AFTER } else { SignedDuration::ZERO },
+        );
+        let gate = Gate { view, findings, levels: consistency, ignored: ignore_keyspace, allowed };
+        let mut names: Vec<_> = hosts.iter().map(|host| view.name(*host)).collect();
+        names.sort();
+        let (verb, ruling) = match (self, hosts.first()) {
+            (Self::Remove(_), Some(&host)) => {
+                let mut ruling = gate.removal(host);
+                ruling.covers.push("It can then never return.".into());
+                ruling.covers.push(if view.member(host).is_none_or(|it| it.state.is_dead()) {
                     format!("Run this on a node that is up: nodetool removenode {host}")
                 } else {
                     "It is up, so run this on it: nodetool decommission".into()
-                };
-                Answer {
-                    deed: format!("remove {}", if list.is_empty() { name } else { &list }),
-                    objections: gate.against_removal(host),
-                    assurance: format!("It can then never return. {how}"),
-                    hosts,
-                }
+                });
+                ("remove", ruling)
             }
-        }
+            _ => ("stop", gate.stop(&hosts)),
+        };
+        Answer { hosts, deed: format!("{verb} {}", listed(&names)), ruling, at: view.survey.at }
     }
 
-    /// Returns the hosts that the question is about. Empty if no node answers.
-    async fn hosts(
-        self,
-        cluster: &Cluster,
-        health: &Health,
-        source: &Source,
-    ) -> Result<BTreeSet<Uuid>, String> {
+    /// Returns the hosts that the question is about.
+    async fn hosts(self, view: &View<'_>, source: &Source) -> Result<BTreeSet<Uuid>, String> {
         let list = match self {
-            _ if health.members.is_empty() => return Ok(BTreeSet::new()),
-            Self::Stop(stop) if stop.nodes.is_empty() => return in_place(&health.members, stop),
+            Self::Stop(stop) if stop.nodes.is_empty() => return in_place(&view.members, stop),
             Self::Stop(Stop { nodes, .. }) => nodes.as_slice(),
             Self::Remove(Remove { host, .. }) => std::slice::from_ref(host),
         };
         let mut hosts = BTreeSet::new();
         for name in list.iter().map(|name| name.trim()) {
-            let mut found = by_name(cluster, health, name);
+            let mut found = by_name(view, name);
             if found.is_empty() && source.is_live() && name.parse::<Uuid>().is_err() {
                 let addresses = timeout(source.settings.access.limit, lookup_host((name, 0))).await;
                 for address in addresses.into_iter().flatten().flatten() {
-                    found.extend(by_name(cluster, health, &address.ip().to_string()));
+                    found.extend(by_name(view, &address.ip().to_string()));
                 }
             }
             if found.len() != 1 {
-                let all: Vec<_> = health.members.iter().map(|member| &member.node).collect();
+                let all: Vec<_> = view.members.iter().map(|member| &member.node).collect();
                 let count = if found.is_empty() { "no member is" } else { "several members are" };
                 return Err(format!(
                     "{count} named '{name}'; give a host id, or one of {}",
@@ -179,13 +211,13 @@ impl Question<'_> {
 }
 
 /// Returns the hosts with this name, address or id. Group 0 may have a host that is no member.
-fn by_name(cluster: &Cluster, health: &Health, name: &str) -> BTreeSet<Uuid> {
-    let (id, address) = (name.parse::<Uuid>().ok(), name.parse::<IpAddr>().ok());
+fn by_name(view: &View<'_>, name: &str) -> BTreeSet<Uuid> {
+    let (id, address) =
+        (name.parse::<Uuid>().ok(), name.trim_matches(['[', ']']).parse::<IpAddr>().ok());
     let is_meant = |member: &&Member| member.node == name || Some(member.host_id) == id;
     let mut hosts: BTreeSet<_> =
-        health.members.iter().filter(is_meant).map(|it| it.host_id).collect();
-    let answers = cluster.survey.nodes.iter().flat_map(|node| &node.answer);
-    for facts in answers.take(if hosts.is_empty() { usize::MAX } else { 0 }) {
+        view.members.iter().filter(is_meant).map(|it| it.host_id).collect();
+    for facts in view.facts().take(if hosts.is_empty() { usize::MAX } else { 0 }) {
         let listed = facts.members.iter().filter(|member| Some(member.peer) == address);
         hosts.extend(listed.filter_map(|member| member.host_id));
         hosts.extend(facts.in_group().filter(|host| Some(**host) == id));

@@ -3,10 +3,12 @@
 use super::args::HealthOptions;
 use crate::{
     cli::check::{commands::Commands, source::Cluster},
-    dialect::scylla::health::{Health, Status, assess, finding::ExplainedFinding},
+    dialect::scylla::{
+        findings::finding::ExplainedFinding,
+        health::{Health, Status, assess},
+    },
     model::finding::Code,
 };
-use k8s_openapi::jiff::SignedDuration;
 
 pub(super) struct Judged<'a> {
     pub cluster: &'a Cluster,
@@ -17,8 +19,8 @@ pub(super) struct Judged<'a> {
 
 impl<'a> Judged<'a> {
     pub fn new(cluster: &'a Cluster, commands: Commands<'a>, options: &'a HealthOptions) -> Self {
-        let stuck_after = options.stuck_after.try_into().unwrap_or(SignedDuration::MAX);
-        let health = assess(&cluster.survey, stuck_after);
+        let health =
+            assess(&cluster.survey, cluster.placement.as_ref().ok(), options.stuck_after());
         Self { cluster, health, commands, ignored: &options.ignore }
     }
 

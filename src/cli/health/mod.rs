@@ -49,6 +49,7 @@ pub(crate) async fn show(
     output: Output,
 ) -> Result<u8, Error> {
     let is_redrawn = options.watch && output == Output::Text && io::stdout().is_terminal();
+    source.stuck_after = options.stuck_after();
     let (mut screen, mut shown) = (Screen::default(), None);
     loop {
         let clusters = source.read(Purpose::Health).await?;
@@ -79,7 +80,7 @@ pub(crate) async fn show(
 fn exit_code(judged: &[Judged<'_>], fail_on: Severity) -> u8 {
     let mut counted = judged.iter().flat_map(Judged::counted);
     match judged.iter().map(Judged::status).max() {
-        _ if counted.any(|finding| finding.severity >= fail_on && !finding.is_doubt) => 1,
+        _ if counted.any(|finding| finding.severity >= fail_on && !finding.is_doubt()) => 1,
         Some(Status::Healthy) => 0,
         _ => 2,
     }

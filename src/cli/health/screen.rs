@@ -3,10 +3,13 @@
 use super::judged::Judged;
 use crate::{
     cli::terminal::{Layout, Style, wrapped},
-    dialect::scylla::health::{
-        Status, VoterCount,
-        finding::ExplainedFinding,
-        members::{Member, State},
+    dialect::scylla::{
+        cluster::{
+            members::{Member, State},
+            voters::VoterCount,
+        },
+        findings::finding::ExplainedFinding,
+        health::Status,
     },
     model::{
         finding::Severity,
@@ -19,7 +22,7 @@ use std::fmt::Write as _;
 const ROWS_MAX: usize = 24;
 
 /// The most commands that are shown for one finding. JSON has all.
-const COMMANDS_MAX: usize = 5;
+const COMMANDS_MAX: usize = 10;
 
 /// The width of the labels, in columns.
 const LABEL: usize = 9;
@@ -112,14 +115,14 @@ fn voters(voters: &VoterCount) -> String {
     let _ = match voters.may_fail {
         _ if voters.unknown > 0 && !voters.is_lost => write!(text, "; unknown: {}", voters.unknown),
         None => write!(text, ", which is no majority"),
-        Some(0) => write!(text, "; none may fail"),
+        Some(0) => write!(text, "; one more failure ends the majority"),
         Some(count) => write!(text, "; {count} may fail"),
     };
     let places = [("data centre", &voters.critical_data_centers), ("rack", &voters.critical_racks)];
     let places = places.into_iter().filter(|(_, names)| !names.is_empty());
     let places: Vec<_> = places.map(|(noun, names)| format!("{noun} {}", listed(names))).collect();
-    if !places.is_empty() {
-        let _ = write!(text, "; must not fail: {}", places.join("; "));
+    if !places.is_empty() && voters.may_fail > Some(0) {
+        let _ = write!(text, "; the majority depends on {}", places.join("; "));
     }
     text
 }

@@ -76,7 +76,15 @@ pub fn parse() -> Plugin {
 /// Carries out a command. Returns the exit code.
 pub async fn run(plugin: &Plugin) -> Result<u8, Error> {
     match &plugin.command {
-        PluginCommand::Explain(arguments) => return explain(arguments),
+        PluginCommand::Explain(ExplainArguments { topic, dialect }) => {
+            let layout = Layout::of_stdout();
+            let text = topic.as_ref().map_or_else(
+                || Ok(explain::list(layout)),
+                |it| explain::explain_for(it, *dialect, layout),
+            );
+            terminal::write(&text.map_err(Error::mistake)?);
+            return Ok(0);
+        }
         PluginCommand::Completion(arguments) => {
             return complete::script(arguments.shell).map(|()| 0);
         }
@@ -131,12 +139,8 @@ pub async fn run(plugin: &Plugin) -> Result<u8, Error> {
 
 /// Prints a topic of the manual, or the list of all topics. Returns the exit code.
 pub fn explain(ExplainArguments { topic, dialect }: &ExplainArguments) -> Result<u8, Error> {
-    let layout = Layout::of_stdout();
-    let text = match topic {
-        None => explain::list(layout),
-        Some(topic) => explain::explain_for(topic, *dialect, layout).map_err(Error::mistake)?,
-    };
-    terminal::write(&text);
+    let text = explain::for_machines(topic.as_deref(), *dialect, Layout::of_stdout());
+    terminal::write(&text.map_err(Error::mistake)?);
     Ok(0)
 }
 

@@ -6,6 +6,7 @@ use crate::{
 };
 use clap::{Arg, Args};
 use std::path::PathBuf;
+use uuid::Uuid;
 
 /// Arguments of `recover`.
 #[derive(Args, Debug)]
@@ -27,6 +28,13 @@ pub struct RecoverArguments {
     /// lost nodes down. If one of them lives, the recovery splits the cluster. --yes does not imply this.
     #[arg(long)]
     pub(super) assume_down: bool,
+    /// A lost host that gets a new node, even if the cluster could do without it. With --replace, that
+    /// is the default for all.
+    #[arg(long, value_name = "HOST_ID", value_delimiter = ',')]
+    pub(super) replace_host: Vec<Uuid>,
+    /// A lost host that is removed in spite of --replace, if the cluster can do without it.
+    #[arg(long, value_name = "HOST_ID", value_delimiter = ',')]
+    pub(super) remove_host: Vec<Uuid>,
     #[command(flatten)]
     pub(super) cluster: CheckArguments,
     #[command(flatten)]

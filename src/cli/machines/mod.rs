@@ -7,20 +7,24 @@ mod routes;
 use super::{
     check::{
         args::{CheckArguments, Lost},
-        recovery::{refused, situation},
+        recovery::{among_lost, refused, situation},
         source::{Cluster, Purpose, Source},
         ssh::Warnings,
     },
-    terminal::{self, text_width, wrapped},
+    terminal::{self, Output, text_width, wrapped},
 };
 use crate::{
-    dialect::{profile, scylla::recovery},
+    dialect::{
+        profile,
+        scylla::recovery::{self, RecoveryInput},
+    },
     engine::reconcile::{Operator, Reconciled},
     model::{
         blocker::{Approval, Blocker},
         crd::{ConfirmedDead, Dialect, Group0Upgrade, Phase},
         error::Error,
         finding::RefusalCode,
+        observe::HostId,
         plan::Plan,
         text::printable,
         unique,
@@ -38,6 +42,7 @@ use std::{
     path::Path,
     time::{Duration, Instant},
 };
+use uuid::Uuid;
 
 /// Exit code: the person has not confirmed.
 const NOT_CONFIRMED: u8 = 3;
@@ -75,6 +80,7 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
     let mut situation =
         situation(&cluster, Some(&Lost(lost)).filter(|it| !it.0.is_empty()), arguments.assume_down);
     situation.begun = begun.cloned();
+    situation.to_replace = to_replace(arguments, &situation)?;
     let ways = match recovery::plan(&situation) {
         Ok(plan) => match routes::of_recovery(access, hooks, &cluster, &plan).await {
             Ok(ways) => ways,
@@ -107,17 +113,37 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
     let mut object =
         stored.clone().filter(|_| begun.is_some()).unwrap_or_else(machines::new_object);
     let declared =
-        |host: &uuid::Uuid| ConfirmedDead { host_id: host.to_string(), reason: "--lost".into() };
+        |host: &Uuid| ConfirmedDead { host_id: host.to_string(), reason: "--lost".into() };
     (object.spec.recovery.confirm_dead, object.spec.recovery.carry_out) =
         (lost.iter().map(declared).collect(), true);
     let journal = object.status.as_mut().and_then(|it| it.journal.as_mut());
     let contradiction = journal.and_then(|it| it.database_recovery.as_mut()?.contradiction.take());
     let mut run = Run::new((file, object), source, cluster, arguments.hooks.clone(), arguments.yes);
     run.platform.is_assumed_down = arguments.assume_down;
+    run.platform.to_replace = situation.to_replace;
     if contradiction.is_some() && !run.confirms(ARE_OFF).await {
         return Ok(NOT_CONFIRMED);
     }
     carry_out(run, &ways, facts.as_deref()).await
+}
+
+/// Returns the hosts that the user wants replaced. An approved choice stays unless an option names its host.
+fn to_replace(
+    arguments: &RecoverArguments,
+    situation: &RecoveryInput,
+) -> Result<BTreeSet<Uuid>, Error> {
+    let replaced = among_lost("--replace-host", &arguments.replace_host, &situation.lost)?;
+    let removed = among_lost("--remove-host", &arguments.remove_host, &situation.lost)?;
+    if let Some(host) = replaced.intersection(&removed).next() {
+        return Err(Error::mistake(format!("{host}: give either --replace-host or --remove-host")));
+    }
+    let approved =
+        |host| Some(situation.begun.as_ref()?.led.as_ref()?.fates.get(&HostId(host))?.is_replaced);
+    let by_default = situation
+        .lost
+        .difference(&removed)
+        .filter(|it| approved(**it).unwrap_or(arguments.hooks.replaces()));
+    Ok(by_default.copied().chain(replaced).collect())
 }
 
 /// Follows a recovery to its end. `ways` says how its steps are carried out, and `facts` is the file
@@ -229,6 +255,11 @@ fn open(
         return Err(Error::mistake(
             "give the address of a node with --hosts; in Kubernetes, a Group0Upgrade does this",
         ));
+    }
+    if arguments.output != Output::Text {
+        eprintln!(
+            "This command prints text, whatever --output says. `recovery-plan` and `check` print JSON."
+        );
     }
     JournalFile::open(journal)
 }

@@ -4,7 +4,7 @@ use crate::{
     cli::check::source::Cluster,
     dialect::scylla::{
         client::ask::Access,
-        readiness::{facts::Migration, verdict::Node},
+        cluster::{answer::Node, facts::Migration},
         recovery::RecoveryPlan,
     },
     model::text::{listed, printable},
@@ -59,6 +59,10 @@ pub(super) fn against_move(cluster: &Cluster, has_ssh: bool) -> Option<String> {
         "ScyllaDB offers it only on 127.0.0.1 by default. Add --ssh"
     };
     (is_left && !without.is_empty()).then(|| {
-        format!("Nothing was changed. The move needs the REST API of {}, which cannot be reached. {remedy}.", listed(&without))
+        format!(
+            "Nothing was changed. The move needs the REST API of {}, which cannot be reached. \
+             {remedy}.",
+            listed(&without)
+        )
     })
 }

@@ -1,16 +1,17 @@
 //! The dialect of ScyllaDB. Its nodes keep running while their topology moves to Raft, and they
 //! hold user data, so the operator repairs nothing without a person's approval.
 //!
-//! [`readiness`] judges whether a cluster can move, and [`health`] whether its group 0 works.
-//! [`recovery`] plans its way back from a lost majority. The commands and the planner use the same
-//! rules. Only [`client`] does I/O.
+//! [`cluster`] makes one view from the answers of the nodes, and [`findings`] says what is wrong in it.
+//! [`readiness`], [`health`], the [`gate`] and [`recovery`] each ask these two. Only [`client`] does I/O.
 
 mod audit;
 pub mod client;
+pub(crate) mod cluster;
+pub(crate) mod findings;
+pub(crate) mod gate;
 pub(crate) mod health;
 mod heartbeats;
 mod node;
-pub mod placement;
 mod plan;
 mod profile;
 pub mod readiness;
@@ -19,7 +20,7 @@ mod report;
 mod rules;
 pub(crate) mod settings;
 
-pub use health::survey::Samples;
+pub use cluster::{placement, survey::Samples};
 pub use heartbeats::{Heartbeat, HeartbeatLog, HeartbeatPair, Heartbeats, MIN_READING_DISTANCE};
 pub use node::{NodeView, Observation, ScyllaNode};
 pub(crate) use profile::CONTAINER;

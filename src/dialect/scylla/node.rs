@@ -1,12 +1,12 @@
 //! The observed state of a ScyllaDB node: its own facts, and the heartbeats that it receives.
 
 use super::{
-    health::survey::Samples,
-    heartbeats::HeartbeatPair,
-    readiness::{
+    cluster::{
+        answer::Api,
         facts::{Facts, Migration},
-        verdict::Api,
+        survey::Samples,
     },
+    heartbeats::HeartbeatPair,
     recovery::{rehearsal::Rehearsal, survivors::Details},
 };
 use crate::model::{

@@ -1,12 +1,14 @@
 //! Describes a ScyllaDB cluster for people.
 
 use super::{
-    node::{NodeView, Observation, ScyllaNode},
-    readiness::{
+    cluster::{
+        answer::Node,
         facts::Migration,
         identity::{belongs, main_cluster},
-        quorum::among,
+        survey::Survey,
+        view::View,
     },
+    node::{NodeView, Observation, ScyllaNode},
     recovery::steps::StepKind,
 };
 use crate::model::{
@@ -55,8 +57,18 @@ fn page(why: &Blocker) -> Option<&'static str> {
 fn has_quorum(observed: &Observation) -> Option<bool> {
     let all = || observed.all_answers().map(|node| &node.facts);
     let cluster = main_cluster(all());
-    let nodes: Vec<_> = all().filter(|facts| belongs(facts, &cluster)).collect();
-    among(&nodes).map(Quorum::is_majority)
+    let own = observed.all_answers().filter(|it| belongs(&it.facts, &cluster));
+    let mut survey = Survey::default();
+    for ScyllaNode { facts, api, samples, .. } in own {
+        survey.vitals.extend(samples.vitals.clone().map(|it| (facts.host_id, it)));
+        survey.nodes.push(Node {
+            name: String::new(),
+            host_id: Some(facts.host_id),
+            answer: Ok(facts.clone()),
+            api: api.clone(),
+        });
+    }
+    View::of(&survey)?.quorum().map(Quorum::is_majority)
 }
 
 fn node(view: &NodeView) -> NodeReport {

@@ -177,6 +177,7 @@ fn the_journal_is_restored_from_the_status() {
         cancelled_at: Some(at(5)),
         intents: actions.into_iter().map(|action| Intent { action, epoch: 9, at: at(6) }).collect(),
         failed_action: Some(FailedAction {
+            is_running: false,
             action: Action::SetTemplate { set: "db".into(), version: 0, flag: true },
             error: "refused: read-only".into(),
         }),

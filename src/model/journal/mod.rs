@@ -117,7 +117,7 @@ pub struct Intent {
     pub at: Timestamp,
 }
 
-/// An action that failed. It only explains the next attempt: no decision depends on it.
+/// An action that failed. It explains the next attempt, and decides only how soon that follows.
 #[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, Hash)]
 #[serde(rename_all = "camelCase")]
 pub struct FailedAction {
@@ -125,6 +125,9 @@ pub struct FailedAction {
     pub action: Action,
     /// The answer, or why there was none.
     pub error: String,
+    /// Whether it is a long task that goes on.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_running: bool,
 }
 
 /// The journal's record of one node.

@@ -29,6 +29,8 @@ pub struct Home {
     pub has_impatient_probe: bool,
     /// Whether the user vouches that the node is down. That counts only if no survivor gives its view.
     pub is_assumed_down: bool,
+    /// Whether the user wants a new node here, even if the cluster could do without one.
+    pub wants_replacement: bool,
 }
 
 /// A PersistentVolumeClaim. A later one with the same name has another UID.

@@ -18,7 +18,7 @@ use crate::{
                 poll::{self, Focus, Refuses, Shared},
                 route::Route,
             },
-            readiness::{addresses::addresses, rows::HOSTS_MAX},
+            cluster::{addresses::addresses, rows::HOSTS_MAX},
         },
     },
     model::{

@@ -52,6 +52,7 @@ pub(super) fn hosting(reader: &Reader, cached: &Cached, cluster: &ClusterRef) ->
         let probes = [&container.liveness_probe, &container.startup_probe];
         let home = Home {
             is_assumed_down: false,
+            wants_replacement: false,
             host: None,
             claims: templates.filter_map(|it| claim(format!("{}-{name}", it.name_any()))).collect(),
             is_managed: scylla_operator::manages(&set),

@@ -123,14 +123,20 @@ impl Errand {
             DatabaseTask::Write { .. } => return None,
             DatabaseTask::RestartPod { .. } => Self {
                 variables: Vec::new(),
-                words: "restart the node: nodetool drain && sudo systemctl restart scylla-server".into(),
+                words: "restart the node: nodetool drain && sudo systemctl restart scylla-server"
+                    .into(),
                 shows: true,
             },
             DatabaseTask::Configure { key, value } => Self {
                 variables: vec![("KEY", key.clone()), ("VALUE", value.clone().unwrap_or_default())],
                 words: value.as_ref().map_or_else(
                     || format!("remove {key} from scylla.yaml."),
-                    |value| format!("add to scylla.yaml: {key}: {value}\n  and let the node read it: sudo pkill -HUP -x scylla"),
+                    |value| {
+                        format!(
+                            "add to scylla.yaml: {key}: {value}\n  and let the node read it: sudo \
+                             pkill -HUP -x scylla"
+                        )
+                    },
                 ),
                 shows: value.is_some() && key == LEADER_KEY,
             },
@@ -142,10 +148,13 @@ impl Errand {
                 ),
                 shows: true,
             },
-            DatabaseTask::Exclude { hosts } => nodetool(format!("excludenode {}", ids(hosts, " ")), true),
+            DatabaseTask::Exclude { hosts } => {
+                nodetool(format!("excludenode {}", ids(hosts, " ")), true)
+            }
             DatabaseTask::RemoveExcluded { host } => nodetool(format!("removenode {host}"), true),
             DatabaseTask::RemoveHost { host, ignore } => {
-                let ignore = (!ignore.is_empty()).then(|| format!("--ignore-dead-nodes {} ", ids(ignore, ",")));
+                let ignore = (!ignore.is_empty())
+                    .then(|| format!("--ignore-dead-nodes {} ", ids(ignore, ",")));
                 nodetool(format!("removenode {}{host}", ignore.unwrap_or_default()), true)
             }
             DatabaseTask::Repair { tablets } => nodetool(repair_arguments(*tablets).into(), false),
@@ -164,7 +173,7 @@ impl Errand {
             println!("\nTo do on {}, {words}\n  {end}\n", printable(node));
         }
         if shows {
-            return Err(Failure::Unknown(Failure::RUNNING.into()));
+            return Err(Failure::Running);
         }
         read_line().await.map(drop).ok_or_else(|| {
             let why =
@@ -175,6 +184,10 @@ impl Errand {
 }
 
 impl Hooks {
+    pub const fn replaces(&self) -> bool {
+        self.replace.is_some()
+    }
+
     pub(super) fn command(&self, chore: Chore) -> Option<&str> {
         match chore {
             Chore::Configure => self.configure.as_deref(),

@@ -22,7 +22,7 @@ use crate::{
                 route::Route,
                 ssh::Ssh,
             },
-            readiness::addresses::addresses,
+            cluster::addresses::addresses,
         },
     },
     engine::act::Platform,
@@ -77,6 +77,8 @@ pub(crate) struct Machines {
     pub ssh: Option<Ssh>,
     /// Whether the user vouches that the lost hosts are down.
     pub is_assumed_down: bool,
+    /// The lost hosts that the user wants replaced.
+    pub to_replace: BTreeSet<Uuid>,
     witnesses: Witnesses,
     hooks: Hooks,
     shared: Shared,
@@ -107,6 +109,7 @@ impl Machines {
             file,
             ssh: None,
             is_assumed_down: false,
+            to_replace: BTreeSet::new(),
             witnesses: Witnesses::default(),
             hooks,
             shared,
@@ -276,7 +279,15 @@ impl Platform for Machines {
         let home = |(name, it): (&PodName, &Machine)| {
             let is_assumed_down =
                 self.is_assumed_down && it.host.is_some_and(|it| lost.contains(&it));
-            (name.clone(), Home { host: it.host.map(HostId), is_assumed_down, ..Home::default() })
+            (
+                name.clone(),
+                Home {
+                    host: it.host.map(HostId),
+                    is_assumed_down,
+                    wants_replacement: it.host.is_some_and(|it| self.to_replace.contains(&it)),
+                    ..Home::default()
+                },
+            )
         };
         let refusing =
             self.all.iter().filter(|(_, it)| it.refuses.get()).map(|(name, _)| name.clone());
@@ -329,7 +340,8 @@ impl Platform for Machines {
                     (chore, way, &outcome)
                 {
                     (self.announce)(&format!(
-                        "the restart of {node}: {why}. The recovery goes on when the node answers. `journalctl -u scylla-server` has its log"
+                        "the restart of {node}: {why}. The recovery goes on when the node \
+                         answers. `journalctl -u scylla-server` has its log"
                     ));
                 }
                 outcome

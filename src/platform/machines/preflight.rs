@@ -8,7 +8,7 @@ use super::{
 use crate::{
     dialect::scylla::{
         client::{ask::Access, route::Route},
-        readiness::{facts::Facts, verdict::Node},
+        cluster::{answer::Node, facts::Facts},
         recovery::{RecoveryPlan, writes::LEADER_KEY},
     },
     model::{act::Failure, observe::GroupId, outline::item, text::listed},

@@ -4,7 +4,7 @@ use super::hooks::Hooks;
 use crate::{
     dialect::scylla::{
         client::{ask::Access, route::Route},
-        readiness::{
+        cluster::{
             facts::Facts,
             liveness::{Liveness, Views},
         },

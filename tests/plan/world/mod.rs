@@ -185,8 +185,11 @@ impl World {
     /// Refuses the first planned action. None of the planned actions takes place.
     fn refuse(&mut self, why: &str) {
         let first = std::mem::take(&mut self.planned).into_iter().next();
-        self.journal.failed_action =
-            first.map(|action| FailedAction { action: action.request(), error: why.into() });
+        self.journal.failed_action = first.map(|action| FailedAction {
+            is_running: false,
+            action: action.request(),
+            error: why.into(),
+        });
     }
 
     /// Runs the planner and carries out its actions, until it plans no further actions. Restarted

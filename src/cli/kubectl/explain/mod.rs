@@ -149,6 +149,35 @@ pub(super) fn explain_for(
     Ok(markdown::rendered(&text, layout) + &about.unwrap_or_default())
 }
 
+/// Explains a topic as `group0-operator explain` does, whose user may have no Kubernetes. A finding is
+/// ScyllaDB's unless `--dialect` says otherwise, and has no runbook with `kubectl` behind it.
+pub(super) fn for_machines(
+    topic: Option<&str>,
+    dialect: Option<Dialect>,
+    layout: Layout,
+) -> Result<String, String> {
+    const OWN: &str = "group0-operator explain";
+    let renamed = |text: String| text.replace(&format!("{NAME} explain"), OWN);
+    let Some(topic) = topic else { return Ok(renamed(list(layout))) };
+    let code = scylla::codes()
+        .find(|it| it.0.eq_ignore_ascii_case(topic) && dialect != Some(Dialect::Group0));
+    let Some((name, ..)) = code else {
+        return explain_for(topic, dialect, layout).map(renamed).map_err(renamed);
+    };
+    let mut text = format!(
+        "# {name}\n{}\nMore: `{OWN} {}`\n",
+        scylla::meaning(name),
+        scylla::page_about(name)
+    );
+    if dialect.is_none() && has_topic(Dialect::Group0, name) {
+        let _ = write!(
+            text,
+            "\nThis is for ScyllaDB. For group0-node: `{OWN} {name} --dialect group0`\n"
+        );
+    }
+    Ok(markdown::rendered(&text, layout))
+}
+
 /// Whether a page has steps that only `group0-node` takes.
 fn is_node_runbook(path: &str) -> bool {
     path.starts_with("node/")
@@ -270,6 +299,18 @@ mod tests {
         }
         assert!(leads_astray(&explain_for("QuorumLost", Some(Dialect::Group0), LAYOUT).unwrap()));
         assert!(explain_for("how-to/recover-by-hand", Some(Dialect::ScyllaDb), LAYOUT).is_err());
+    }
+
+    #[test]
+    fn a_user_on_machines_gets_no_kubectl() {
+        for topic in crate::model::finding::Code::ALL
+            .iter()
+            .map(|it| Some(it.name()))
+            .chain([None, Some("qwzx")])
+        {
+            let text = for_machines(topic, None, LAYOUT).unwrap_or_else(|error| error);
+            assert!(!text.contains("kubectl"), "{text}");
+        }
     }
 
     #[test]

@@ -24,6 +24,7 @@ pages! {
     "node/slow-disk",
     "node/stalls",
     "node/use-schema-copies",
+    "operator/exit-codes",
     "operator/guards",
     "operator/leaderless",
     "operator/plugin",

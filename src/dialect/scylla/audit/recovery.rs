@@ -4,8 +4,8 @@
 
 use crate::{
     dialect::scylla::{
+        cluster::facts::{Facts, Migration},
         node::Observation,
-        readiness::facts::{Facts, Migration},
         recovery::writes::is_in_recovery_mode,
     },
     model::{

@@ -5,8 +5,8 @@
 
 use crate::{
     dialect::scylla::{
+        cluster::facts::{Facts, Migration},
         node::{NodeView, Observation, ScyllaNode},
-        readiness::facts::{Facts, Migration},
     },
     model::{
         crd::{Dialect, Group0UpgradeSpec},

@@ -6,14 +6,21 @@ use super::{
     placement::{missing_is_empty, replicas},
 };
 use crate::{
-    dialect::scylla::{
-        health::survey::{Activity, TabletMove, TopologyRequest, Vitals, time_of},
-        readiness::rows::{HOSTS_MAX, kept},
+    dialect::scylla::cluster::{
+        facts::Row,
+        rows::{HOSTS_MAX, kept},
+        states::{Standing, Work},
+        survey::{Activity, TabletMove, TopologyRequest, Vitals, time_of},
     },
     model::text::shortened,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use std::{cmp::Reverse, collections::BTreeMap};
+use serde_json::Value;
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+};
+use uuid::Uuid;
 
 /// A request that has ended is kept for this time. The server keeps it for a month.
 const RECENT: SignedDuration = SignedDuration::from_hours(24);
@@ -24,42 +31,108 @@ const KEPT_MAX: usize = 5 * HOSTS_MAX;
 impl Session {
     /// Reads the operations. Reads the tablets only while these vitals show an operation.
     pub(super) async fn activity(&mut self, vitals: &Vitals) -> Result<Activity, CqlFailure> {
-        let (mut activity, mut hosts) = (Activity::default(), BTreeMap::new());
+        let mut activity = Activity::default();
         if vitals.topology_version.is_none() {
             return Ok(activity);
         }
-        let columns = ["host_id", "request_id", "node_state", "datacenter", "rack"];
-        let note = |[host, request, state, data_center, rack]: [Cell<'_>; 5]| {
+        // A request that begins between the two readings must not look abandoned, so requests come first.
+        let requests = self.requests().await?;
+        let (mut hosts, mut referred) = (BTreeMap::new(), BTreeSet::new());
+        let note = |[
+            host,
+            request,
+            state,
+            data_center,
+            rack,
+            replaced,
+            running,
+            queued,
+            paused,
+        ]: [Cell<'_>; 9]| {
             let Some(host) = host.uuid().filter(|_| hosts.len() < KEPT_MAX) else { return };
+            let standing = Standing::read(&state.text().unwrap_or_default().to_uppercase());
+            if hosts.is_empty() {
+                referred.extend(
+                    queued.items().chain(paused.items()).chain([running]).filter_map(Cell::uuid),
+                );
+            }
             hosts.insert(request.uuid().unwrap_or(host), host);
-            if matches!(state.text(), Some("none" | "bootstrapping" | "replacing")) {
+            referred.extend(request.uuid().filter(|_| standing != Standing::Gone));
+            if standing == Standing::Joining {
                 let place = data_center.text().map(kept).zip(rack.text().map(kept));
                 activity.joining.extend(place.map(|place| (host, place)));
+                activity.replaced.extend(replaced.uuid());
             }
         };
-        missing_is_empty(self.cql.scan("system.topology", columns, 0, note).await)?;
-        let now = Timestamp::now();
+        let columns = [
+            "host_id",
+            "request_id",
+            "node_state",
+            "datacenter",
+            "rack",
+            "replaced_id",
+            "global_topology_request_id",
+            "global_requests",
+            "paused_rf_change_requests",
+        ];
+        missing_is_empty(self.cql.scan("system.topology", columns, 4, note).await)?;
+        for (id, mut request) in requests {
+            // A later release may keep requests for the whole cluster in a further column.
+            let is_known = Work::read(&request.kind) != Work::Other || vitals.transition.is_none();
+            request.host = hosts.get(&id).copied();
+            request.is_abandoned =
+                request.ended.is_none() && is_known && !hosts.is_empty() && !referred.contains(&id);
+            if request.ended.is_none() || request.host.is_some() || request.error.is_some() {
+                activity.requests.push(request);
+            }
+        }
+        activity.requests.sort_by_key(|request| Reverse(request.began));
+        let tablets =
+            self.cql.select_all(&["SELECT table_id FROM system.tablets LIMIT 1"]).await.rows(|_| 1);
+        activity.has_tablets = tablets.iter().flatten().any(|rows| !rows.is_empty());
+        if vitals.transition.is_some() {
+            (activity.moves, activity.stepped) = (self.moves().await?, self.last_step().await);
+        }
+        Ok(activity)
+    }
+
+    /// Reads the requests that are open, or have ended lately.
+    async fn requests(&mut self) -> Result<Vec<(Uuid, TopologyRequest)>, CqlFailure> {
+        let (now, mut requests) = (Timestamp::now(), Vec::new());
         let note = |[id, done, ended, error, kind]: [Cell<'_>; 5]| {
             let Some((id, began)) = id.uuid().and_then(|id| Some((id, time_of(id)?))) else {
                 return;
             };
             let ended = done.is_true().then(|| ended.time().unwrap_or(began));
-            let (host, error) = (hosts.get(&id).copied(), error.text().filter(|it| !it.is_empty()));
-            let matters =
-                |at| now.duration_since(at) < RECENT && (host.is_some() || error.is_some());
-            if ended.is_none_or(matters) && activity.requests.len() < KEPT_MAX {
+            // Requests that have ended leave room for the open ones.
+            let most = if ended.is_some() { KEPT_MAX / 2 } else { KEPT_MAX };
+            if ended.is_none_or(|at| now.duration_since(at) < RECENT) && requests.len() < most {
                 let kind = kept(kind.text().unwrap_or("topology_change"));
-                let error = error.map(|error| shortened(error, 300));
-                activity.requests.push(TopologyRequest { kind, host, began, ended, error });
+                let error = error.text().filter(|it| !it.is_empty()).map(|it| shortened(it, 300));
+                requests.push((
+                    id,
+                    TopologyRequest { kind, began, ended, error, ..TopologyRequest::default() },
+                ));
             }
         };
         let columns = ["id", "done", "end_time", "error", "request_type"];
         missing_is_empty(self.cql.scan("system.topology_requests", columns, 1, note).await)?;
-        activity.requests.sort_by_key(|request| Reverse(request.began));
-        if vitals.transition.is_some() {
-            activity.moves = self.moves().await?;
-        }
-        Ok(activity)
+        Ok(requests)
+    }
+
+    /// Returns the time of the last change that was no schema change, or else of the oldest that was read.
+    async fn last_step(&mut self) -> Option<Timestamp> {
+        let rows = self
+            .cql
+            .select("SELECT state_id, description FROM system.group0_history LIMIT 1000")
+            .await
+            .ok()?;
+        let is_step = |row: &&Row| {
+            !row.get("description")
+                .and_then(Value::as_str)
+                .is_some_and(|it| it.starts_with("CQL DDL"))
+        };
+        time_of(rows.iter().find(is_step).or(rows.last())?.get("state_id")?.as_str()?.parse().ok()?)
     }
 
     async fn moves(&mut self) -> Result<Vec<TabletMove>, CqlFailure> {

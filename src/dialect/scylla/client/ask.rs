@@ -11,15 +11,15 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
-        heartbeats::Heartbeats,
-        readiness::{
+        cluster::{
+            answer::{Api, Node, ReadFailure},
             facts::{Answers, Facts, Migration, Query, Table, Unread},
             may_read_cluster_status,
             questions::{CLUSTER_STATUS, harmless, version, without_lists},
             release::Behavior,
             rows::kept,
-            verdict::{Api, Node, ReadFailure},
         },
+        heartbeats::Heartbeats,
     },
     model::text::shortened,
 };

@@ -57,7 +57,7 @@ impl From<Error> for crate::model::act::Failure {
     }
 }
 
-impl From<Error> for crate::dialect::scylla::readiness::verdict::ReadFailure {
+impl From<Error> for crate::dialect::scylla::cluster::answer::ReadFailure {
     /// The node has answered through CQL before, so starting it would not help.
     fn from(error: Error) -> Self {
         Self::Refused(error.to_string())

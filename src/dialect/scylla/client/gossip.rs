@@ -4,8 +4,8 @@
 use super::{error::Error, rest::Connection};
 use crate::{
     dialect::scylla::{
+        cluster::{facts::Row, rows::kept, states::Standing},
         heartbeats::{Heartbeat, Heartbeats},
-        readiness::{facts::Row, rows::kept},
     },
     model::observe::HostId,
 };
@@ -77,7 +77,12 @@ impl From<Listed> for Endpoint {
 impl Endpoint {
     /// Returns the host and the time of its stop, if it has announced one.
     pub fn stopped(&self) -> Option<(Uuid, Timestamp)> {
-        self.host.zip(self.heard).filter(|_| self.status == "shutdown")
+        self.host.zip(self.heard).filter(|_| Standing::read(&self.status) == Standing::Shutdown)
+    }
+
+    /// Returns the host and the time of its last news, if it is down.
+    pub fn missed(&self) -> Option<(Uuid, Timestamp)> {
+        self.host.zip(self.heard).filter(|_| !self.is_alive)
     }
 
     /// Returns the row that `system.cluster_status` would have for this host.

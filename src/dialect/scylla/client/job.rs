@@ -44,9 +44,7 @@ impl Job {
             let (access, route, task) = (access.clone(), route.clone(), task.clone());
             (action.clone(), tokio::spawn(async move { access.recover(&route, &task).await }))
         });
-        let ended = timeout(WAIT_MAX, request)
-            .await
-            .map_err(|_| Failure::Unknown(Failure::RUNNING.into()))?;
+        let ended = timeout(WAIT_MAX, request).await.map_err(|_| Failure::Running)?;
         self.0 = None;
         ended.unwrap_or_else(|error| Err(Failure::Unknown(error.to_string())))
     }

@@ -5,10 +5,15 @@ use super::{
     cql::{Cell, CqlFailure},
 };
 use crate::dialect::scylla::{
-    placement::{Placement, Range, TabletTable},
-    readiness::{rows::kept, verdict::ReadFailure},
+    cluster::{
+        answer::ReadFailure,
+        disks::Disk,
+        rows::{HOSTS_MAX, kept},
+    },
+    placement::{AUDIT, Placement, Range, TabletTable},
     recovery::survivors::{Details, questions},
 };
+use std::collections::BTreeMap;
 use uuid::Uuid;
 
 /// The most tablets and tokens that are read. A million need about 100 MB.
@@ -17,7 +22,7 @@ const RANGES_MAX: usize = 2_000_000;
 /// The stages in which a tablet is written only to its new replicas.
 const ARRIVED: [&str; 3] = ["use_new", "cleanup", "end_migration"];
 
-/// Why the places of the data are not known.
+/// Why the replicas of the data are not known.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum PlacementError {
     #[error("no node answers")]
@@ -51,6 +56,17 @@ impl Session {
         let details = answers.and_then(|it| Details::read(&it).map_err(ReadFailure::Refused));
         let Details { keyspaces, history, .. } = details.map_err(PlacementError::Node)?;
         let mut placement = Placement { history, keyspaces, ..Placement::default() };
+        if placement.keyspaces.contains_key(AUDIT) {
+            let rows = self
+                .cql
+                .select(
+                    "SELECT table_name FROM system_schema.tables WHERE keyspace_name = 'audit' \
+                     LIMIT 2",
+                )
+                .await?;
+            placement.audit_tables =
+                rows.iter().filter_map(|it| Some(kept(it.get("table_name")?.as_str()?))).collect();
+        }
         let mut count = 0;
         self.tablets(&mut placement, &mut count).await?;
         for table in ["system.peers", "system.local"] {
@@ -66,6 +82,38 @@ impl Session {
             return Err(PlacementError::TooMany);
         }
         Ok(placement)
+    }
+
+    /// Reads the disks from the leader of group 0. Without a leader that has all figures, this hangs.
+    pub(super) async fn disks(&mut self) -> Result<BTreeMap<Uuid, Disk>, CqlFailure> {
+        let rows = self
+            .cql
+            .select(
+                "SELECT value FROM system.config WHERE name = 'critical_disk_utilization_level'",
+            )
+            .await?;
+        let critical = rows
+            .first()
+            .and_then(|it| it.get("value")?.as_str()?.parse().ok())
+            .unwrap_or(Disk::CRITICAL);
+        let mut disks = BTreeMap::new();
+        let note = |[host, sizes @ ..]: [Cell<'_>; 4]| {
+            let sizes = sizes.map(|it| u64::try_from(it.bigint()?).ok());
+            if let (Some(host), [Some(capacity @ 1..), Some(effective), Some(tablets)]) =
+                (host.uuid().filter(|_| disks.len() < HOSTS_MAX), sizes)
+            {
+                disks.insert(host, Disk::new(capacity, effective, tablets, critical));
+            }
+        };
+        self.cql
+            .scan(
+                "system.load_per_node",
+                ["node", "storage_capacity", "effective_capacity", "storage_load"],
+                0,
+                note,
+            )
+            .await?;
+        Ok(disks)
     }
 
     async fn tablets(

@@ -8,15 +8,15 @@ use crate::{
     dialect::{
         follow::{Follow, StatusSource},
         scylla::{
-            health::survey::Samples,
+            cluster::{
+                answer::{Api, ReadFailure},
+                facts::{Facts, Table},
+                quorum,
+                survey::Samples,
+            },
             heartbeats::HeartbeatLog,
             node::ScyllaNode,
             placement::Placement,
-            readiness::{
-                facts::{Facts, Table},
-                quorum,
-                verdict::{Api, ReadFailure},
-            },
             recovery::{
                 rehearsal::{self, Rehearsal},
                 survivors::{Details, questions, suggest_recovery},
@@ -73,7 +73,7 @@ impl Refuses {
 }
 
 /// Tells the pollers of a cluster whether hosts are declared lost, and which host then reads the
-/// places of the data. Clones share their value.
+/// replicas of the data. Clones share their value.
 #[derive(Clone, Default)]
 pub struct Focus(Arc<Mutex<Option<Uuid>>>);
 
@@ -85,8 +85,10 @@ impl Focus {
         let lost: Vec<_> = object.spec.recovery.declared_dead().collect();
         let leader = active.and_then(|it| it.led.as_ref()).map(|led| led.leader);
         let rank = |node: &&ScyllaNode| {
-            let applied = node.details.as_ref().and_then(|it| it.history).and_then(quorum::created);
-            (leader == Some(node.host()), applied, node.facts.commit_index)
+            (
+                leader == Some(node.host()),
+                quorum::rank(&node.facts, node.details.as_ref().and_then(|it| it.history)),
+            )
         };
         let furthest = nodes.filter(|node| !lost.contains(&node.host())).max_by_key(rank);
         let is_needed = active.is_some() || !lost.is_empty();
@@ -132,9 +134,9 @@ pub fn remote(
 
 struct Poll {
     shared: Shared,
-    /// Whether an answer without the REST API counts as none.
+    /// Whether a poll fails if the REST API does not answer.
     needs_rest: bool,
-    /// The places of the data, and when they were read.
+    /// The replicas of the data, and when they were read.
     placement: Option<(Arc<Placement>, Instant)>,
     /// The commit index and the history of the node, and since when they are the same.
     position: Option<(Option<i64>, Option<Uuid>, Instant)>,
@@ -310,7 +312,7 @@ impl Poll {
         Ok(ScyllaNode { sequence, heartbeats, ..node })
     }
 
-    /// Adds whether the node's log is at rest, and the places of the data if it is this node's turn.
+    /// Adds whether the node's log is at rest, and the replicas of the data if it is this node's turn.
     async fn complete(
         &mut self,
         details: Details,
@@ -328,7 +330,7 @@ impl Poll {
         } else if self.placement.as_ref().is_none_or(is_due) {
             let read = session.placement().await;
             let read = read.inspect_err(|why| {
-                tracing::warn!(why = why.to_string(), "the places of the data are not known");
+                tracing::warn!(why = why.to_string(), "the replicas of the data are not known");
             });
             self.placement = read.ok().map(|it| (Arc::new(it), Instant::now()));
         }
@@ -368,9 +370,12 @@ impl Poll {
             let answers = async {
                 self.shared.access.open(route).await?.answers(&rehearsal::QUESTIONS).await
             };
-            let answers = answers.await.map_err(|why| why.to_string());
+            let answers = answers.await;
+            let is_denied = matches!(answers, Err(ReadFailure::NoWriteRights { .. }));
+            let answers = answers.map_err(|why| why.to_string());
             let role = self.shared.access.login.as_ref().map(|login| login.user.clone());
-            self.rehearsed = Some((Rehearsal::new(role, answers), Instant::now()));
+            self.rehearsed =
+                Some((Rehearsal { is_denied, ..Rehearsal::new(role, answers) }, Instant::now()));
         }
     }
 }
@@ -392,7 +397,7 @@ fn digest(node: &ScyllaNode) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::dialect::scylla::readiness::{judge, recorded::recorded};
+    use crate::dialect::scylla::{cluster::recorded::recorded, readiness::judge};
 
     #[test]
     fn the_verdict_needs_the_lists_of_only_some_nodes() {

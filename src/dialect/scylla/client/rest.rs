@@ -20,7 +20,7 @@ use std::time::Duration;
 use tokio::{task::JoinHandle, time::timeout};
 
 /// The most items of a list: more than the hosts that gossip knows in a cluster of 1,000 nodes.
-const ITEMS_MAX: usize = crate::dialect::scylla::readiness::rows::HOSTS_MAX;
+const ITEMS_MAX: usize = crate::dialect::scylla::cluster::rows::HOSTS_MAX;
 
 /// The most bytes that wait for the splitter, and the limit for the headers of an answer.
 const BUFFER_BYTES: usize = 64 << 10;

@@ -7,15 +7,20 @@ use super::{
     placement::PlacementError,
     route::Route,
 };
-use crate::dialect::scylla::{
-    health::survey::{Probe, Survey, Vitals},
-    heartbeats::{HeartbeatPair, Heartbeats},
-    placement::Placement,
-    readiness::{
-        identity::keep_strangers_out,
-        rows::kept,
-        verdict::{Api, Node, ReadFailure},
+use crate::{
+    dialect::scylla::{
+        cluster::{
+            answer::{Api, Node, ReadFailure},
+            facts::Migration,
+            identity::keep_strangers_out,
+            rows::kept,
+            survey::{Probe, Survey, Vitals},
+            view::View,
+        },
+        heartbeats::{HeartbeatPair, Heartbeats},
+        placement::Placement,
     },
+    model::quorum::Quorum,
 };
 use futures::{StreamExt as _, stream};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -40,6 +45,8 @@ const CONNECT_MAX: Duration = Duration::from_millis(300);
 
 /// The time for the REST API of a node whose CQL port is closed.
 const PROBE_MAX: Duration = Duration::from_secs(3);
+/// The time for the figures of the disks. A new leader may take a minute to collect them.
+const DISKS_MAX: Duration = Duration::from_secs(2);
 
 /// How much is read of each node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,7 +55,9 @@ pub(crate) enum Depth {
     Facts,
     /// Also its vitals. Only some nodes report all members, so the cost grows as the cluster does.
     Views,
-    /// The same, but each node reports all members.
+    /// The same, and each other node says which addresses it sees down.
+    Down,
+    /// Each node reports all members, so the cost grows with the square of the nodes.
     AllViews,
 }
 
@@ -113,13 +122,17 @@ impl<'a> Sampler<'a> {
         let read = async {
             let mut session = self.access.open(route).await?;
             session.wants_view = true;
-            let facts = if is_witness() {
-                session.partial_facts().await
-            } else {
-                session.own_facts().await
-            }?;
+            let (is_witness, mut unreachable) = (is_witness(), None);
+            let mut facts =
+                if is_witness { session.partial_facts().await } else { session.own_facts().await }?;
+            if !is_witness && self.depth == Depth::Down {
+                unreachable = session.addresses("/gossiper/endpoint/down/").await;
+                if unreachable.is_none() {
+                    facts = session.partial_facts().await?;
+                }
+            }
             let (at, api) = (Instant::now(), session.api(&facts).await);
-            let vitals = session.vitals(&facts, &api, true).await;
+            let vitals = Vitals { unreachable, ..session.vitals(&facts, &api, true).await };
             let heartbeats = gossip::heartbeats(&session.gossip);
             Ok((facts, api, Reading { at, vitals, heartbeats }))
         };
@@ -150,10 +163,9 @@ impl<'a> Sampler<'a> {
         routes: &BTreeMap<String, Route>,
         gap: Duration,
     ) {
-        let mut ranked: Vec<_> = survey.vitals.iter().collect();
-        ranked.sort_by_key(|(_, vitals)| Reverse(vitals.position()));
-        let witnesses: BTreeSet<_> =
-            ranked.iter().take(WITNESSES).map(|(host, _)| **host).collect();
+        let mut ranked: Vec<_> = survey.facts().collect();
+        ranked.sort_by_cached_key(|it| Reverse(survey.rank(it)));
+        let witnesses: BTreeSet<_> = ranked.iter().take(WITNESSES).map(|it| it.host_id).collect();
         let ask = |node: Node| async {
             let route = routes.get(&node.name);
             let (Some(route), Ok(_) | Err(ReadFailure::Other(_))) = (route, &node.answer) else {
@@ -218,16 +230,32 @@ impl<'a> Sampler<'a> {
             return (Node { host_id: Some(host), answer, api: Api::default(), ..node }, None, None);
         }
         node.host_id = node.host_id.or(first.host_id);
-        let probe = match node.answer {
-            Err(ReadFailure::Other(_)) if began.elapsed() >= limit.min(self.access.limit) => {
+        let probe = self.probe(&node, route, began.elapsed() >= limit.min(self.access.limit)).await;
+        (node, reading, probe)
+    }
+
+    /// Adds the signs of the nodes that did not answer, in place of a second sample.
+    pub async fn add_probes(&self, survey: &mut Survey, routes: &BTreeMap<String, Route>) {
+        let probe = async |node: &Node| {
+            let route = routes.get(&node.name)?;
+            let has_hung = self.notes().hanging.contains(&route.to_string());
+            Some((node.name.clone(), self.probe(node, route, has_hung).await?))
+        };
+        let probes: Vec<_> =
+            stream::iter(&survey.nodes).map(probe).buffered(AT_ONCE).collect().await;
+        survey.probes.extend(probes.into_iter().flatten());
+    }
+
+    async fn probe(&self, node: &Node, route: &Route, has_hung: bool) -> Option<Probe> {
+        match node.answer {
+            Err(ReadFailure::Other(_)) if has_hung => {
                 let port = route.cql_port().unwrap_or(self.access.cql_port);
                 let opened = timeout(3 * CONNECT_MAX, route.open(port, CONNECT_MAX)).await;
                 matches!(opened, Ok(Ok(_))).then_some(Probe::Silent)
             }
             Err(ReadFailure::Other(_)) => timeout(PROBE_MAX, self.mode(route)).await.ok().flatten(),
             _ => None,
-        };
-        (node, reading, probe)
+        }
     }
 
     /// Asks the REST API, which opens long before the CQL port, how far the node has started.
@@ -242,10 +270,12 @@ impl<'a> Sampler<'a> {
         let uptime = rest.read("/system/uptime_ms").await.ok().and_then(|it| it.as_i64());
         let since = uptime
             .and_then(|it| Timestamp::now().checked_sub(SignedDuration::from_millis(it)).ok());
-        Some(Probe::Runs { mode, since })
+        let serves_cql =
+            rest.read("/storage_service/native_transport").await.ok().and_then(|it| it.as_bool());
+        Some(Probe::Runs { mode, since, serves_cql })
     }
 
-    /// Connects to the node that is furthest.
+    /// Connects to the node that has applied most of the log of group 0.
     async fn furthest(
         &self,
         survey: &Survey,
@@ -262,6 +292,20 @@ impl<'a> Sampler<'a> {
         let Ok(mut session) = self.furthest(survey, routes).await else { return };
         let Some((_, vitals)) = survey.furthest() else { return };
         survey.activity = session.activity(vitals).await.ok();
+    }
+
+    /// Adds the disks, if group 0 has a leader that can know them.
+    pub async fn add_disks(&self, survey: &mut Survey, routes: &BTreeMap<String, Route>) {
+        let can_know = View::of(survey).is_some_and(|it| {
+            it.reference.topology == Migration::Raft && it.quorum().is_some_and(Quorum::is_majority)
+        });
+        if can_know && let Ok(mut session) = self.furthest(survey, routes).await {
+            survey.disks = timeout(DISKS_MAX, session.disks())
+                .await
+                .ok()
+                .and_then(Result::ok)
+                .unwrap_or_default();
+        }
     }
 
     /// Reads where the data lies, from one node.

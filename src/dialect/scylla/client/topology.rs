@@ -8,10 +8,7 @@ use super::{
     route::Route,
 };
 use crate::{
-    dialect::scylla::readiness::{
-        facts::{Facts, Migration},
-        quorum::is_settled,
-    },
+    dialect::scylla::cluster::{facts::Facts, states::Standing},
     model::act::Failure,
 };
 use serde::de::IgnoredAny;
@@ -23,14 +20,17 @@ use tokio::time::timeout;
 /// quickly becomes outdated.
 const CHECK_MAX: Duration = Duration::from_secs(2);
 const UPGRADE: &str = "/storage_service/raft_topology/upgrade";
+pub(super) const JOINING: &str = "/storage_service/nodes/joining";
+pub(super) const LEAVING: &str = "/storage_service/nodes/leaving";
+pub(super) const ACTIVE_REPAIRS: &str = "/storage_service/active_repair/";
 /// The lists that must be empty before the move. Each has a text for people that describes its
 /// entries.
 const CHANGES: [(&str, &str); 3] = [
-    ("/storage_service/nodes/joining", "a node joins the cluster"),
-    ("/storage_service/nodes/leaving", "a node leaves the cluster"),
+    (JOINING, "a node joins the cluster"),
+    (LEAVING, "a node leaves the cluster"),
     ("/storage_service/nodes/moving", "a node moves its tokens"),
 ];
-const REPAIRS: (&str, &str) = ("/storage_service/active_repair/", "a repair runs");
+const REPAIRS: (&str, &str) = (ACTIVE_REPAIRS, "a repair runs");
 
 impl Session {
     /// Returns descriptions of the topology changes and repairs that are in progress.
@@ -38,14 +38,10 @@ impl Session {
     /// With the topology on Raft, a node may know a joining host before its address. The lists of
     /// the REST API then raise an internal error. So they are read only while gossip decides.
     pub(crate) async fn work(&mut self, facts: &Facts) -> Result<Vec<String>, Error> {
-        let is_on_gossip = match facts.topology {
-            Migration::NotYet | Migration::Absent => facts.in_topology.is_empty(),
-            Migration::Recovery => facts.voters.is_empty(),
-            _ => false,
-        };
-        let changes = |status: &str| !is_settled(status) && !matches!(status, "" | "shutdown");
+        let is_on_gossip = facts.is_on_gossip();
+        let changes = |it| !matches!(it, Standing::Normal | Standing::Untold | Standing::Shutdown);
         let mut found = Vec::new();
-        if !is_on_gossip && facts.members.iter().any(|member| changes(&member.status)) {
+        if !is_on_gossip && facts.members.iter().any(|member| changes(member.standing())) {
             found.push("a node joins or leaves the cluster".to_owned());
         }
         for (path, words) in CHANGES.into_iter().filter(|_| is_on_gossip).chain([REPAIRS]) {

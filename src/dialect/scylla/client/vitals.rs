@@ -1,20 +1,24 @@
 //! Reads the facts of a node that change from second to second.
 
-use super::{ask::Session, error::Error, gossip::Endpoint};
+use super::{
+    ask::Session,
+    error::Error,
+    gossip::Endpoint,
+    topology::{ACTIVE_REPAIRS, JOINING, LEAVING},
+};
 use crate::{
-    dialect::scylla::{
-        health::survey::{Barrier, Vitals},
-        readiness::{
-            facts::{Facts, Table},
-            rows::kept,
-            verdict::Api,
-        },
+    dialect::scylla::cluster::{
+        answer::Api,
+        facts::{Facts, Table},
+        rows::kept,
+        survey::{Barrier, Vitals},
     },
     model::text::shortened,
 };
 use k8s_openapi::jiff::Timestamp;
+use serde::de::IgnoredAny;
 use serde_json::Value;
-use std::time::Duration;
+use std::{collections::BTreeSet, net::IpAddr, time::Duration};
 use tokio::time::timeout;
 use uuid::Uuid;
 
@@ -61,11 +65,20 @@ impl Session {
             joiners: joiners.chain(facts.has_unnamed_joiner.then(Uuid::nil)).collect(),
             ..Vitals::default()
         };
-        let has_stopped = facts.members.iter().any(|member| member.status == "shutdown");
-        if has_stopped && self.gossip.is_empty() {
+        if vitals.down.as_ref().is_some_and(|it| !it.is_empty()) && self.gossip.is_empty() {
             drop(self.read_gossip().await);
         }
         vitals.stopped = self.gossip.iter().filter_map(Endpoint::stopped).collect();
+        vitals.heard = self.gossip.iter().filter_map(Endpoint::missed).collect();
+        // On Raft, these two lists can raise an internal error.
+        if facts.is_on_gossip() && !facts.is_group0_node() {
+            let joining = self.addresses(JOINING).await;
+            vitals.changing = joining.zip(self.addresses(LEAVING).await).map(Into::into);
+        }
+        if let Some(rest) = self.rest().ok().filter(|_| vitals.transition.is_some()) {
+            vitals.repairs =
+                rest.list(ACTIVE_REPAIRS, |_: IgnoredAny| ()).await.ok().map(|it| !it.is_empty());
+        }
         if api.leader == Some(facts.host_id) && vitals.transition.is_some() {
             vitals.command = self.command().await;
         }
@@ -75,6 +88,11 @@ impl Session {
             vitals.barrier = self.read_barrier().await;
         }
         vitals
+    }
+
+    /// Reads a list of addresses from the REST API.
+    pub(super) async fn addresses(&mut self, path: &str) -> Option<BTreeSet<IpAddr>> {
+        Some(self.rest().ok()?.list(path, |it: IpAddr| it).await.ok()?.into_iter().collect())
     }
 
     async fn command(&mut self) -> Option<String> {

@@ -2,15 +2,14 @@
 
 use crate::{
     dialect::scylla::{
-        health::{
-            Health, STUCK_AFTER, assess,
+        cluster::{
+            answer::{Api, Node, ReadFailure},
+            identity::{add_remote, keep_strangers_out, unlisted},
             survey::{Probe, Samples, Survey},
         },
+        findings::STUCK_AFTER,
+        health::{Health, assess},
         node::{NodeView, PlanInput, ScyllaNode},
-        readiness::{
-            identity::{add_remote, keep_strangers_out, unlisted},
-            verdict::{Api, Node, ReadFailure},
-        },
     },
     model::observe::{HostId, Part, Pod, PodName, PodState, RemoteNode},
 };
@@ -18,7 +17,7 @@ use k8s_openapi::jiff::SignedDuration;
 use std::collections::BTreeSet;
 
 /// A node whose container has started counts as starting for this time, and then as down.
-const START_MAX: SignedDuration = SignedDuration::from_mins(5);
+const CONTAINER_START_MAX: SignedDuration = SignedDuration::from_mins(5);
 
 /// The maximum age of the answer of a member without a pod. Such members are polled less often,
 /// because their heartbeats, not their answers, prove them alive.
@@ -53,7 +52,7 @@ pub(super) fn nodes(input: &PlanInput<'_>) -> Vec<Node> {
     let without_pod = |host: HostId| {
         let remote = cluster.remote.get(&host);
         let answer = remote.map_or(Err("it was not asked yet".into()), remote_answer);
-        let answer = answer.map_err(|why| format!("it runs in none of the pods, and {why}"));
+        let answer = answer.map_err(|why| format!("it runs in none of the pods: {why}"));
         let name = remote.map_or_else(|| host.to_string(), |remote| remote.address.clone());
         node(name, Some(host), answer, remote.is_some_and(|remote| remote.refuses))
     };
@@ -67,7 +66,7 @@ pub(super) fn remote_answer(remote: &RemoteNode<ScyllaNode>) -> Result<&ScyllaNo
     match &remote.node {
         Part::Known { value, age } if *age <= REMOTE_ANSWER_MAX => Ok(value),
         Part::Known { age, .. } => Err(format!("its last answer is too old ({} s)", age.as_secs())),
-        Part::Unknown(why) => Err(format!("at its address: {why}")),
+        Part::Unknown(why) => Err(why.clone()),
     }
 }
 
@@ -87,10 +86,14 @@ pub(in crate::dialect::scylla) fn health(input: &PlanInput<'_>) -> Health {
     for (name, view) in &input.observed.nodes {
         let pod = view.pod.known().filter(|pod| {
             matches!(pod.state, PodState::Running | PodState::Changing)
-                && input.now.duration_since(pod.since) < START_MAX
+                && input.now.duration_since(pod.since) < CONTAINER_START_MAX
         });
-        let starts = |pod: &Pod| Probe::Runs { mode: "STARTING".into(), since: Some(pod.since) };
+        let starts = |pod: &Pod| Probe::Runs {
+            mode: "STARTING".into(),
+            since: Some(pod.since),
+            serves_cql: None,
+        };
         survey.probes.extend(pod.map(|pod| (name.name.clone(), starts(pod))));
     }
-    assess(&survey, STUCK_AFTER)
+    assess(&survey, None, STUCK_AFTER)
 }

@@ -8,8 +8,9 @@
 use super::{answers, task};
 use crate::{
     dialect::scylla::{
+        cluster::{facts::Migration, release::Behavior},
         node::PlanInput,
-        readiness::{facts::Migration, release::Behavior},
+        placement::AUDIT,
         recovery::{
             self, RecoveryInput, exposure,
             refusal::{self, Refusal, RestartedPod},
@@ -21,7 +22,7 @@ use crate::{
         blocker::{Approval, Blocker},
         crd::{Phase, RecoveryMode},
         finding::RefusalCode,
-        journal::{DatabaseRecovery, DatabaseTask, Journal, approval_hash},
+        journal::{DatabaseRecovery, DatabaseTask, Journal, TableLoss, approval_hash},
         observe::{GroupId, HostId, Part, Pod, PodName, PodState},
         outline,
         plan::{DatabaseRecoveryReport, Plan},
@@ -35,10 +36,10 @@ use uuid::Uuid;
 
 /// A survivor that has not started after this time is reported like any other node that does not
 /// answer.
-const START_MAX: SignedDuration = SignedDuration::from_hours(1);
+const RESTART_PATIENCE: SignedDuration = SignedDuration::from_hours(1);
 const UNTESTED_RELEASE: &str = "the operator carries out the procedure with recovery_leader only on \
                                 2026.1 and 2026.2, because it has run on no other release";
-const READING: &str = "read the places of the data, check the right to write, and wait until the logs \
+const READING: &str = "read which nodes have the replicas, check the right to write, and wait until the logs \
                        of the survivors are at rest";
 const REMOTE_SURVIVOR: &str =
     "the operator cannot carry out this plan, because a survivor runs in none of its pods";
@@ -204,6 +205,12 @@ fn situation(input: &PlanInput<'_>, lost: BTreeSet<Uuid>) -> RecoveryInput {
         claims: of_lost.map(|(host, home)| (host, home.claims.clone())).collect(),
         has_impatient_probes: hosting.homes.values().any(|home| home.has_impatient_probe),
         is_assumed_down: hosting.homes.values().any(|home| home.is_assumed_down),
+        to_replace: hosting
+            .homes
+            .values()
+            .filter(|it| it.wants_replacement)
+            .filter_map(|it| Some(it.host?.0))
+            .collect(),
         nodes: answers::nodes(input),
         details: databases.collect(),
         obstacles: obstacles(input, &lost),
@@ -271,13 +278,13 @@ fn obstacles(input: &PlanInput<'_>, lost: &BTreeSet<Uuid>) -> Vec<Refusal> {
 ///
 /// Exception: if the operator has just restarted a survivor during a recovery, the report names
 /// that restart instead, because it is the likely cause of the refusals. The exception ends when
-/// the survivor answers, when its pod cannot run, or after [`START_MAX`].
+/// the survivor answers, when its pod cannot run, or after [`RESTART_PATIENCE`].
 fn refused(input: &PlanInput<'_>, refusals: Vec<Refusal>) -> Outcome {
     let active = input.journal.active_database_recovery();
     let restarting = active
         .and_then(|recovery| recovery.last.as_ref())
         .filter(|last| matches!(last.task, DatabaseTask::RestartPod { .. }))
-        .filter(|last| input.now.duration_since(last.at) < START_MAX)
+        .filter(|last| input.now.duration_since(last.at) < RESTART_PATIENCE)
         .filter(|last| {
             let Some(view) = input.observed.nodes.get(&last.node) else { return true };
             let cannot_run = |pod: &Pod| matches!(pod.state, PodState::Broken(_));
@@ -423,8 +430,11 @@ fn only_by_hand(
 fn hash(group: GroupId, lost: &BTreeSet<HostId>, plan: &recovery::RecoveryPlan) -> String {
     let lost: Vec<_> = lost.iter().map(ToString::to_string).collect();
     // Stored approvals of the procedure without a leader must stay valid.
-    let choices =
-        plan.led.as_ref().map(|led| format!(" led {}", serde_json::json!([led, plan.data])));
+    let is_covered =
+        |loss: &&TableLoss| loss.tables.iter().any(|it| it.split('.').next() != Some(AUDIT));
+    // So must those of release 0.2, which did not know the loss of `audit`.
+    let data = plan.data.as_ref().map(|all| all.iter().filter(is_covered).collect::<Vec<_>>());
+    let choices = plan.led.as_ref().map(|led| format!(" led {}", serde_json::json!([led, data])));
     approval_hash(&format!(
         "group {} without {}{}",
         group.0,

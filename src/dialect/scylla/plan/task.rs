@@ -10,7 +10,6 @@ use crate::{
         },
     },
     model::{
-        act::Failure,
         blocker::Blocker,
         crd::Phase,
         journal::{Action, DatabaseRecovery, DatabaseTask, LastTask},
@@ -179,7 +178,7 @@ fn is_whole(input: &PlanInput<'_>, recovery: &DatabaseRecovery) -> bool {
 fn await_effect(input: &PlanInput<'_>, last: &LastTask, action: &Action) -> Result<(), Wait> {
     let failure =
         input.journal.failed_action.as_ref().filter(|failed| failed.action == action.request());
-    let is_running = failure.is_some_and(|failed| failed.error.ends_with(Failure::RUNNING));
+    let is_running = failure.is_some_and(|failed| failed.is_running);
     let pause = match last.task {
         DatabaseTask::RemoveHost { .. } if !is_idle(input, &last.node) => REPEAT_REMOVAL_AFTER,
         DatabaseTask::Exclude { .. } if failure.is_some() => ASK_AGAIN_AFTER,

@@ -9,14 +9,13 @@
 use super::answers::{nodes, remote_answer};
 use crate::{
     dialect::scylla::{
-        heartbeats::MIN_READING_DISTANCE,
-        node::{NodeView, PlanInput, ScyllaNode},
-        readiness::{
+        cluster::{
             facts::{Facts, Migration},
             identity::{belongs, main_cluster},
-            judge,
-            verdict::Verdict,
         },
+        heartbeats::MIN_READING_DISTANCE,
+        node::{NodeView, PlanInput, ScyllaNode},
+        readiness::{judge, verdict::Verdict},
     },
     model::{
         blocker::{Approval, Blocker},
@@ -258,10 +257,13 @@ fn follow(input: &PlanInput<'_>, verdict: &Verdict) -> Plan {
     };
     let input = &input.with(&journal);
     if verdict.outcome != Outcome::Ready {
+        // Once the topology has moved, a dead node may be replaced, as its finding says.
+        let has_moved =
+            answering(input).next().is_some() && answering(input).all(|it| it.1.has_moved());
         let away = verdict
             .findings
             .iter()
-            .filter(|finding| finding.code == Code::NoAnswer)
+            .filter(|finding| finding.code == Code::NoAnswer && !has_moved)
             .flat_map(|finding| &finding.nodes);
         let mut waiting: Vec<_> =
             away.map(|name| Blocker::NodeNeeded { name: name.clone() }).collect();

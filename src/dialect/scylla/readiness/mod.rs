@@ -1,33 +1,102 @@
-//! Determines whether a ScyllaDB cluster has moved its metadata to Raft, which steps are left, and
-//! what blocks those steps. The result depends only on the answers of the nodes.
+//! Says whether a ScyllaDB cluster is ready for the move to Raft, or for its next release. The
+//! [`verdict`] has the findings that forbid these.
 //!
-//! [`questions`] has the statements, and [`facts`] reads their [`rows`] and finds the [`members`].
-//! [`release`] has the differences between releases. [`identity`] keeps nodes of other clusters out,
-//! [`liveness`] says which hosts live, and [`quorum`] counts the voters.
-//! [`judge`] collects the findings of all [`rules`] in a
-//! [`verdict`].
-//!
-//! The command `check` prints the verdict. The planner asks ScyllaDB to move the topology to Raft
-//! only if the verdict names this move as the next step.
+//! `check` prints the verdict. The planner requests the move only if the verdict names it as the next step.
 
-pub(crate) mod addresses;
-pub mod facts;
-pub(crate) mod identity;
-pub(crate) mod liveness;
-mod members;
-pub(crate) mod questions;
-pub(crate) mod quorum;
-pub mod release;
-pub(crate) mod rows;
-mod rules;
-mod safe_reading;
-pub mod verdict;
-
-pub use rules::judge;
-pub(crate) use rules::{RESET_STATE, recovery_guide};
-pub use safe_reading::may_read_cluster_status;
-
-#[cfg(test)]
-pub mod recorded;
 #[cfg(test)]
 mod tests;
+pub mod verdict;
+
+use super::{
+    cluster::{survey::Survey, view::View},
+    findings::{
+        self, STUCK_AFTER,
+        finding::{ExplainedFinding, Grade},
+        releases,
+        table::{Ban, Shown, policy},
+    },
+    gate::advice,
+};
+use crate::model::{
+    finding::{Code, Finding, Outcome},
+    text::listed,
+};
+use release::Rule;
+use std::collections::BTreeSet;
+use verdict::{Next, Node, ReadFailure, Verdict};
+
+pub use super::cluster::{facts, may_read_cluster_status, release};
+
+/// Judges the nodes of one cluster by one answer each.
+pub fn judge(nodes: &[Node]) -> Verdict {
+    let survey = Survey::of(nodes.to_vec());
+    let view = View::of(&survey);
+    let all = view
+        .as_ref()
+        .map_or_else(|| findings::of_unread(&survey), |it| advice::checked(it, STUCK_AFTER));
+    of(&survey, view.as_ref(), &all)
+}
+
+pub(super) fn of(survey: &Survey, view: Option<&View<'_>>, all: &[ExplainedFinding]) -> Verdict {
+    let is_outdone = |it: &ExplainedFinding| {
+        it.grade == Grade::Once
+            && all.iter().any(|other| {
+                other.grade == Grade::Certain && (other.code, &other.nodes) == (it.code, &it.nodes)
+            })
+    };
+    let shown = all.iter().filter(|it| !is_outdone(it)).filter_map(|it| shown(survey, it));
+    let (notes, findings): (Vec<_>, Vec<_>) = shown.partition(|it| it.outcome == Outcome::Ready);
+    let rule = releases::rule(survey);
+    let least = if rule.is_some() { Outcome::Ready } else { Outcome::Unknown };
+    let outcome = findings.iter().map(|finding| finding.outcome).fold(least, Outcome::max);
+    let summary = match (outcome, rule) {
+        (Outcome::Ready, Some(Rule::Move { verdict, .. })) => verdict,
+        (Outcome::Ready, _) => {
+            "Nothing is left to do. The nodes run a ScyllaDB release that starts only in clusters \
+             that have finished the move to Raft."
+        }
+        (Outcome::Todo, _) => "Not ready: something is left to do on this release.",
+        (Outcome::Unknown, _) => "Readiness cannot be determined.",
+    };
+    let size = survey
+        .nodes
+        .iter()
+        .filter(|it| !matches!(it.answer, Err(ReadFailure::NoMember(_))))
+        .count();
+    let is_next = matches!(&findings[..], [only] if only.code == Code::TopologyNotOnRaft && only.nodes.len() == size);
+    Verdict {
+        outcome,
+        summary: summary.into(),
+        findings,
+        notes,
+        next: is_next.then_some(Next::UpgradeTopology),
+        quorum: view.and_then(View::quorum),
+    }
+}
+
+/// Returns a finding as `check` shows it, if it does.
+fn shown(survey: &Survey, finding: &ExplainedFinding) -> Option<Finding> {
+    let policy = policy(finding.code);
+    let outcome = if finding.is_doubt() || policy.upgrade == Ban::Unknown {
+        Outcome::Unknown
+    } else if finding.forbids(policy.upgrade, &[]) {
+        Outcome::Todo
+    } else if policy.shown == Shown::Health {
+        return None;
+    } else {
+        Outcome::Ready
+    };
+    let code = if let Shown::As(code) = policy.shown { code } else { finding.code };
+    let mut message = finding.text();
+    // A verdict has no evidence, which changes with the time. The errors of the connections do not.
+    if code == Code::NoAnswer && (code != finding.code || !finding.evidence.is_empty()) {
+        let nodes = survey.nodes.iter().filter(|node| finding.nodes.contains(&node.name));
+        let errors: BTreeSet<_> =
+            nodes.filter_map(|it| Some(it.answer.as_ref().err()?.to_string())).collect();
+        if !errors.is_empty() {
+            message =
+                format!("The node cannot be read: {}. {message}", listed(&Vec::from_iter(errors)));
+        }
+    }
+    Some(Finding { code, outcome, nodes: finding.nodes.clone(), message })
+}

@@ -3,11 +3,11 @@
 use super::{
     facts::Facts,
     judge,
-    recorded::recorded,
     verdict::{Next, Node, ReadFailure, Verdict},
 };
 use crate::{
     cli::check::{report::CheckReport, shell::Shell},
+    dialect::scylla::cluster::recorded::recorded,
     model::{
         finding::{Code, Outcome},
         quorum::Quorum,
@@ -142,7 +142,7 @@ fn the_quorum_counts_voters_that_are_up() {
 #[test]
 fn the_report_has_a_row_for_each_node_and_the_next_command() {
     let report = |nodes: &[Node]| CheckReport::new(nodes, judge(nodes), 10000, &Shell::Machine);
-    expect![[r"
+    expect![[r#"
         cluster peer
 
         NODE        RELEASE  SCHEMA  TOPOLOGY  AUTH     VIEWS  UP
@@ -150,7 +150,7 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
         127.0.77.2  6.0.4    Raft    not yet   not yet  -      2 of 2
         127.0.77.3  6.0.4    Raft    not yet   not yet  -      2 of 2
 
-        quorum: 3 of 3 voters of group 0 are seen up
+        quorum: 3 of 3 voters of group 0 take part
 
         Not ready: something is left to do on this release.
         - all nodes: The topology is not on Raft yet. You must request the move, after you have resolved all other findings.
@@ -159,11 +159,11 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
 
           curl -sS -X POST http://127.0.0.1:10000/storage_service/raft_topology/upgrade
 
-        Before you run this command, make sure that nobody changes the schema and that no repair runs. Do not add, replace, remove or start a node in the 2 minutes before the command, or while it runs. A node that is still starting would be left out of the cluster permanently.
+        Before you run this command, make sure that nobody changes the schema, that no repair runs, and that `nodetool status` shows no node that leaves. Do not add, replace, remove or start a node in the 2 minutes before the command, or while it runs. A node that is still starting would be left out of the cluster permanently.
         Afterwards, run this check again. Do not add, replace or remove nodes until one minute after the last node has moved its topology to Raft.
-    "]]
+    "#]]
     .assert_eq(&report(&recorded("a-legacy-healthy")).text());
-    expect![[r"
+    expect![[r#"
         cluster peer
 
         NODE        RELEASE  SCHEMA  TOPOLOGY  AUTH     VIEWS  UP
@@ -171,13 +171,13 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
         127.0.77.2  6.0.4    Raft    not yet   not yet  -      1 of 1
         127.0.77.3  unknown: port 9042: connection refused
 
-        quorum: 2 of 3 voters of group 0 are seen up
+        quorum: 2 of 3 voters of group 0 take part
 
         Not ready: something is left to do on this release.
-        - 127.0.77.3: The node cannot be read: port 9042: connection refused. If the node is down, start it. If its ports are closed, open them.
+        - 127.0.77.3: The node cannot be read: port 9042: connection refused. The node is down. Until it is back, no node can join or leave, and no tablet can migrate. Start it. If it is permanently lost, replace it, or ask `group0-operator ok-to-remove HOST`. After either it can never return.
         - 127.0.77.3: At least one node does not see this node up and NORMAL. Check again in a minute. If nothing has changed by then, start the nodes that are down, or repair the network between the nodes.
         - 127.0.77.1, 127.0.77.2: The topology is not on Raft yet. You must request the move, after you have resolved all other findings.
-    "]].assert_eq(&report(&recorded("b-legacy-one-down")).text());
+    "#]].assert_eq(&report(&recorded("b-legacy-one-down")).text());
     let json = serde_json::to_value(report(&recorded("e-done"))).unwrap();
     assert_eq!(
         (&json["outcome"], &json["nodes"][0]["topology"], &json["next"]),

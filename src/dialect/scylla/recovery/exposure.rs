@@ -1,8 +1,8 @@
 //! Computes exactly which data lay on the lost hosts. This must happen before the recovery, because
-//! ScyllaDB refills a range without a living replica empty, and logs nothing.
+//! a range without a living replica comes back empty, and ScyllaDB logs nothing about it.
 
 use crate::{
-    dialect::scylla::placement::{Location, Placement, Spread, percent},
+    dialect::scylla::placement::{AUDIT, Location, Placement, Spread, percent},
     model::{
         journal::{Exposure, LostRange, TableLoss},
         quorum::Quorum,
@@ -24,7 +24,9 @@ pub(super) fn of(
     members: &BTreeMap<Uuid, Location>,
     lost: &BTreeSet<Uuid>,
 ) -> Vec<TableLoss> {
-    let all = placement.spreads(members).map(|spread| loss(&spread, members, lost));
+    let all = placement
+        .spreads(members, |it| it == AUDIT || placement.is_of_users(it))
+        .map(|spread| loss(&spread, members, lost));
     let mut all: Vec<_> = all.filter(|loss| !loss.ranges.is_empty()).collect();
     all.sort_by_cached_key(|loss| (loss.ranges[0].exposure, loss.tables.clone()));
     all

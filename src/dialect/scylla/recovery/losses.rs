@@ -89,28 +89,6 @@ pub fn of(
     losses
 }
 
-/// Whether the cluster can do without this lost host. `members` are those that store data. Every
-/// keyspace must keep as many nodes as it has replicas there, and with tablets the host's rack must
-/// keep a node.
-pub(crate) fn can_remove(
-    host: Uuid,
-    keyspaces: &BTreeMap<String, Replication>,
-    has_tablets: bool,
-    members: &BTreeMap<Uuid, Location>,
-    lost: &BTreeSet<Uuid>,
-) -> bool {
-    let Some(own) = members.get(&host) else { return true };
-    let living = || members.iter().filter(|(host, _)| !lost.contains(host)).map(|(_, at)| at);
-    let nearby = || living().filter(|at| at.data_center == own.data_center);
-    let has_room = |(place, replicas): (&String, &usize)| match own.data_center.as_ref() {
-        _ if place == WHOLE_CLUSTER => living().count() >= *replicas,
-        Some(own) => own != place || nearby().count() >= *replicas,
-        None => false,
-    };
-    keyspaces.values().flat_map(|replication| &replication.0).all(has_room)
-        && (!has_tablets || nearby().any(|at| at.rack == own.rack))
-}
-
 /// Returns the worst case for a single row: how many replicas it has lost, and how many it has
 /// left.
 ///

@@ -27,9 +27,9 @@ pub mod writes;
 #[cfg(test)]
 mod tests;
 
-use super::readiness::{
+use super::cluster::{
+    answer::{Node, ReadFailure},
     facts::Migration,
-    verdict::{Node, ReadFailure},
 };
 use crate::model::{
     finding::RefusalCode,
@@ -68,6 +68,8 @@ pub struct RecoveryInput {
     pub has_impatient_probes: bool,
     /// Whether the user vouches that the lost hosts are down, in case no survivor gives its view.
     pub is_assumed_down: bool,
+    /// The lost hosts that get a new node even if the cluster could do without them.
+    pub to_replace: BTreeSet<Uuid>,
 }
 
 /// The procedure that fits the cluster. It follows from where the topology is stored.
@@ -102,7 +104,7 @@ pub struct RecoveryPlan {
     /// The leader, and the fate of each lost host. `None` in a procedure without a leader.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub led: Option<LeaderPlan>,
-    /// The exact loss of each table that is hit. `None` if the places of the data are not known.
+    /// The exact loss of each table that is hit. `None` if the replicas of the data are not known.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub data: Option<Vec<TableLoss>>,
 }
@@ -231,10 +233,10 @@ pub(crate) fn remaining(
         return (lines, Vec::new());
     };
     lines.push(format!(
-        "The node in pod {name} is lost. Unless a new node is already starting in that pod, run the \
-         commands below, which delete the data of the lost node. They assume that the volume claim \
-         template is named 'data'. Under scylla-operator, do not set the label scylla/replace: the \
-         host was removed, so a node that replaces it would not start."
+        "The node in pod {name} is lost. Unless a new node is already starting in that pod, run \
+         the commands below, which delete the data of the lost node. They assume that the volume \
+         claim template is named 'data'. Under scylla-operator, do not set the label \
+         scylla/replace: the host was removed, so a node that replaces it would not start."
     ));
     (lines, pods::replacement(&kubectl, &namespace, name))
 }

@@ -6,10 +6,12 @@ use super::{
     survivors::{RecoveryStage, Survivor},
 };
 use crate::{
-    dialect::scylla::readiness::{
-        RESET_STATE,
-        facts::Migration,
-        release::{Behavior, Release, Rule},
+    dialect::scylla::{
+        cluster::{
+            facts::Migration,
+            release::{Behavior, Release, Rule},
+        },
+        findings::RESET_STATE,
     },
     model::finding::RefusalCode,
 };
@@ -47,11 +49,11 @@ impl SafetyChecks<'_> {
         }
         let tablets = self.those(|node| node.details.has_tablets);
         if !tablets.is_empty() {
-            let message = "Some tables use tablets. After a recovery through the state `recovery`, \
-                           the cluster would look healthy but crash at the next CREATE TABLE. \
-                           The other procedure needs release 2025.2, and survivors that have not \
-                           begun this one. Copy the data out while it can be read, and ask \
-                           ScyllaDB's support.";
+            let message = "Some tables use tablets. After a recovery through the state \
+                           `recovery`, the cluster would look healthy but crash at the next \
+                           CREATE TABLE. Change no release now: such a node needs a majority to \
+                           start. Take a snapshot on each survivor (nodetool snapshot), save \
+                           DESCRIBE SCHEMA WITH INTERNALS, and load both into a new cluster.";
             return Err(Refusal::new(RefusalCode::Tablets, tablets, message));
         }
         Ok(Procedure::RecoveryState)
@@ -100,11 +102,11 @@ impl SafetyChecks<'_> {
             node.facts.group.is_none_or(|group| !node.details.committed.contains_key(&group))
         };
         let message = "The node does not report its group 0 commit index, so no recovery leader \
-                       can be chosen. If a recovery is under way, start its leader: that leader must not \
-                       change while other nodes wait for it.";
-        let applying = "One survivor has the highest commit index, and another the newest history. \
-                        A node is still applying its log. Try again in a minute. If nothing has \
-                        changed by then, restart the survivors one after the other.";
+                       can be chosen. If a recovery is under way, start its leader: that leader \
+                       must not change while other nodes wait for it.";
+        let applying = "One survivor has the highest commit index, and another the newest \
+                        history. A node is still applying its log. Try again in a minute. If \
+                        nothing has changed by then, restart the survivors one after the other.";
         let is_applying = leader::choose(self.survivors).is_none();
         self.if_any(RefusalCode::AlreadyBegun, is_unknown, message).or_else(|| {
             is_applying.then(|| Refusal::new(RefusalCode::SurvivorUnstable, vec![], applying))
@@ -131,9 +133,9 @@ impl SafetyChecks<'_> {
             }
             _ => {
                 let message = format!(
-                    "The survivors run different releases: {}. Install the same release on all of \
-                     them first, because a restart during the recovery must not change a node's \
-                     release.",
+                    "The survivors run different releases: {}. Change no release now: a node with \
+                     other features needs a majority to start. Bring a lost voter back if you \
+                     can, or ask ScyllaDB's support.",
                     versions.into_iter().collect::<Vec<_>>().join(", ")
                 );
                 Err(Refusal::new(RefusalCode::MixedReleases, vec![], message))

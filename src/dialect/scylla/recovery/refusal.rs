@@ -8,11 +8,17 @@ use super::{
     survivors::{RecoveryStage, Survivor},
 };
 use crate::{
-    dialect::scylla::readiness::{
-        facts::{Member, Migration},
-        liveness::{Liveness, Views},
-        quorum::{self, Gossip, is_settled},
-        verdict::{Node, ReadFailure},
+    dialect::scylla::{
+        cluster::{
+            answer::{Node, ReadFailure},
+            facts::{Member, Migration},
+            liveness::Liveness,
+            quorum,
+            states::Standing,
+            survey::Survey,
+            view::View,
+        },
+        findings::{self, STUCK_AFTER, finding::Grade, table::policy},
     },
     model::{finding::RefusalCode, quorum::Quorum},
 };
@@ -117,11 +123,12 @@ pub(super) fn procedure(
     survivors: &[Survivor<'_>],
     members: &BTreeMap<Uuid, Location>,
 ) -> Result<Procedure, Vec<Refusal>> {
-    let gossip = Gossip::of(survivors.iter().map(|node| node.facts));
     // A node that lacks some other table still is a witness.
-    let answers = situation.nodes.iter().flat_map(|node| &node.answer);
-    let views = Views::of(answers.filter(|it| !situation.lost.contains(&it.host_id)));
-    let judge = SafetyChecks { situation, survivors, members, gossip, views };
+    let is_witness =
+        |node: &&Node| node.answer.as_ref().is_ok_and(|it| !situation.lost.contains(&it.host_id));
+    let survey = Survey::of(situation.nodes.iter().filter(is_witness).cloned().collect());
+    let view = View::of(&survey).ok_or_else(Vec::new)?;
+    let judge = SafetyChecks { situation, survivors, members, view };
     let mut refusals = judge.silent();
     if let Some(needless) = judge.majority(refusals.is_empty()) {
         return Err(vec![needless]);
@@ -135,7 +142,12 @@ pub(super) fn procedure(
     refusals.extend(judge.survivors_in_order());
     refusals.extend(judge.left_too_early());
     refusals.extend(situation.obstacles.iter().cloned());
-    match judge.by_topology() {
+    let procedure = judge.by_topology();
+    // The checks above have the more exact advice.
+    if refusals.is_empty() && procedure.is_ok() {
+        refusals = judge.forbidding();
+    }
+    match procedure {
         Ok(procedure) if refusals.is_empty() => Ok(procedure),
         Ok(_) => Err(refusals),
         Err(refusal) => {
@@ -149,8 +161,7 @@ pub(super) struct SafetyChecks<'a> {
     pub situation: &'a RecoveryInput,
     pub survivors: &'a [Survivor<'a>],
     pub members: &'a BTreeMap<Uuid, Location>,
-    gossip: Gossip,
-    views: Views,
+    view: View<'a>,
 }
 
 impl SafetyChecks<'_> {
@@ -166,6 +177,24 @@ impl SafetyChecks<'_> {
     ) -> Option<Refusal> {
         let nodes = self.those(holds);
         (!nodes.is_empty()).then(|| Refusal::new(code, nodes, message))
+    }
+
+    /// Returns the findings that forbid a recovery to begin. Its own steps cause such findings later.
+    fn forbidding(&self) -> Vec<Refusal> {
+        if self.survivors.iter().any(|it| it.reached != RecoveryStage::Nothing) {
+            return Vec::new();
+        }
+        let all = findings::of(&self.view, STUCK_AFTER)
+            .into_iter()
+            .filter(|it| matches!(it.grade, Grade::Certain | Grade::Doubt));
+        all.filter_map(|it| {
+            Some(Refusal::new(
+                policy(it.code).recovery?,
+                it.nodes.clone(),
+                format!("A recovery restarts each survivor. {}", it.text()),
+            ))
+        })
+        .collect()
     }
 
     fn has_forgotten(&self) -> bool {
@@ -231,7 +260,7 @@ impl SafetyChecks<'_> {
     }
 
     fn is_in_doubt(&self, host: Uuid) -> bool {
-        self.views.liveness(host) == Liveness::Unknown && !self.situation.is_assumed_down
+        self.view.views.liveness(host) == Liveness::Unknown && !self.situation.is_assumed_down
     }
 
     /// Names these hosts by their addresses, so that nobody copies their ids to `--lost`.
@@ -256,7 +285,8 @@ impl SafetyChecks<'_> {
             node.host_id == Some(host)
                 && matches!(node.answer, Ok(_) | Err(ReadFailure::Refused(_)))
         };
-        self.views.liveness(host) == Liveness::Alive || self.situation.nodes.iter().any(answers)
+        self.view.views.liveness(host) == Liveness::Alive
+            || self.situation.nodes.iter().any(answers)
     }
 
     /// Returns the declared hosts that answer, or that a survivor sees up. A host that is cut off
@@ -267,19 +297,17 @@ impl SafetyChecks<'_> {
             let mut nodes = self.situation.nodes.iter();
             nodes.any(|node| node.host_id == Some(*host) && node.answer.is_ok())
         };
-        let is_seen = |host: &Uuid| self.views.liveness(*host) == Liveness::Alive;
+        let is_seen = |host: &Uuid| self.view.views.liveness(*host) == Liveness::Alive;
         let is_alive = |host: &&Uuid| is_seen(host) || (!self.has_forgotten() && answers(host));
         self.situation.lost.iter().filter(is_alive).map(ToString::to_string).collect()
     }
 
     /// Refuses to call a recovery unnecessary while group 0 visibly does not work.
     fn leaderless(&self) -> Option<Refusal> {
-        let mut told = self.situation.nodes.iter().filter_map(|node| node.api.leader).peekable();
         let message = "Enough voters are left for a majority, but no node knows a leader of group \
                        0. Start the voters that are down, and try again in a minute. If nothing has \
                        changed by then, check the network between the voters, and their logs.";
-        let is_leaderless = told.peek().is_some() && told.all(|leader| leader.is_nil());
-        is_leaderless.then(|| Refusal::new(RefusalCode::NoLeader, vec![], message))
+        self.view.is_leaderless().then(|| Refusal::new(RefusalCode::NoLeader, vec![], message))
     }
 
     /// Decides for a cluster in which every member answers.
@@ -379,7 +407,9 @@ impl SafetyChecks<'_> {
         let have_joined = self.survivors.iter().all(|node| node.reached == RecoveryStage::Joined);
         let reports = |node: &&Survivor<'_>| have_joined || node.reached <= RecoveryStage::Ordered;
         let reporting = self.survivors.iter().filter(reports).map(|node| node.facts);
-        let Some(furthest) = quorum::furthest(reporting) else {
+        let Some(furthest) =
+            reporting.filter(|it| !it.voters.is_empty()).max_by_key(|it| self.view.survey.rank(it))
+        else {
             return self.entered_with_majority();
         };
         let answered: BTreeSet<_> = self.survivors.iter().map(|node| node.facts.host_id).collect();
@@ -448,10 +478,10 @@ impl SafetyChecks<'_> {
         let is_changing = |node: &Survivor<'_>| {
             let mut members = node.facts.members.iter();
             let own = members.find(|member| member.host_id == Some(node.facts.host_id));
-            own.is_some_and(|own| !is_settled(&own.status))
+            own.is_some_and(|own| own.standing() != Standing::Normal)
         };
         let is_apart = |node: &Survivor<'_>| {
-            self.gossip.is_known() && !self.gossip.all_see(node.facts.host_id)
+            self.view.gossip.is_known() && !self.view.gossip.all_see(node.facts.host_id)
         };
         let is_starting = |node: &Survivor<'_>| node.mode.is_some_and(|mode| mode != "NORMAL");
         let mut found: Vec<_> = [

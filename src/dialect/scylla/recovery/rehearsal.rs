@@ -2,10 +2,9 @@
 //! a majority it is too late to grant a permission, and some logins no longer work.
 
 use super::survivors::tablets;
-use crate::dialect::scylla::readiness::{
+use crate::dialect::scylla::cluster::{
     facts::{Answers, Facts, Migration, Query, Table, question},
     release::{Behavior, Release, Rule},
-    verdict::MAY_NOT_WRITE,
 };
 
 /// The role whose password ScyllaDB reads with consistency level QUORUM.
@@ -30,6 +29,8 @@ pub struct Rehearsal {
     pub role: Option<String>,
     /// Whether any table uses tablets, or why the statements failed.
     pub has_tablets: Result<bool, String>,
+    /// Whether they failed because the role may not write to the keyspace `system`.
+    pub is_denied: bool,
 }
 
 impl Rehearsal {
@@ -37,12 +38,12 @@ impl Rehearsal {
     pub fn new(role: Option<String>, answers: Result<Answers, String>) -> Self {
         let has_tablets = answers
             .map(|answers| answers.get(&Table::Tablets).is_some_and(|rows| !rows.is_empty()));
-        Self { role, has_tablets }
+        Self { role, has_tablets, is_denied: false }
     }
 
     /// Returns the server's refusal, if the role may not write to the keyspace `system`.
     pub(crate) fn denial(&self) -> Option<&String> {
-        self.has_tablets.as_ref().err().filter(|why| why.contains(MAY_NOT_WRITE))
+        self.has_tablets.as_ref().err().filter(|_| self.is_denied)
     }
 
     /// Returns what a recovery of this node would lack, as text for people.
@@ -109,7 +110,7 @@ fn copies(facts: &Facts) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::dialect::scylla::readiness::recorded::recorded;
+    use crate::dialect::scylla::cluster::recorded::recorded;
     use std::collections::BTreeMap;
 
     fn facts(state: &str, copies: usize) -> Facts {
@@ -119,17 +120,29 @@ mod tests {
 
     #[test]
     fn what_a_recovery_would_lack_is_named() {
-        let as_role = |role: &str| Rehearsal { role: Some(role.into()), has_tablets: Ok(false) };
+        let as_role = |role: &str| Rehearsal {
+            is_denied: false,
+            role: Some(role.into()),
+            has_tablets: Ok(false),
+        };
         let (gossip, raft) = ("a-legacy-healthy", "e-done");
         for (rehearsal, facts, expected) in [
             (as_role("ops"), facts(gossip, 3), None),
             (as_role("ops"), facts(gossip, 1), Some("system_auth has 1 replicas")),
             (as_role("cassandra"), facts(gossip, 3), Some("use another role")),
             (as_role("cassandra"), facts(raft, 1), None),
-            (Rehearsal { role: None, has_tablets: Ok(false) }, facts(gossip, 1), None),
-            (Rehearsal { role: None, has_tablets: Ok(true) }, facts(raft, 1), Some("tablets")),
             (
-                Rehearsal { role: None, has_tablets: Err("no MODIFY".into()) },
+                Rehearsal { is_denied: false, role: None, has_tablets: Ok(false) },
+                facts(gossip, 1),
+                None,
+            ),
+            (
+                Rehearsal { is_denied: false, role: None, has_tablets: Ok(true) },
+                facts(raft, 1),
+                Some("tablets"),
+            ),
+            (
+                Rehearsal { is_denied: false, role: None, has_tablets: Err("no MODIFY".into()) },
                 facts(raft, 1),
                 Some("no MODIFY"),
             ),

@@ -14,7 +14,10 @@ use super::{
     writes::{exclusion_path, removal_path},
 };
 use crate::{
-    dialect::scylla::readiness::{RESET_STATE, facts::Migration, release::Behavior},
+    dialect::scylla::{
+        cluster::{facts::Migration, release::Behavior},
+        findings::RESET_STATE,
+    },
     model::{
         journal::{DatabaseTask, LeaderPlan, Write},
         observe::{GroupId, HostId},

@@ -4,11 +4,13 @@ use super::{
     RecoveryInput,
     losses::{Location, Replication},
 };
-use crate::dialect::scylla::placement::Placement;
-use crate::dialect::scylla::readiness::{
-    facts::{Answers, Facts, Migration, Query, Table, all, question},
-    questions::RAFT_LOG,
-    rows::{HOSTS_MAX, Log, at_most, kept},
+use crate::dialect::scylla::{
+    cluster::{
+        facts::{Answers, Facts, Migration, Query, Table, all, question},
+        questions::RAFT_LOG,
+        rows::{HOSTS_MAX, Log, at_most, kept},
+    },
+    placement::Placement,
 };
 use serde::{Deserialize, Serialize};
 use std::{
@@ -71,7 +73,7 @@ pub struct Details {
     /// Whether its commit index and its history were the same some seconds ago. `None` if they were
     /// read only once.
     pub is_at_rest: Option<bool>,
-    /// The places of the data. Only one node is asked for them.
+    /// The replicas of the data. Only one node is asked for them.
     #[serde(skip)]
     pub placement: Option<Arc<Placement>>,
 }
@@ -161,7 +163,7 @@ pub struct Survivor<'a> {
 
 /// Returns the survivors that have returned all their tables, in the order of their names.
 pub fn of(situation: &RecoveryInput) -> Vec<Survivor<'_>> {
-    let survivor = |node: &'_ crate::dialect::scylla::readiness::verdict::Node| -> Option<Uuid> {
+    let survivor = |node: &'_ crate::dialect::scylla::cluster::answer::Node| -> Option<Uuid> {
         let facts = node.answer.as_ref().ok()?;
         (facts.unread.is_empty() && !situation.lost.contains(&facts.host_id))
             .then_some(facts.host_id)
@@ -235,7 +237,7 @@ pub fn members(survivors: &[Survivor<'_>]) -> BTreeMap<Uuid, Location> {
     known
 }
 
-/// Returns the places of the data as this survivor knows them, or a survivor that is as far.
+/// Returns the replicas of the data as this survivor knows them, or a survivor that is as far.
 pub(super) fn placement<'a>(
     survivors: &[Survivor<'a>],
     of: &Survivor<'a>,

@@ -1,7 +1,7 @@
 //! Tests the plans on recorded states of real clusters that were recovered in this way.
 
 use super::{losses::Replication, steps::Request, *};
-use crate::dialect::scylla::readiness::{
+use crate::dialect::scylla::cluster::{
     facts::{Facts, Migration},
     recorded::recorded,
 };

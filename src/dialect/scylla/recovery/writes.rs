@@ -2,7 +2,7 @@
 //! printed plan, and the operator can run them too.
 
 use crate::{
-    dialect::scylla::readiness::{
+    dialect::scylla::cluster::{
         facts::{Facts, Migration},
         release::Behavior,
     },

@@ -18,7 +18,7 @@ impl World<Leader> {
             return None;
         }
         let mut answer = self.cluster.answer(of, self.now, false).unwrap().ok()?;
-        answer.rehearsal = Some(Rehearsal { role: None, has_tablets: Ok(true) });
+        answer.rehearsal = Some(Rehearsal { is_denied: false, role: None, has_tablets: Ok(true) });
         let (facts, details) =
             (&mut answer.facts, answer.details.insert(self.cluster.details(of, self.now)));
         let mut placement = details.placement.as_deref()?.clone();

@@ -2,7 +2,7 @@
 //! recurse, so that no answer can exhaust memory or stack.
 
 use super::{Cell, CqlFailure, ERROR, Frame, RESULT, unexpected};
-use crate::{dialect::scylla::readiness::facts::Row, model::text::shortened};
+use crate::{dialect::scylla::cluster::facts::Row, model::text::shortened};
 use cassandra_protocol::frame::{
     FromCursor as _, Version,
     message_error::{ErrorBody, ErrorType},

@@ -8,7 +8,7 @@ mod tests;
 
 pub use super::error::CqlFailure;
 use super::{route::Stream, tls};
-use crate::dialect::scylla::readiness::facts::Row;
+use crate::dialect::scylla::cluster::facts::Row;
 use cassandra_protocol::{
     authenticators::{SaslAuthenticatorProvider as _, StaticPasswordAuthenticatorProvider},
     compression::Compression,
@@ -149,8 +149,15 @@ impl Connection {
             Ok(AUTH_SUCCESS) => Ok(self),
             Ok(other) => Err(unexpected(other)),
             Err(CqlFailure::Refused { code: ErrorType::Authentication, message }) => {
+                // The server has one code for both causes.
+                let remedy = if message.contains("Cannot achieve consistency") {
+                    "The replicas of the role in system_auth are down: start their nodes, and then \
+                     give that keyspace more replicas"
+                } else {
+                    "Check the role and its password"
+                };
                 Err(CqlFailure::Login(format!(
-                    "the login of '{user}' was refused: {message}. Check the role and its password"
+                    "the login of '{user}' was refused: {message}. {remedy}"
                 )))
             }
             Err(other) => Err(other),
@@ -333,8 +340,8 @@ impl Connection {
         let size = usize::try_from(length).unwrap_or(usize::MAX);
         if held.saturating_add(size) > self.bytes_max {
             return foreign(&format!(
-                "the server announces an answer of {length} bytes, but this client accepts at most \
-                 {} bytes",
+                "the server announces an answer of {length} bytes, but this client accepts at \
+                 most {} bytes",
                 self.bytes_max
             ));
         }

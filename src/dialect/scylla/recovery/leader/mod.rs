@@ -5,17 +5,18 @@ mod steps;
 
 use super::{
     Procedure, RecoveryInput, RecoveryPlan, exposure,
-    losses::{self, Location, can_remove},
+    losses::{self, Location},
     names, names_of_the_lost,
     refusal::{Refusal, no_view},
     survivors::{self, RecoveryStage, Survivor},
 };
 use crate::{
-    dialect::scylla::readiness::{
+    dialect::scylla::cluster::{
         facts::Migration,
         liveness::{Liveness, Views},
-        quorum::{created, is_settled},
+        quorum::created,
         release::Behavior,
+        states::Standing,
     },
     model::{
         finding::RefusalCode,
@@ -179,7 +180,9 @@ impl<'a> LeaderRecovery<'a> {
         let is_new = |host: &Uuid| {
             (self.new_group().is_some() && facts.in_group().any(|it| it == host))
                 || facts.members.iter().any(|it| {
-                    it.host_id == Some(*host) && !is_settled(&it.status) && it.status != "shutdown"
+                    it.host_id == Some(*host)
+                        && it.standing() != Standing::Normal
+                        && it.standing() != Standing::Shutdown
                 })
         };
         let away = self.silent().into_iter().filter(|(host, _)| !is_new(host));
@@ -248,12 +251,28 @@ impl<'a> LeaderRecovery<'a> {
         owners: &BTreeMap<Uuid, Location>,
     ) -> LeaderPlan {
         let (input, details) = (self.input, self.leader.details);
+        let living: Vec<_> = owners
+            .iter()
+            .filter(|(host, _)| !input.lost.contains(host))
+            .map(|(_, at)| at)
+            .collect();
         let fate = |(host, node): (&Uuid, String)| {
-            let is_needed =
-                !can_remove(*host, &details.keyspaces, details.has_tablets, owners, &input.lost);
+            let is_needed = owners.get(host).is_some_and(|own| {
+                details
+                    .keyspaces
+                    .values()
+                    .any(|it| !it.fits_without(own, details.has_tablets, &living))
+            });
             let claims = input.claims.get(host).cloned().unwrap_or_default();
             // A StatefulSet keeps the pod of a removed host, so that pod may as well get a node.
-            (HostId(*host), Fate { node, is_replaced: is_needed || input.is_in_pods, claims })
+            (
+                HostId(*host),
+                Fate {
+                    node,
+                    is_replaced: is_needed || input.is_in_pods || input.to_replace.contains(host),
+                    claims,
+                },
+            )
         };
         let fates = lost.keys().zip(names_of_the_lost(input, lost)).map(fate).collect();
         LeaderPlan { leader: HostId(self.leader.facts.host_id), fates }

@@ -9,7 +9,7 @@
 use super::LeaderRecovery;
 use crate::{
     dialect::scylla::{
-        readiness::release::Behavior,
+        cluster::release::Behavior,
         recovery::{
             pods,
             steps::{NodeRequest, RecoveryStep, Request, StepKind, isolate},
@@ -112,9 +112,9 @@ impl LeaderRecovery<'_> {
             done: has_left || node.details.is_at_rest == Some(true),
             ..NodeRequest::new(node.name, position.clone())
         };
-        let note = "The leader has the highest commit index and the newest history. Both must be at rest \
-                    on every survivor: with the wrong leader the schema splits. If one keeps changing for \
-                    minutes, restart that node.";
+        let note = "The leader has the highest commit index and the newest history. Both must be \
+                    at rest on every survivor: with the wrong leader the schema splits. If one \
+                    keeps changing for minutes, restart that node.";
         RecoveryStep::new(
             StepKind::ConfirmLeader,
             "Confirm the leader",
@@ -137,10 +137,10 @@ impl LeaderRecovery<'_> {
             "Each must then show the group id and the schema version of the leader.".into()
         } else {
             format!(
-                "The schema version of {} differs from the leader's. If that stays for a minute, the \
-                 node had applied changes that the leader lacks, and no later change heals that. The \
-                 recovery stops here. Change no schema, compare DESCRIBE SCHEMA on both, and ask \
-                 ScyllaDB's support.",
+                "The schema version of {} differs from the leader's. If that stays for a minute, \
+                 the node had applied changes that the leader lacks, and no later change heals \
+                 that. The recovery stops here. Change no schema, compare DESCRIBE SCHEMA on \
+                 both, and ask ScyllaDB's support.",
                 listed(&split)
             )
         };
@@ -155,7 +155,8 @@ impl LeaderRecovery<'_> {
                 StepKind::ForgetGroup,
                 "Forget the former group 0 on the leader only",
                 &format!(
-                    "From now on any start of the leader creates the new group 0, also one after a crash. {}",
+                    "From now on any start of the leader creates the new group 0, also one after \
+                     a crash. {}",
                     undo(former)
                 ),
                 vec![self.forget(leader)],
@@ -184,7 +185,8 @@ impl LeaderRecovery<'_> {
             RecoveryStep::new(
                 StepKind::ClearLeader,
                 "Clear recovery_leader on every survivor",
-                "While it is set, a lost node that returns is admitted, and a new node refuses to start.",
+                "While it is set, a lost node that returns is admitted, and a new node refuses to \
+                 start.",
                 self.all().flat_map(clear).collect(),
             ),
         ]
@@ -266,41 +268,43 @@ impl LeaderRecovery<'_> {
             RecoveryStep::new(
                 StepKind::RemoveHosts,
                 "Remove the lost nodes that the cluster can do without",
-                "A removal copies data and may take hours. If the connection breaks, send the request \
-                 again. If the answer is then 'host id … is not found', the removal is done. 'Node … \
-                 not found' means that a host in ignore_nodes is no member. New nodes can join after \
-                 the last removal.",
+                "Disk space is unchecked, because ScyllaDB reports it only with a majority. The \
+                 other nodes of the rack get the data of each removed one: check their free \
+                 space, or choose a replacement with --replace-host HOST_ID. A removal may take \
+                 hours. If the connection breaks, send the request again. If the answer is then \
+                 'host id … is not found', the removal is done. 'Node … not found' means that a \
+                 host in ignore_nodes is no member. New nodes can join after the last removal.",
                 removals,
             ),
             RecoveryStep::new(
                 StepKind::Repair,
                 "Repair the data",
-                "`repair -pr` skips tablets, which `cluster repair` repairs once. Run it on the new nodes, too.",
+                "`repair -pr` skips tablets, which `cluster repair` repairs once. Run it on the \
+                 new nodes, too.",
                 tablets.into_iter().chain(with_tokens.map(|node| repair(node, false))).collect(),
             ),
         ]
     }
 
     fn replacing(&self, silent: &[(Uuid, String)]) -> String {
-        let mut note =
-            "A replacement is done when its node serves CQL, and no tablet names the lost host. \
-                        Do not stop the node before that: it would never start again."
-                .to_owned();
+        let mut note = "A replacement is done when its node serves CQL, and no tablet names the \
+                        lost host. Do not stop the node before that: it would never start again."
+            .to_owned();
         if let Some((host, address)) = silent.first().filter(|_| self.new_group().is_some()) {
             return note
                 + &format!(
                     " {address} cannot be read from here, which is normal meanwhile. Only if its \
-                 own log shows that it has ended during its replacement, wipe it, and \
-                 start it with {REPLACE_KEY}: {host}"
+                     own log shows that it has ended during its replacement, wipe it, and start \
+                     it with {REPLACE_KEY}: {host}"
                 );
         }
         if self.input.is_in_pods {
-            note += " A pod on a dead machine ends only when you delete its Node. Delete the pod's \
-                     NetworkPolicy once its former claim is gone.";
+            note += " A pod on a dead machine ends only when you delete its Node. Delete the \
+                     pod's NetworkPolicy once its former claim is gone.";
         }
         if self.input.has_impatient_probes {
-            note += " Its pod has a liveness or startup probe that may end it meanwhile: remove that \
-                     probe first.";
+            note += " Its pod has a liveness or startup probe that may end it meanwhile: remove \
+                     that probe first.";
         }
         let is_gone = |place: &Option<String>| {
             self.survivors.iter().all(|it| Some(&it.facts.data_center) != place.as_ref())
@@ -309,8 +313,8 @@ impl LeaderRecovery<'_> {
             && self.leader.facts.peers.iter().any(|it| is_gone(&it.data_center))
         {
             note += " To give up the lost data centre instead, stop before this step. Lower each \
-                     keyspace's replicas there to 0, one at a time, and remove its nodes with nodetool \
-                     removenode.";
+                     keyspace's replicas there to 0, one at a time, and remove its nodes with \
+                     nodetool removenode.";
         }
         note
     }

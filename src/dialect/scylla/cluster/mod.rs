@@ -1,0 +1,29 @@
+//! What is known of a cluster. Nothing here says whether that is good or bad.
+//!
+//! [`questions`] has the statements, and [`facts`] reads their [`rows`] into the [`answer`] of one node.
+//! A [`survey`] holds all answers. The [`view`] is made from it: [`members`] with their [`liveness`],
+//! [`voters`], [`operations`], the [`placement`] of the replicas, and [`disks`].
+
+pub(crate) mod addresses;
+pub(crate) mod answer;
+pub(crate) mod disks;
+pub mod facts;
+mod hosts;
+pub(crate) mod identity;
+pub(crate) mod liveness;
+pub(crate) mod members;
+pub(crate) mod operations;
+pub mod placement;
+pub(crate) mod questions;
+pub(crate) mod quorum;
+#[cfg(test)]
+pub mod recorded;
+pub mod release;
+pub(crate) mod rows;
+mod safe_reading;
+pub(crate) mod states;
+pub(crate) mod survey;
+pub(crate) mod view;
+pub(crate) mod voters;
+
+pub use safe_reading::may_read_cluster_status;

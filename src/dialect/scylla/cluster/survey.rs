@@ -1,0 +1,235 @@
+//! The facts from which the health of a cluster is judged. `--save` writes them to a file, so a
+//! field must keep its name, and a new one needs a default.
+
+use super::{answer::Node, disks::Disk, facts::Facts, quorum};
+use crate::{dialect::scylla::heartbeats::HeartbeatPair, model::observe::HostId};
+use k8s_openapi::jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::IpAddr,
+};
+use uuid::Uuid;
+
+/// One or two samples of a cluster.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Survey {
+    /// The end of the last sample. All ages count up to this time.
+    pub at: Timestamp,
+    /// The last answer of each node.
+    pub nodes: Vec<Node>,
+    /// The last vitals of each node that still answers.
+    pub vitals: BTreeMap<Uuid, Vitals>,
+    /// The vitals of each node some seconds before.
+    pub earlier: BTreeMap<Uuid, Vitals>,
+    /// The signs of nodes that do not answer through CQL, by their names.
+    pub probes: BTreeMap<String, Probe>,
+    /// The heartbeats of each host, if a node has reported them twice.
+    pub pulses: BTreeMap<Uuid, Pulse>,
+    /// The operations, from the node that is furthest. `None` if it did not return them.
+    pub activity: Option<Activity>,
+    /// The disk of each host, as far as the leader of group 0 knows it.
+    pub disks: BTreeMap<Uuid, Disk>,
+}
+
+/// The facts of one node that change from second to second.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Vitals {
+    /// When its process started.
+    pub started: Option<Timestamp>,
+    pub group: Option<Uuid>,
+    pub commit_index: Option<i64>,
+    /// The id of the newest change that it has applied. It contains the time of the change.
+    pub history: Option<Uuid>,
+    /// Why it did not return that id.
+    pub failure: Option<String>,
+    pub schema_version: Option<Uuid>,
+    /// Grows with each step of an operation.
+    pub topology_version: Option<i64>,
+    /// The version of the topology that the last barrier has confirmed.
+    pub fence_version: Option<i64>,
+    /// The step of the running operation, in the server's words.
+    pub transition: Option<String>,
+    /// Nil if it knows no leader.
+    pub leader: Option<Uuid>,
+    /// The command that it has sent as the leader, with the hosts that have not answered. Empty if
+    /// there is none, and `None` if it does not tell.
+    pub command: Option<String>,
+    pub barrier: Option<Barrier>,
+    /// The members that it sees down. `None` if it does not tell.
+    pub down: Option<BTreeSet<Uuid>>,
+    /// The hosts that gossip without being members. The nil id stands for an unnamed one.
+    pub joiners: BTreeSet<Uuid>,
+    /// When each host that has announced its stop did so.
+    pub stopped: BTreeMap<Uuid, Timestamp>,
+    /// When it last heard of each host that it sees down.
+    pub heard: BTreeMap<Uuid, Timestamp>,
+    /// The addresses that it sees down, if it was asked for these in place of all members.
+    pub unreachable: Option<BTreeSet<IpAddr>>,
+    /// The addresses that join and that leave a topology on gossip. Gossip itself calls a node normal
+    /// until it has left.
+    pub changing: Option<[BTreeSet<IpAddr>; 2]>,
+    /// Whether it leads a repair of vnodes. Read only while an operation runs.
+    pub repairs: Option<bool>,
+}
+
+/// The result of a read barrier, if it proves something. A time-out alone does not.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Barrier {
+    /// The node has applied everything that was committed.
+    Passed,
+    /// Its Raft server has stopped, with this error.
+    Stopped(String),
+    NoQuorum,
+}
+
+/// The sign of a node that does not answer through CQL.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Probe {
+    /// Its port accepts connections, and stays silent.
+    Silent,
+    /// Its process runs.
+    Runs {
+        mode: String,
+        since: Option<Timestamp>,
+        #[serde(default)]
+        serves_cql: Option<bool>,
+    },
+}
+
+/// The heartbeats of one host between two samples.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Pulse {
+    /// Whether they went on, or began anew.
+    pub is_alive: bool,
+    /// When its process started.
+    pub started: Option<Timestamp>,
+}
+
+/// The operations of a cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Activity {
+    /// The requests that run, and those that have ended lately. The newest is first.
+    pub requests: Vec<TopologyRequest>,
+    /// The oldest is first.
+    pub moves: Vec<TabletMove>,
+    /// The data centre and the rack of each host that joins. Nodes do not list it as a peer yet.
+    pub joining: BTreeMap<Uuid, (String, String)>,
+    /// The hosts that a new node is replacing.
+    pub replaced: BTreeSet<Uuid>,
+    /// The last change of group 0 that was no schema change. Read only while an operation runs.
+    pub stepped: Option<Timestamp>,
+    /// Whether a table is known to have tablets.
+    pub has_tablets: bool,
+}
+
+/// A request to change the topology.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct TopologyRequest {
+    /// The server's word, such as `join`.
+    pub kind: String,
+    /// `None` if it concerns the whole cluster, or if the host has made another request since.
+    pub host: Option<Uuid>,
+    pub began: Timestamp,
+    pub ended: Option<Timestamp>,
+    pub error: Option<String>,
+    /// Whether it is open although the topology no longer refers to it. It will never run.
+    pub is_abandoned: bool,
+}
+
+/// A tablet that is moved, rebuilt or repaired.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct TabletMove {
+    /// `KEYSPACE.TABLE`
+    pub table: String,
+    /// The server's word, such as `migration`.
+    pub kind: String,
+    pub stage: String,
+    pub source: Option<Uuid>,
+    pub target: Option<Uuid>,
+    pub began: Option<Timestamp>,
+}
+
+/// The facts about one node that the operator keeps for the health of its cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Samples {
+    pub(crate) vitals: Option<Vitals>,
+    pub(crate) earlier: Option<Vitals>,
+    /// Only the leader of group 0 is asked for this.
+    pub(crate) activity: Option<Activity>,
+}
+
+impl Survey {
+    /// Returns a survey of answers that were read once, without vitals.
+    pub fn of(nodes: Vec<Node>) -> Self {
+        Self { nodes, ..Self::default() }
+    }
+
+    pub fn facts(&self) -> impl Iterator<Item = &Facts> {
+        self.nodes.iter().flat_map(|node| &node.answer)
+    }
+
+    pub fn rank(&self, facts: &Facts) -> impl Ord + use<> {
+        quorum::rank(facts, self.vitals.get(&facts.host_id).and_then(|it| it.history))
+    }
+
+    /// Adds the heartbeats that one node has received.
+    pub fn hear(&mut self, pair: &HeartbeatPair) {
+        for (HostId(host), after) in &pair.after {
+            let Some(before) = pair.before.get(&HostId(*host)) else { continue };
+            let pulse = self.pulses.entry(*host).or_default();
+            let has_restarted = before.generation > 0 && after.generation > before.generation;
+            pulse.is_alive |= has_restarted || pair.is_alive(HostId(*host));
+            let second = i64::try_from(after.generation).ok().filter(|it| *it > 0);
+            pulse.started =
+                pulse.started.max(second.and_then(|it| Timestamp::from_second(it).ok()));
+        }
+    }
+
+    /// Returns the host that has applied most of the newest group 0, and its vitals.
+    pub fn furthest(&self) -> Option<(Uuid, &Vitals)> {
+        let all = self.facts().filter_map(|it| Some((it, self.vitals.get(&it.host_id)?)));
+        all.max_by_key(|(facts, _)| self.rank(facts)).map(|(facts, vitals)| (facts.host_id, vitals))
+    }
+
+    /// Whether a second sample could not change the result: every node answers, and all agree.
+    pub fn is_quiet(&self) -> bool {
+        let Some((_, best)) = self.furthest() else { return true };
+        let is_quiet = |node: &Node| {
+            let vitals = node.host_id.and_then(|host| self.vitals.get(&host));
+            vitals.is_some_and(|it| {
+                (it.history, it.schema_version) == (best.history, best.schema_version)
+                    && it.transition.is_none()
+                    && it.leader.is_none_or(|leader| !leader.is_nil())
+                    && it.down.as_ref().is_none_or(BTreeSet::is_empty)
+                    && it.joiners.is_empty()
+                    && it.unreachable.as_ref().is_none_or(BTreeSet::is_empty)
+            })
+        };
+        self.nodes.iter().all(is_quiet)
+    }
+}
+
+impl Vitals {
+    /// Returns the time of the newest change that the node has applied.
+    pub fn changed(&self) -> Option<Timestamp> {
+        self.history.and_then(time_of)
+    }
+
+    /// Returns a key that changes while the node applies its log.
+    pub fn position(&self) -> (Option<Timestamp>, Option<Timestamp>, Option<i64>) {
+        (self.group.and_then(time_of), self.changed(), self.commit_index)
+    }
+}
+
+/// Returns the time in a time UUID.
+pub(crate) fn time_of(id: Uuid) -> Option<Timestamp> {
+    let (seconds, nanos) = id.get_timestamp()?.to_unix();
+    Timestamp::new(seconds.try_into().ok()?, nanos.try_into().ok()?).ok()
+}

@@ -1,0 +1,139 @@
+//! The rules that say what is wrong in the view of a cluster, and the [`table`] of what each finding
+//! forbids. A rule stays silent about a table that a node did not return.
+
+mod answers;
+mod barrier;
+pub(crate) mod finding;
+mod group0;
+mod joiners;
+mod log;
+mod nodes;
+mod operations;
+pub(super) mod releases;
+mod replicas;
+mod start;
+pub(crate) mod table;
+mod topology;
+mod voters;
+
+use super::cluster::{
+    answer::ReadFailure, facts::Facts, members::Member, survey::Survey, view::View,
+};
+use crate::model::finding::Code;
+use finding::{ExplainedFinding, Grade};
+use k8s_openapi::jiff::SignedDuration;
+use std::ops::Deref;
+
+pub(crate) use group0::RESET_STATE;
+
+/// An operation that stands still for this time is a problem, unless the user gives another time. A
+/// tablet has about 5 GB, so this allows for 3 MB/s.
+pub(crate) const STUCK_AFTER: SignedDuration = SignedDuration::from_mins(30);
+
+/// The view, with the rules as its methods.
+struct Cluster<'a> {
+    view: &'a View<'a>,
+    stuck_after: SignedDuration,
+}
+
+impl<'a> Deref for Cluster<'a> {
+    type Target = View<'a>;
+
+    fn deref(&self) -> &View<'a> {
+        self.view
+    }
+}
+
+/// Returns all findings, in the order in which a user should deal with them.
+pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<ExplainedFinding> {
+    let cluster = Cluster { view, stuck_after };
+    let mut all = answers::unanswered(view.survey, Some(view));
+    all.extend(cluster.of_nodes());
+    all.extend(cluster.releases());
+    all.extend(cluster.of_logs());
+    let rule = releases::rule(view.survey);
+    all.extend(rule.iter().flat_map(|_| cluster.group0()));
+    all.extend(cluster.of_voters());
+    all.extend(cluster.of_operations());
+    all.extend(rule.iter().flat_map(|rule| cluster.metadata(*rule)));
+    all.extend(cluster.would_be_joiners());
+    all.extend(cluster.leftovers());
+    for finding in all.iter_mut().filter(|it| it.hosts.is_empty()) {
+        cluster.add_hosts(finding);
+    }
+    all
+}
+
+/// Returns the findings about a cluster of which no node can be read.
+pub(crate) fn of_unread(survey: &Survey) -> Vec<ExplainedFinding> {
+    let mut all = answers::unanswered(survey, None);
+    all.extend(all.is_empty().then(|| named(Code::NoAnswer, vec![], "The cluster has no node.")));
+    all.into_iter().map(|it| it.graded(Grade::Doubt)).collect()
+}
+
+impl Cluster<'_> {
+    fn add_hosts(&self, finding: &mut ExplainedFinding) {
+        for name in &finding.nodes {
+            let node = self.survey.nodes.iter().find(|node| node.name == *name);
+            let member = self.members.iter().find(|member| member.node == *name);
+            finding.hosts.extend(node.and_then(|it| it.host_id).or(member.map(|it| it.host_id)));
+            if let Some(Err(
+                ReadFailure::OtherHost { host, cluster: Some(_) }
+                | ReadFailure::Stranger { host, .. },
+            )) = node.map(|node| &node.answer)
+            {
+                finding.hosts.push(*host);
+            }
+        }
+    }
+
+    /// Returns the names of the nodes whose facts satisfy `holds`.
+    fn names(&self, holds: impl Fn(&Facts) -> bool) -> Vec<String> {
+        let those = self.survey.nodes.iter().filter(|node| node.answer.as_ref().is_ok_and(&holds));
+        those.map(|node| node.name.clone()).collect()
+    }
+
+    /// Returns a finding about the nodes whose facts satisfy `holds`, if there are any.
+    fn if_any(
+        &self,
+        code: Code,
+        holds: impl Fn(&Facts) -> bool,
+        message: &str,
+    ) -> Option<ExplainedFinding> {
+        if_named(named(code, self.names(holds), message))
+    }
+
+    /// Whether group 0 has had no change for this time, as far as anything shows.
+    fn is_unchanged_for(&self, time: SignedDuration) -> bool {
+        self.now.changed().is_none_or(|at| self.age(at) >= time)
+    }
+}
+
+fn named(code: Code, nodes: Vec<String>, message: impl Into<String>) -> ExplainedFinding {
+    ExplainedFinding { nodes, ..ExplainedFinding::new(code, message) }
+}
+
+fn doubt(code: Code, message: impl Into<String>) -> ExplainedFinding {
+    ExplainedFinding::new(code, message).graded(Grade::Doubt)
+}
+
+/// Returns the finding unless it concerns no node.
+fn if_named(finding: ExplainedFinding) -> Option<ExplainedFinding> {
+    (!finding.nodes.is_empty()).then_some(finding)
+}
+
+/// Returns a finding about these members, if there are any.
+fn about(members: &[&Member], code: Code, message: &str) -> Option<ExplainedFinding> {
+    let finding = named(code, members.iter().map(|it| it.node.clone()).collect(), message);
+    if_named(ExplainedFinding { hosts: members.iter().map(|it| it.host_id).collect(), ..finding })
+}
+
+/// Returns a text about the first few members. Several are each named.
+fn each(members: &[&Member], text: impl Fn(&Member) -> String) -> String {
+    const SHOWN_MAX: usize = 3;
+    if let [only] = members {
+        return text(only);
+    }
+    let texts = members.iter().take(SHOWN_MAX).map(|it| format!("{}: {}", it.node, text(it)));
+    texts.collect::<Vec<_>>().join(". ")
+}

@@ -1,0 +1,277 @@
+//! Findings about nodes that are away, or do not serve in full.
+
+use super::{
+    Cluster, about, each,
+    finding::{Cure, ExplainedFinding, Grade, Remedy},
+};
+use crate::{
+    dialect::scylla::cluster::{
+        answer::ReadFailure,
+        disks::Disk,
+        facts::Migration,
+        liveness::Liveness,
+        members::{Member, RESTART_MAX, State},
+        states::Mode,
+        survey::Probe,
+    },
+    model::{
+        finding::Code,
+        text::{counted, listed},
+    },
+};
+use std::collections::BTreeMap;
+use uuid::Uuid;
+
+/// The ways in which a member is dead. Each has its own advice.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Absence {
+    Off,
+    Starts,
+    /// Its process runs, so `systemctl start` would do nothing.
+    Withdrawn,
+    Replaced,
+    Excluded,
+    /// It is in the topology, but not in the group 0 of a recovery.
+    LeftBehind,
+}
+
+impl Cluster<'_> {
+    pub(super) fn of_nodes(&self) -> impl Iterator<Item = ExplainedFinding> {
+        let restarting = format!(
+            "The node stops or starts, which is normal. It counts as down if it has not started \
+             {} min after its stop.",
+            RESTART_MAX.as_mins()
+        );
+        let joining = "The node joins the cluster, which is normal. Do not stop it before it \
+                       serves clients: it would have to begin again with an empty disk.";
+        let findings = [
+            self.closed(),
+            self.full(),
+            self.frozen(),
+            self.unreachable(),
+            self.unknown(),
+            self.unseen(),
+            about(&self.in_state(State::Restarting), Code::NodeRestarting, &restarting),
+            about(&self.in_state(State::Joining), Code::NodeJoining, joining),
+            about(
+                &self.in_state(State::Leaving),
+                Code::NodeLeaving,
+                "The node leaves the cluster. Wait until it has left.",
+            ),
+        ];
+        self.absent().chain(findings.into_iter().flatten())
+    }
+
+    /// Describes how this program and the other nodes see a member that does not answer.
+    fn absence(&self, member: &Member) -> String {
+        let (survey, host) = (self.survey, member.host_id);
+        let mut signs: Vec<_> = member.failure.iter().map(ToString::to_string).collect();
+        if let Some(Probe::Runs { mode, .. }) = survey.probes.get(&member.node) {
+            signs.push(format!("its process is in the mode {mode}"));
+        }
+        signs.push(match (member.unseen_by.len(), survey.pulses.get(&host)) {
+            (0, Some(pulse)) if !pulse.is_alive => "its heartbeats have stopped".into(),
+            (0, _) if member.liveness == Liveness::Alive => "the other nodes see it up".into(),
+            (0, _) => "no node says whether it sees it up".into(),
+            (count, _) if member.liveness == Liveness::Alive => {
+                format!("some nodes see it up, and {count} down")
+            }
+            (count, _) => format!("seen down by {}", counted(count, "node")),
+        });
+        let stopped = survey.vitals.values().filter_map(|it| it.stopped.get(&host)).min();
+        signs.extend(stopped.map(|at| format!("it was stopped {} ago", self.ago(*at))));
+        signs.extend(
+            member
+                .heard
+                .filter(|_| stopped.is_none())
+                .map(|at| format!("last heard {} ago", self.ago(at))),
+        );
+        signs.join("; ")
+    }
+
+    /// Returns the findings about members that are down or excluded, one for each kind of advice.
+    fn absent(&self) -> impl Iterator<Item = ExplainedFinding> {
+        let mut kinds = BTreeMap::<_, Vec<_>>::new();
+        for member in &self.members {
+            let is_replaced =
+                self.survey.activity.iter().any(|it| it.replaced.contains(&member.host_id));
+            let kind = match (member.state, member.mode) {
+                // These have findings of their own.
+                (State::Down, _)
+                    if matches!(member.failure, Some(ReadFailure::OtherHost { .. }))
+                        || self.is_removed(member.host_id) =>
+                {
+                    continue;
+                }
+                (State::Down | State::Excluded, _) if is_replaced => Absence::Replaced,
+                (State::Excluded, _) if self.reference.excluded.contains(&member.host_id) => {
+                    Absence::Excluded
+                }
+                (State::Excluded, _) => Absence::LeftBehind,
+                (State::Down, None) => Absence::Off,
+                (State::Down, Some(Mode::Starting)) => Absence::Starts,
+                (State::Down, Some(_)) => Absence::Withdrawn,
+                _ => continue,
+            };
+            kinds.entry(kind).or_default().push(member);
+        }
+        kinds.into_iter().filter_map(|(kind, members)| self.of_absence(kind, &members))
+    }
+
+    fn of_absence(&self, kind: Absence, members: &[&Member]) -> Option<ExplainedFinding> {
+        let effect = if self.reference.is_group0_node() {
+            ""
+        } else {
+            " Until it is back, no node can join or leave, and no tablet can migrate."
+        };
+        let down = |message: &str, remedy: &str, operation| {
+            let finding = about(members, Code::NodeDown, &format!("{message}{effect}"))?;
+            Some(
+                finding
+                    .shown_by(each(members, |it| self.absence(it)))
+                    .remedy(remedy)
+                    .on_each(&operation),
+            )
+        };
+        let excluded =
+            |message, remedy: &str| Some(about(members, Code::Excluded, message)?.remedy(remedy));
+        let is_recovering =
+            self.facts().any(|it| it.schema == Migration::Recovery || it.recovery_leader.is_some());
+        let if_lost = if is_recovering {
+            "keep it off, and continue the recovery."
+        } else if self.is_quorum_lost() {
+            "see QuorumLost: without a majority, no other node can take its place."
+        } else if self.facts().any(|it| matches!(it.stored_topology, Migration::Moving(_))) {
+            "only a recovery ends the move to Raft: see `group0-operator recovery-plan`."
+        } else {
+            "replace it, or ask `group0-operator ok-to-remove HOST`. After either it can never \
+             return."
+        };
+        match kind {
+            Absence::Off if is_recovering => down(
+                "The node is down.",
+                &format!("Start it if it is a survivor. If it was declared lost, {if_lost}"),
+                Remedy::Log,
+            ),
+            Absence::Off => down(
+                "The node is down.",
+                &format!("Start it. If it is permanently lost, {if_lost}"),
+                Remedy::Start,
+            ),
+            Absence::Starts => down(
+                "The node is down, although its process is starting.",
+                "If you have just started it, wait. Otherwise its start hangs or crashes: read \
+                 its log.",
+                Remedy::Log,
+            ),
+            Absence::Withdrawn => down(
+                "The node is down, although its process runs: it was drained, or has cut itself \
+                 off.",
+                "Look for a disk error in its log, and restart it.",
+                Remedy::Log,
+            )
+            .map(|it| it.on_each(&Remedy::Restart).cured_by(Cure::Interrupt)),
+            Absence::Replaced => {
+                excluded("A new node is replacing this member.", "Keep it off, and wait.")
+            }
+            Absence::Excluded => excluded(
+                "The member is excluded, and can never start again. Its replicas are missing.",
+                &format!("It is permanently lost, so {if_lost}"),
+            ),
+            Absence::LeftBehind => excluded(
+                "The member does not answer, and group 0 was recovered without it.",
+                &format!(
+                    "If it is a survivor, see `group0-operator recovery-plan`. If it was declared \
+                     lost, {if_lost}"
+                ),
+            ),
+        }
+    }
+
+    fn closed(&self) -> Option<ExplainedFinding> {
+        let message =
+            "The node works for the other nodes, but serves no clients: CQL is switched off.";
+        let finding = about(&self.in_state(State::Closed), Code::CqlClosed, message)?;
+        Some(
+            finding
+                .remedy("Switch CQL on, unless somebody wants it off.")
+                .on_each(&Remedy::Nodetool("enablebinary")),
+        )
+    }
+
+    fn full(&self) -> Option<ExplainedFinding> {
+        let full = self.those(|it| it.failure.is_none() && it.disk.is_some_and(Disk::is_full));
+        let message =
+            "The disk has reached critical_disk_utilization_level, so the node refuses writes.";
+        let remedy =
+            "Delete snapshots that you do not need, enlarge the disk, or add a node to its rack.";
+        Some(
+            about(&full, Code::DiskFull, message)?
+                .remedy(remedy)
+                .on_each(&Remedy::Nodetool("listsnapshots")),
+        )
+    }
+
+    fn frozen(&self) -> Option<ExplainedFinding> {
+        let frozen = self.in_state(State::Frozen);
+        let message = "The node accepts connections, but answers nobody. Its process is stopped, \
+                       or its disk or its memory holds it up.";
+        let remedy = "End that cause, or kill and start the node. It then replays its commit log.";
+        let finding = about(&frozen, Code::NodeFrozen, message)?;
+        let finding = finding.shown_by(each(&frozen, |it| self.absence(it)));
+        Some(finding.remedy(remedy).on_each(&Remedy::Kill).cured_by(Cure::Interrupt))
+    }
+
+    fn unreachable(&self) -> Option<ExplainedFinding> {
+        // A node that refuses the login has a finding of its own.
+        let unread = self.those(|it| {
+            it.state == State::Unreadable && matches!(it.failure, Some(ReadFailure::Other(_)))
+        });
+        let message = "The node seems to live, but cannot be read from here.";
+        let remedy = "If it has just died, the others notice within half a minute. Otherwise open \
+                      its CQL port, add --ssh, or give an address at which it answers.";
+        let finding = about(&unread, Code::NoAnswer, message)?;
+        let finding = finding.shown_by(each(&unread, |it| self.absence(it))).remedy(remedy);
+        Some(finding.graded(Grade::Doubt))
+    }
+
+    fn unknown(&self) -> Option<ExplainedFinding> {
+        let unknown = self.in_state(State::Unknown);
+        let message =
+            "The node cannot be reached from here. It may be down, or work behind a firewall.";
+        let remedy =
+            "Add --ssh, or run `nodetool status` on a node. Stop and replace nothing before that.";
+        let finding = about(&unknown, Code::NoAnswer, message)?;
+        let finding = finding.shown_by(each(&unknown, |it| self.absence(it))).remedy(remedy);
+        Some(finding.graded(Grade::Doubt))
+    }
+
+    /// Returns a finding about nodes that answer, but that other nodes see down in both samples.
+    fn unseen(&self) -> Option<ExplainedFinding> {
+        let survey = self.survey;
+        let is_settled = |host: &Uuid| {
+            let started = survey.vitals.get(host).and_then(|it| it.started);
+            survey.earlier.contains_key(host)
+                && started.is_none_or(|at| self.age(at) >= RESTART_MAX)
+        };
+        let blind = |member: &Member| -> Vec<String> {
+            let was_blind = |by: &&Uuid| {
+                let down = survey.earlier.get(*by).and_then(|it| it.down.as_ref());
+                is_settled(by) && down.is_some_and(|down| down.contains(&member.host_id))
+            };
+            member.unseen_by.iter().filter(was_blind).map(|by| self.name(*by)).collect()
+        };
+        let mut unseen = self
+            .those(|it| it.failure.is_none() && is_settled(&it.host_id) && !blind(it).is_empty());
+        // A node that is cut off sees all others down, too. It is the one that most do not see.
+        let most = unseen.iter().map(|it| it.unseen_by.len()).max()?;
+        unseen.retain(|member| member.unseen_by.len() == most);
+        let message = "The node answers here, but other nodes see it down.";
+        let evidence =
+            each(&unseen, |it| format!("seen down in both samples by {}", listed(&blind(it))));
+        let finding = about(&unseen, Code::NotSeenUp, message)?.shown_by(evidence);
+        Some(finding.remedy(
+            "Check the network between these nodes, their clocks, and `nodetool statusgossip`.",
+        ))
+    }
+}

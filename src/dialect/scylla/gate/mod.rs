@@ -1,0 +1,296 @@
+//! Decides whether nodes may be stopped or removed now. Unknown members, views and replicas are a no.
+//! A yes names every other fact that it lacks. Printed [`advice`] passes this gate, too.
+
+pub(crate) mod advice;
+pub(crate) mod answer;
+mod replicas;
+mod room;
+
+use super::{
+    cluster::{
+        members::{Member, State},
+        states::Work,
+        survey::Barrier,
+        view::View,
+    },
+    findings::{
+        finding::{Cure, ExplainedFinding},
+        table::{Ban, Policy, policy},
+    },
+};
+use crate::model::{
+    finding::Code,
+    text::{counted, listed},
+};
+use answer::{Consistency, Gap, Ground, Ruling};
+use std::collections::BTreeSet;
+use uuid::Uuid;
+
+/// A cluster, and the needs of its clients.
+pub(crate) struct Gate<'a> {
+    pub view: &'a View<'a>,
+    pub findings: &'a [ExplainedFinding],
+    pub levels: &'a [Consistency],
+    /// The keyspaces that may become unavailable.
+    pub ignored: &'a [String],
+    /// The findings that the stop is meant to cure.
+    pub allowed: &'a [Code],
+}
+
+fn names(members: &[&Member]) -> String {
+    listed(&members.iter().map(|member| &member.node).collect::<Vec<_>>())
+}
+
+/// Whether a member stays, serves clients, and is seen up by every node that stays.
+fn serves(member: &Member, stopping: &BTreeSet<Uuid>) -> bool {
+    member.failure.is_none()
+        && !stopping.contains(&member.host_id)
+        && member.unseen_by.is_subset(stopping)
+        && member.state != State::Joining
+}
+
+/// Returns the objections that stand for missing facts.
+pub(crate) fn doubts(findings: &[ExplainedFinding]) -> Ruling {
+    let mut ruling = Ruling::default();
+    for it in findings.iter().filter(|it| it.is_doubt()) {
+        ruling.object(Ground::Unknown, described(it));
+    }
+    ruling
+}
+
+fn described(finding: &ExplainedFinding) -> String {
+    let title = format!("{} {}", finding.code.name(), listed(&finding.nodes));
+    format!("{}: {}", title.trim_end(), finding.text())
+}
+
+impl Gate<'_> {
+    /// Says whether these members may stop together.
+    pub fn stop(&self, hosts: &BTreeSet<Uuid>) -> Ruling {
+        let view = self.view;
+        let mut ruling = self.unknown(hosts);
+        let named = view.those(|it| hosts.contains(&it.host_id));
+        let running: BTreeSet<_> =
+            named.iter().filter(|it| !it.state.is_dead()).map(|it| it.host_id).collect();
+        let is_cured = |it: &&ExplainedFinding| {
+            matches!(it.cure, Cure::Stop | Cure::Interrupt)
+                && hosts.iter().all(|host| it.hosts.contains(host))
+        };
+        let cured: Vec<_> = self.findings.iter().filter(is_cured).collect();
+        if running.is_empty() {
+            ruling.covers.push("It is down already.".into());
+        } else {
+            self.voters(hosts, &mut ruling);
+        }
+        for finding in self.forbidding(|it| it.stop, &named) {
+            self.unless_allowed(
+                Ground::Unhealthy,
+                described(finding),
+                cured.contains(&finding).then_some(finding),
+                &mut ruling,
+            );
+        }
+        if running.is_empty() {
+            return ruling;
+        }
+        let is_hit = |host: Option<Uuid>| host.is_some_and(|host| running.contains(&host));
+        let moves = view.moves().iter().filter(|it| is_hit(it.source) || is_hit(it.target)).count();
+        let moves = (moves > 0).then(|| {
+            format!(
+                "A stop would interrupt the migration of {}. Add --wait.",
+                counted(moves, "tablet")
+            )
+        });
+        let cause = cured
+            .iter()
+            .copied()
+            .filter(|it| it.cure == Cure::Interrupt)
+            .max_by_key(|it| self.allowed.contains(&it.code));
+        for message in self.operations(&mut ruling).into_iter().chain(moves) {
+            self.unless_allowed(Ground::Operation, message, cause, &mut ruling);
+        }
+        self.replicas(hosts, &running, &mut ruling);
+        ruling
+    }
+
+    /// Says whether a dead host may be removed, or one that lives be decommissioned.
+    pub fn removal(&self, host: Uuid) -> Ruling {
+        let (view, hosts) = (self.view, BTreeSet::from([host]));
+        let mut ruling = self.unknown(&hosts);
+        // Group 0 may have a host that is no member.
+        let (state, mode) = view.member(host).map_or((State::Down, None), |it| (it.state, it.mode));
+        let is_dead = matches!(state, State::Down | State::Excluded);
+        // A node that lives votes for its own removal.
+        let off = if is_dead { hosts.clone() } else { BTreeSet::new() };
+        self.voters(&off, &mut ruling);
+        for finding in self.forbidding(|it| it.removal, view.member(host).as_slice()) {
+            ruling.object(Ground::Unhealthy, described(finding));
+        }
+        if state == State::Down && mode.is_some() {
+            ruling.object(
+                Ground::Unhealthy,
+                "The node's process still runs, so its data may be intact. Restart it. To give it \
+                 up, stop it first.",
+            );
+        } else if !is_dead
+            && view.member(host).is_some_and(|it| state != State::Up || !serves(it, &off))
+        {
+            let state =
+                if state == State::Up { "not seen up by all others".into() } else { state.name() };
+            ruling.object(
+                Ground::Unhealthy,
+                format!(
+                    "The node is {state}, so it is neither dead nor able to hand over its data. \
+                     `health` says what to do."
+                ),
+            );
+        }
+        for message in self.operations(&mut ruling) {
+            ruling.object(Ground::Operation, message);
+        }
+        let away = view.those(|it| it.host_id != host && !serves(it, &off));
+        // ScyllaDB ignores excluded nodes only in a removal and a replacement.
+        let needed: Vec<_> =
+            away.iter().copied().filter(|it| !is_dead || it.state != State::Excluded).collect();
+        if !needed.is_empty() {
+            let (deed, way) = if is_dead {
+                ("removal", "exclude those that are permanently lost, which can then never return")
+            } else {
+                ("decommission", "first replace or remove those that are permanently lost")
+            };
+            ruling.object(
+                Ground::Unhealthy,
+                format!(
+                    "A {deed} needs every other node, but these are not up: {}. Start them, or \
+                     {way}.",
+                    names(&needed)
+                ),
+            );
+        }
+        if view.members.iter().all(|it| it.host_id == host) {
+            ruling.object(Ground::Voters, "It is the only node. Add another one first.");
+        }
+        self.room(host, &away, &mut ruling);
+        if is_dead {
+            self.replicas(&hosts, &hosts, &mut ruling);
+        }
+        ruling
+    }
+
+    fn forbidding(&self, column: fn(Policy) -> Ban, named: &[&Member]) -> Vec<&ExplainedFinding> {
+        self.findings
+            .iter()
+            .filter(|it| !it.is_doubt() && it.forbids(column(policy(it.code)), named))
+            .collect()
+    }
+
+    /// Objects, unless the stop is the remedy of a finding that the user has named.
+    fn unless_allowed(
+        &self,
+        ground: Ground,
+        message: String,
+        cured: Option<&ExplainedFinding>,
+        ruling: &mut Ruling,
+    ) {
+        match cured.map(|it| it.code) {
+            Some(code) if self.allowed.contains(&code) => {
+                ruling.caveats.retain(|it| it.code != Gap::Allowed);
+                let codes: Vec<_> = self.allowed.iter().map(|it| it.name()).collect();
+                ruling.except(
+                    Gap::Allowed,
+                    format!("You vouch that this stop is the remedy for {}.", listed(&codes)),
+                );
+            }
+            Some(code) => ruling.object(
+                ground,
+                format!("{message} If this stop is the remedy, add --allow {}.", code.name()),
+            ),
+            None => ruling.object(ground, message),
+        }
+    }
+
+    fn unknown(&self, hosts: &BTreeSet<Uuid>) -> Ruling {
+        let (view, mut ruling) = (self.view, doubts(self.findings));
+        let blind =
+            view.those(|it| it.failure.is_none() && !it.is_witness && !hosts.contains(&it.host_id));
+        if !blind.is_empty() {
+            ruling.object(
+                Ground::Unknown,
+                format!(
+                    "These nodes do not say which others they see up: {}. Their REST API cannot \
+                     be reached, and system.cluster_status fails, or is not read because \
+                     abort_on_internal_error is on. Add --ssh.",
+                    names(&blind)
+                ),
+            );
+        }
+        if ruling.objections.is_empty() && view.survey.activity.is_none() {
+            ruling.object(Ground::Unknown, "No node says which operations run. Try again.");
+        }
+        let unread: Vec<_> =
+            view.survey.nodes.iter().filter(|it| it.answer.is_err()).map(|it| &it.name).collect();
+        if !unread.is_empty() {
+            ruling.except(
+                Gap::Nodes,
+                format!("These do not answer, and count as away: {}.", listed(&unread)),
+            );
+        }
+        ruling
+    }
+
+    fn voters(&self, hosts: &BTreeSet<Uuid>, ruling: &mut Ruling) {
+        let view = self.view;
+        let votes =
+            |it: &Member| serves(it, hosts) && matches!(it.state, State::Up | State::Leaving);
+        let left = view.count(votes);
+        if left.voters == 0 {
+            return;
+        }
+        let count = format!("{} of {} voters of group 0", left.up, left.voters);
+        if left.is_majority() {
+            ruling.covers.push(format!("{count} stay, which is a majority."));
+        } else {
+            let away = view.those(|it| it.voter && !votes(it) && !hosts.contains(&it.host_id));
+            let way = if !away.is_empty() {
+                format!("Bring {} back first.", names(&away))
+            } else if hosts.len() > 1 {
+                "Stop fewer nodes at a time.".into()
+            } else {
+                "Add nodes first, or do without schema changes meanwhile.".into()
+            };
+            ruling.object(
+                Ground::Voters,
+                format!("Only {count} would be left, which is no majority. {way}"),
+            );
+        }
+        let untried = view.those(|it| {
+            it.voter
+                && votes(it)
+                && view.vitals(it).is_none_or(|it| it.barrier != Some(Barrier::Passed))
+        });
+        if !untried.is_empty() {
+            ruling.except(
+                Gap::Voters,
+                format!(
+                    "No read barrier proves that Raft runs on {}. That needs the REST API (--ssh).",
+                    names(&untried)
+                ),
+            );
+        }
+    }
+
+    /// Returns an objection's text for each operation that is more than a migration of tablets.
+    fn operations(&self, ruling: &mut Ruling) -> Vec<String> {
+        if self.view.hides_operations() {
+            ruling.except(
+                Gap::Operations,
+                "It is unknown whether a node leaves the cluster. Add --ssh, or look at `nodetool \
+                 status`.",
+            );
+        }
+        let all = self.view.operations().into_iter().filter(|it| it.work() != Work::Tablets);
+        all.map(|it| {
+            format!("An operation runs ({}), and needs every node. Add --wait.", it.description)
+        })
+        .collect()
+    }
+}
