@@ -787,7 +787,7 @@ pub mod quorum_loss {
                     |it: &Order| moved!(it.clone() => today::NodeRequest { node, request, done });
                 let (orders, kind) =
                     (self.orders.iter().map(order).collect(), today::StepKind::Done);
-                moved!(self.clone() => today::RecoveryStep { title, note, reversible; orders, kind })
+                moved!(self.clone() => today::RecoveryStep { title, note, reversible; orders, kind, setback: None, left: None })
             }
         }
     }

@@ -328,10 +328,7 @@ fn record_success(journal: &mut Journal, action: &Action) {
             lost_there.for_each(|host| host.replaced = true);
         }
         Action::RecoverDatabase { node, task } => {
-            journal
-                .database_recovery
-                .iter_mut()
-                .for_each(|it| it.done.extend(task.mark(&node.name)));
+            journal.database_recovery.iter_mut().for_each(|it| it.complete(&node.name, task));
         }
         Action::TouchSet { set, .. } => {
             journal.intents.retain(|intent| intent.action != Action::lost_template(set));

@@ -9,6 +9,7 @@ use super::{
     finding::{Finding, RefusalCode},
     journal::{Action, ReplanEvent, ReplanReason},
     observe::{HostId, PodName, UpgradeState},
+    setback::Setback,
 };
 use k8s_openapi::jiff::Timestamp;
 use std::fmt;
@@ -219,6 +220,9 @@ blockers! {
     RecoveryNeedsCommand { why: &'static str }: ByRepair => row(format!(
         "carry out the next line of status.recovery.plan, and the operator continues: {why}"
     )).how_to("scylladb/recover"),
+    /// A step in the recovery of a ScyllaDB cluster has failed, and is not repeated. Ends when a person
+    /// has done what the message says.
+    RecoveryStepFailed { setback: Setback }: ByRepair => row(setback.to_string()).how_to("scylladb/recover"),
     /// The operator waits for the effect of a step in the recovery of a ScyllaDB cluster. Removing
     /// a node or starting a node may take hours. Ends when the nodes show the effect.
     RecoveryStepRunning { step: String }: AsSpecified => row(format!(
@@ -650,9 +654,9 @@ impl fmt::Display for Approval {
             Self::DatabaseRecovery { hash, approved } => {
                 write!(
                     f,
-                    "the recovery of group 0 is ready. Read status.recovery.plan, and cut the lost \
-                     nodes off as described in the plan's first step. Then approve the plan: set \
-                     spec.recovery.approvedPlanHash to {hash}"
+                    "the recovery of group 0 is ready. Read status.recovery.plan, and cut the \
+                     lost nodes off as described in the plan's first step. Then approve the plan: \
+                     set spec.recovery.approvedPlanHash to {hash}"
                 )?;
                 approved.as_ref().map_or(Ok(()), |other| {
                     write!(f, ". The hash that is set now, {other}, belongs to another plan")

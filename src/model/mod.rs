@@ -20,6 +20,7 @@ pub mod plan;
 pub mod quorum;
 pub(crate) mod report;
 pub(crate) mod rules;
+pub mod setback;
 pub(crate) mod text;
 pub(crate) mod timing;
 pub mod unique;

@@ -15,6 +15,7 @@ use group0_operator::{
 };
 use group0_testkit::{observed::scylla_spec, screen};
 use k8s_openapi::jiff::Timestamp;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The hosts that were lost in the recorded recoveries.
 const LOST: [&str; 2] =
@@ -71,6 +72,10 @@ fn begun() -> (Group0UpgradeSpec, Journal) {
         loss: None,
         done: [].into(),
         contradiction: None,
+        repaired: BTreeMap::new(),
+        advance: None,
+        served: BTreeSet::new(),
+        retries: 0,
     };
     (spec, Journal { database_recovery: Some(recovery), ..journal() })
 }

@@ -45,18 +45,19 @@ def fill(user: User, keyspaces: dict[str, str]) -> list[str]:
 
 
 def voters(user: User) -> list[Node]:
-    rows = user.cluster.nodes[0].cql("SELECT server_id, can_vote FROM system.raft_state")
-    return [node for node in user.cluster.nodes if [node.host_id(), True] in rows]
+    rows = next(it for it in user.cluster.nodes if it.runs()).cql("SELECT server_id, can_vote FROM system.raft_state")
+    return [node for node in user.cluster.nodes if node.runs() and [node.host_id(), True] in rows]
 
 
-def lose(user: User, program: str, tables: list[str], nodes: list[Node], then: Callable[[], object] = lambda: None) -> Loss:
+def lose(user: User, program: str, tables: list[str], nodes: list[Node], then: Callable[[], object] = lambda: None,
+         end: Callable[[Node], None] = Node.switch_off) -> Loss:
     tokens = {table: until("all rows", lambda: read_or_none(nodes[0], table)) for table in tables}
     lost = {node.host_id(): node for node in nodes}
     for node in nodes:
-        node.switch_off()
+        end(node)
     then()
-    survivors = [node for node in user.cluster.nodes if node not in nodes]
-    until("the nodes to be seen down", lambda: all(len(it.rest("GET", "/gossiper/endpoint/down/")) == len(nodes) for it in survivors))
+    survivors = [node for node in user.cluster.nodes if node.runs()]
+    until("the nodes to be seen down", lambda: all({node.address for node in nodes} <= set(it.rest("GET", "/gossiper/endpoint/down/")) for it in survivors))
     user.say(f"lost {len(nodes)} of {len(user.cluster.nodes)} nodes")
     return Loss(program, survivors, lost, tokens)
 
@@ -83,7 +84,7 @@ def one_of_three(user: User, program: str, watch: Callable[[], object] = lambda:
     return lose(user, program, tables, nodes[:2])
 
 
-def two_of_five(user: User, program: str, watch: Callable[[], object] = lambda: None) -> Loss:
+def two_of_five(user: User, program: str, watch: Callable[[], object] = lambda: None, end: Callable[[Node], None] = Node.switch_off) -> Loss:
     """The first survivor lacks a change of the schema, and rows that were written at QUORUM."""
     lagging, other, *rest = start(user, program, ["dc1"] * 5, **WITHOUT_HINTS)
     tables = fill(user, {"shop": "'dc1': 3", "ring": "'dc1': 3"})
@@ -92,7 +93,7 @@ def two_of_five(user: User, program: str, watch: Callable[[], object] = lambda: 
     other.cql("ALTER TABLE shop.rows ADD late int")
     for table in tables:
         write(other, table, range(LATE, LATE + ROWS), "QUORUM")
-    return lose(user, program, tables, rest, lambda: lagging.start(program))
+    return lose(user, program, tables, rest, lambda: lagging.start(program), end)
 
 
 def four_of_seven(user: User, program: str) -> Loss:
@@ -120,12 +121,12 @@ def verify(user: User, loss: Loss, predicted: list[dict[str, Any]]) -> None:
         def exposure(token: int) -> str | None:
             inside = (it for it in ranges if (it["after"] < token <= it["last"] if it["after"] < it["last"]
                                               else token > it["after"] or token <= it["last"]))
-            return next((it["exposure"] for it in inside), None)
+            return min((it["exposure"] for it in inside), key=["LOST", "QUORUM", "LOCAL_QUORUM", "ONE"].index, default=None)
 
         missing = before.keys() - read(node, table).keys()
         doomed = {key for key, token in before.items() if exposure(token) == "LOST"}
         assert doomed <= missing, f"{table}: {doomed - missing} were predicted to be lost"
         assert all(key >= LATE and exposure(before[key]) == "QUORUM" for key in missing - doomed), f"{table}: {missing - doomed}"
         user.say(f"{table}: of {len(before)} rows, the {len(doomed)} predicted are missing, and {len(missing - doomed)} in doubt")
-    node.cql("ALTER TABLE shop.rows ADD price int")
+    node.cql(f"ALTER TABLE shop.rows ADD price{len(user.cluster.nodes)} int")
     assert len({it.cql("SELECT value FROM system.scylla_local WHERE key = 'raft_group0_id'")[0][0] for it in user.cluster.nodes if it.runs()}) == 1

@@ -25,13 +25,13 @@ class Agent(ThreadingHTTPServer):
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def options(self) -> list[str]:
-        url = f"http://{self.user.cluster.net}.250:{self.server_port}/?NODE=$NODE&HOST_ID=$HOST_ID"
+        url = f"http://{self.user.cluster.net}.250:{self.server_port}/?NODE=$NODE&HOST_ID=$HOST_ID&SEEDS=$SEEDS"
         return ["--replace", f'curl -fsS --noproxy "*" "{url}"']
 
     def replace(self, given: dict[str, str]) -> None:
         with self.lock:
             successor = next(it for it in self.user.cluster.nodes if it.address == given["NODE"]).successor()
-            successor.settings = {"replace_node_first_boot": given["HOST_ID"]}
+            successor.settings = {"replace_node_first_boot": given["HOST_ID"]} | ({"seeds": given["SEEDS"]} if "SEEDS" in given else {})
             successor.spawn(self.loss.program)
             successor.has_served = True
             self.replaced.append(given["HOST_ID"])
@@ -95,7 +95,7 @@ def recover(user: User, loss: Loss, kills: str | None = None, hooks: list[str] |
     first, started = loss.survivors[0], starts(loss)
     refused = user.run("recover", "--journal", str(journal), "--yes")
     assert refused.returncode == 2 and all(host in refused.stdout for host in loss.lost), refused
-    arguments = ["--lost", ",".join(loss.lost), "--journal", str(journal), "--yes", *agent.options()]
+    arguments = ["--lost", ",".join(loss.lost), "--journal", str(journal), "--yes", *agent.options(), "--remove-host", ",".join(loss.lost)]
     if hooks:
         arguments, user.ssh = arguments + hooks, []
     seen: set[str] = set()
@@ -108,7 +108,7 @@ def recover(user: User, loss: Loss, kills: str | None = None, hooks: list[str] |
             for text in process.stdout or ():
                 with open(user.cluster.folder / "recover.txt", "a") as log:
                     log.write(text)
-                if not re.match(r"\d\d:\d\d:\d\d  ", text):
+                if not re.match(r"\d\d:\d\d:\d\d  \D", text):
                     continue
                 user.say(text[10:].rstrip())
                 named = next((it for it in loss.survivors if re.search(rf"{it.address}\b", text)), None)

@@ -162,6 +162,7 @@ impl Commands<'_> {
             (Request::Cql(statements) | Request::Write { statements, .. }, _) => {
                 vec![self.cqlsh(&target, statements)]
             }
+            (Request::Refill(_), _) => vec![target.inside("", &target.nodetool("repair"))],
             (Request::Post(path), _) => vec![target.post(path)],
             (Request::Remove { host, ignore }, _) => vec![target.post(&removal_path(host, ignore))],
             (Request::Exclude(hosts), _) => vec![target.post(&exclusion_path(hosts))],

@@ -12,7 +12,7 @@ use uuid::Uuid;
 #[derive(Args, Debug)]
 #[command(about = None, long_about = None, mut_args = on_machines, after_help = "After a kill, run the same command again.\n\n\
     Exit code: 0 if the cluster is recovered, 1 if no recovery is needed, 2 if a safety check refuses \
-    it, 3 if the plan was not confirmed.")]
+    it or a step has failed, 3 if the plan was not confirmed.")]
 pub struct RecoverArguments {
     /// The host ids of the permanently lost nodes, separated by commas. Without this option, the
     /// command lists the members that do not answer.
@@ -35,6 +35,15 @@ pub struct RecoverArguments {
     /// A lost host that is removed in spite of --replace, if the cluster can do without it.
     #[arg(long, value_name = "HOST_ID", value_delimiter = ',')]
     pub(super) remove_host: Vec<Uuid>,
+    /// Begin a failed replacement again. Its message gives the number, which works once.
+    #[arg(long, value_name = "NUMBER", overrides_with = "retry")]
+    pub(super) retry: Option<u32>,
+    /// Leave the final repair to another tool, such as ScyllaDB Manager.
+    #[arg(long)]
+    pub(super) skip_repair: bool,
+    /// Carry the plan out on a release that is newer than this program knows.
+    #[arg(long)]
+    pub(super) allow_newer_release: bool,
     #[command(flatten)]
     pub(super) cluster: CheckArguments,
     #[command(flatten)]
@@ -67,7 +76,6 @@ fn on_machines(option: Arg) -> Arg {
         "as_groups",
         "credentials_secret",
         "from",
-        "output",
     ];
     if others.contains(&option.get_id().as_str()) { option.hide(true) } else { option }
 }

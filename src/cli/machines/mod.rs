@@ -2,55 +2,49 @@
 //! person at the terminal in place of the `Group0Upgrade`.
 
 pub mod args;
+mod events;
 mod routes;
+mod run;
+mod setback;
 
 use super::{
     check::{
         args::{CheckArguments, Lost},
         recovery::{among_lost, refused, situation},
         source::{Cluster, Purpose, Source},
-        ssh::Warnings,
     },
-    terminal::{self, Output, text_width, wrapped},
+    terminal::Output,
 };
 use crate::{
     dialect::{
         profile,
         scylla::recovery::{self, RecoveryInput},
     },
-    engine::reconcile::{Operator, Reconciled},
     model::{
         blocker::{Approval, Blocker},
         crd::{ConfirmedDead, Dialect, Group0Upgrade, Phase},
         error::Error,
         finding::RefusalCode,
         observe::HostId,
-        plan::Plan,
         text::printable,
-        unique,
     },
     platform::machines::{
-        self, Machines,
+        self,
         file::{JournalFile, beside},
-        hooks::{Hooks, read_line},
+        hooks::Hooks,
     },
 };
 use args::{MoveArguments, RecoverArguments};
+use events::{say, show};
 use k8s_openapi::jiff::Timestamp;
-use std::{
-    collections::BTreeSet,
-    path::Path,
-    time::{Duration, Instant},
-};
+use run::Run;
+use std::{collections::BTreeSet, path::Path, time::Duration};
 use uuid::Uuid;
 
 /// Exit code: the person has not confirmed.
 const NOT_CONFIRMED: u8 = 3;
 
 const ARE_OFF: &str = "Is every lost node off, so that it can never start again?";
-
-/// A reason to wait is shown once it has lasted this long. Most pass within a moment.
-const SHOW_AFTER: Duration = Duration::from_secs(3);
 
 /// Before the approval, a command ends if one reason holds it up for this time.
 const GIVE_UP_AFTER: Duration = Duration::from_secs(30);
@@ -80,6 +74,7 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
     let mut situation =
         situation(&cluster, Some(&Lost(lost)).filter(|it| !it.0.is_empty()), arguments.assume_down);
     situation.begun = begun.cloned();
+    situation.skips_repair = arguments.skip_repair;
     situation.to_replace = to_replace(arguments, &situation)?;
     let ways = match recovery::plan(&situation) {
         Ok(plan) => match routes::of_recovery(access, hooks, &cluster, &plan).await {
@@ -95,11 +90,15 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
         Err(refusals) => {
             drop(facts.map(std::fs::remove_file));
             let (code, text) = refused(&refusals);
-            terminal::write(&text);
+            events::refuse(&text);
             let ended = journal.and_then(|it| it.database_recovery.as_ref()).filter(|_| code == 1);
             if let Some((ended, led)) = ended.and_then(|it| Some((it, it.led.as_ref()?))) {
-                println!("The last recovery is complete. It left this to do:");
-                show(&recovery::leader::afterwards(ended.loss.as_deref(), led));
+                say("The last recovery is complete. It left this to do:");
+                show(&recovery::leader::afterwards(
+                    ended.loss.as_deref(),
+                    led,
+                    stored.as_ref().is_some_and(|it| it.spec.recovery.skip_repair),
+                ));
             }
             return Ok(code);
         }
@@ -116,9 +115,17 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
         |host: &Uuid| ConfirmedDead { host_id: host.to_string(), reason: "--lost".into() };
     (object.spec.recovery.confirm_dead, object.spec.recovery.carry_out) =
         (lost.iter().map(declared).collect(), true);
+    object.spec.recovery.skip_repair = arguments.skip_repair;
+    object.spec.recovery.allow_newer_release |= arguments.allow_newer_release;
     let journal = object.status.as_mut().and_then(|it| it.journal.as_mut());
-    let contradiction = journal.and_then(|it| it.database_recovery.as_mut()?.contradiction.take());
-    let mut run = Run::new((file, object), source, cluster, arguments.hooks.clone(), arguments.yes);
+    let mut begun = journal.and_then(|it| it.database_recovery.as_mut());
+    let contradiction = begun.as_mut().and_then(|it| it.contradiction.take());
+    if let Some(begun) = begun.filter(|it| arguments.retry == Some(it.retries + 1)) {
+        begun.retry();
+    }
+    let mut hooks = arguments.hooks.clone();
+    hooks.keeps_output_clean = arguments.cluster.output == Output::Json;
+    let mut run = Run::new((file, object), source, cluster, hooks, arguments.yes);
     run.platform.is_assumed_down = arguments.assume_down;
     run.platform.to_replace = situation.to_replace;
     if contradiction.is_some() && !run.confirms(ARE_OFF).await {
@@ -127,16 +134,15 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
     carry_out(run, &ways, facts.as_deref()).await
 }
 
-/// Returns the hosts that the user wants replaced. An approved choice stays unless an option names its host.
+/// Returns the hosts that the user wants replaced. An approved choice stays unless an option names its host,
+/// and a replacement wins.
 fn to_replace(
     arguments: &RecoverArguments,
     situation: &RecoveryInput,
 ) -> Result<BTreeSet<Uuid>, Error> {
     let replaced = among_lost("--replace-host", &arguments.replace_host, &situation.lost)?;
     let removed = among_lost("--remove-host", &arguments.remove_host, &situation.lost)?;
-    if let Some(host) = replaced.intersection(&removed).next() {
-        return Err(Error::mistake(format!("{host}: give either --replace-host or --remove-host")));
-    }
+
     let approved =
         |host| Some(situation.begun.as_ref()?.led.as_ref()?.fates.get(&HostId(host))?.is_replaced);
     let by_default = situation
@@ -149,6 +155,7 @@ fn to_replace(
 /// Follows a recovery to its end. `ways` says how its steps are carried out, and `facts` is the file
 /// with the facts from before.
 async fn carry_out(mut run: Run, ways: &[String], facts: Option<&Path>) -> Result<u8, Error> {
+    let mut watch = setback::Watch::default();
     loop {
         let plan = run.reconcile().await?;
         let shown = plan.report.database_recovery.as_ref();
@@ -162,13 +169,15 @@ async fn carry_out(mut run: Run, ways: &[String], facts: Option<&Path>) -> Resul
         }
         let begun = plan.journal.active_database_recovery();
         let has_begun = begun.is_some();
+        if watch.has_failed(&plan, &mut run.platform).await {
+            return Ok(2);
+        }
         match plan.report.blockers.first() {
             Some(Blocker::AwaitingApproval { of: Approval::DatabaseRecovery { hash, .. } }) => {
-                show(lines);
-                show(ways);
-                if let Some(path) = facts {
-                    println!("\nAll facts are saved in {}.", path.display());
-                }
+                // The last line repeats the loss, so it stands right before the question.
+                let (steps, summary) = lines.split_at(lines.len().saturating_sub(1));
+                let saved = facts.map(|path| format!("All facts are saved in {}.", path.display()));
+                show(&[steps, ways, saved.as_slice(), summary].concat());
                 if !run.confirms(ARE_OFF).await {
                     return Ok(NOT_CONFIRMED);
                 }
@@ -176,7 +185,7 @@ async fn carry_out(mut run: Run, ways: &[String], facts: Option<&Path>) -> Resul
             }
             Some(Blocker::RecoveryByHand { why }) if !has_begun => {
                 show(lines);
-                return Err(Error::mistake(format!("{why}; follow this plan by hand")));
+                return Err(Error::mistake(format!("{why}. You can follow this plan by hand")));
             }
             Some(Blocker::RecoveryRefused { why, .. })
                 if begun.is_some_and(|it| it.contradiction.is_some()) =>
@@ -224,9 +233,8 @@ pub async fn move_topology(arguments: &MoveArguments) -> Result<u8, Error> {
         let plan = run.reconcile().await?;
         match plan.report.blockers.first() {
             _ if plan.report.phase == Phase::Complete => {
-                say(
-                    "The topology is on Raft. `group0-operator check` says what the next release needs.",
-                );
+                say("The topology is on Raft. `group0-operator check` says what the next release \
+                     needs.");
                 return Ok(0);
             }
             Some(Blocker::AwaitingApproval { of: Approval::Topology { run_id } }) => {
@@ -256,11 +264,7 @@ fn open(
             "give the address of a node with --hosts; in Kubernetes, a Group0Upgrade does this",
         ));
     }
-    if arguments.output != Output::Text {
-        eprintln!(
-            "This command prints text, whatever --output says. `recovery-plan` and `check` print JSON."
-        );
-    }
+    events::choose(arguments.output);
     JournalFile::open(journal)
 }
 
@@ -290,107 +294,4 @@ async fn read(
         ));
     }
     Ok((source, cluster))
-}
-
-/// Prints one line of progress.
-fn say(text: &str) {
-    terminal::write(&wrapped(
-        text,
-        &format!("{}  ", Timestamp::now().strftime("%T")),
-        "          ",
-        text_width(),
-    ));
-}
-
-fn show(plan: &[String]) {
-    terminal::write(&terminal::plan(plan, "", text_width()));
-}
-
-struct Run {
-    operator: Operator,
-    platform: Machines,
-    warnings: Warnings,
-    is_confirmed: bool,
-    /// The present reason to wait, and since when it holds.
-    waiting: Option<(String, Instant)>,
-    /// The reasons that were shown since the last task that has succeeded.
-    shown: BTreeSet<String>,
-}
-
-impl Run {
-    fn new(
-        mut journal: (JournalFile, Group0Upgrade),
-        source: Source,
-        cluster: Cluster,
-        hooks: Hooks,
-        is_confirmed: bool,
-    ) -> Self {
-        let (access, routes) = (source.settings.access, cluster.found.routes);
-        journal.1.spec.deadlines.rpc = access.limit.into();
-        let members = cluster.survey.nodes.into_iter().filter(|node| node.host_id.is_some());
-        let nodes = members
-            .filter_map(|it| Some((it.name.clone(), routes.get(&it.name)?.clone(), it.host_id)));
-        let mut platform = Machines::new(journal, access, nodes.collect(), hooks);
-        (platform.announce, platform.ssh) = (say, source.ssh);
-        Self {
-            operator: Operator::default(),
-            platform,
-            warnings: source.warnings,
-            is_confirmed,
-            waiting: None,
-            shown: BTreeSet::new(),
-        }
-    }
-
-    async fn reconcile(&mut self) -> Result<Box<Plan>, Error> {
-        match Box::pin(self.operator.reconcile(&mut self.platform, &unique::id().to_string())).await
-        {
-            Ok(Reconciled::Planned(plan, _)) => Ok(plan),
-            Ok(_) => Err(Error::failure("the journal has changed; run the command again")),
-            Err(why) => Err(Error::failure(format!("{why}; fix that, and run the command again"))),
-        }
-    }
-
-    /// Asks the person. `--yes` answers only the first question, because a second one is about a plan
-    /// that has changed.
-    async fn confirms(&mut self, question: &str) -> bool {
-        if std::mem::take(&mut self.is_confirmed) {
-            return true;
-        }
-        terminal::write(&format!("\n{question} Type yes to go on: "));
-        let is_yes = read_line().await.is_some_and(|line| line.trim() == "yes");
-        if !is_yes {
-            println!("\nNot confirmed, so this plan was not begun.");
-        }
-        is_yes
-    }
-
-    /// Shows why the plan waits, and waits. Returns for how long that reason has held.
-    async fn wait(&mut self, plan: &Plan) -> Duration {
-        for line in self.warnings.unseen(self.platform.failing_routes()) {
-            say(&line);
-        }
-        let text = plan.report.blockers.first().map(|blocker| match blocker {
-            Blocker::RecoveryStepRunning { step } => step.clone(),
-            other => other.to_string(),
-        });
-        let same =
-            self.waiting.take().filter(|(known, ..)| text.as_ref().is_none_or(|it| it == known));
-        self.waiting = same.or(text.map(|text| (text, Instant::now())));
-        if !plan.actions.is_empty() && plan.journal.failed_action.is_none() {
-            self.shown.clear();
-            self.waiting = None;
-        }
-        let mut lasted = Duration::ZERO;
-        if let Some((text, since)) = &self.waiting {
-            lasted = since.elapsed();
-            if lasted >= SHOW_AFTER && plan.actions.is_empty() && self.shown.insert(text.clone()) {
-                say(&format!("waiting: {text}"));
-            }
-        }
-        let left = Duration::try_from(plan.reconcile_at.duration_since(Timestamp::now()))
-            .unwrap_or_default();
-        self.platform.changed(left.min(Duration::from_secs(1))).await;
-        lasted
-    }
 }

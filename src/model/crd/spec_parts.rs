@@ -336,6 +336,13 @@ pub struct Recovery {
     /// operator prints the commands, and continues when a person has run them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub delete_lost_claims: bool,
+    /// For ScyllaDB clusters only: leave the final repair to another tool, such as ScyllaDB Manager.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub skip_repair: bool,
+    /// For ScyllaDB clusters only: carry the plan out on a release that is newer than this operator
+    /// knows. Compare it with the manual of that release first.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub allow_newer_release: bool,
 }
 
 impl Default for Recovery {
@@ -348,6 +355,8 @@ impl Default for Recovery {
             replace_lost_nodes: true,
             carry_out: false,
             delete_lost_claims: false,
+            skip_repair: false,
+            allow_newer_release: false,
         }
     }
 }

@@ -350,6 +350,10 @@ fn write_task(f: &mut fmt::Formatter<'_>, node: &PodName, task: &DatabaseTask) -
         DatabaseTask::Replace { host, .. } => {
             write!(f, "replace the lost host {host} by an empty node in {node}")
         }
+        DatabaseTask::RepairTable { table, .. } => {
+            write!(f, "repair {table}, by a request to {node}")
+        }
+        DatabaseTask::Refill { .. } => write!(f, "repair all vnodes of the new node {node}"),
         DatabaseTask::Repair { tablets: true } => {
             write!(f, "repair all tablets, by a request to {node}")
         }

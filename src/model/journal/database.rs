@@ -4,7 +4,11 @@ use crate::model::observe::{Claim, GroupId, HostId, PodName};
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+    net::IpAddr,
+};
 
 /// A task in the recovery of a ScyllaDB cluster, on one survivor.
 #[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -59,12 +63,64 @@ pub enum DatabaseTask {
         /// Whether all tables with tablets are meant. Otherwise the node's primary ranges are.
         tablets: bool,
     },
+    /// Repair one table, as a part of [`Self::Repair`].
+    RepairTable {
+        /// Whether it has tablets. Otherwise the node's primary ranges are meant.
+        tablets: bool,
+        /// `KEYSPACE.TABLE`, or a keyspace of ScyllaDB as a whole.
+        table: String,
+        /// Whether no table follows.
+        is_last: bool,
+    },
+    /// Repair all vnodes of a replacement that may have come up empty.
+    Refill {
+        /// The addresses of the lost hosts that are still members.
+        ignore: Vec<IpAddr>,
+    },
 }
 
 /// The start of the mark of a replacement.
 const REPLACEMENT: &str = "replacement of ";
 
 impl DatabaseRecovery {
+    /// Records that a task has succeeded.
+    pub(crate) fn complete(&mut self, node: &str, task: &DatabaseTask) {
+        self.done.extend(task.mark(node));
+        if let DatabaseTask::RepairTable { tablets, table, .. } = task {
+            self.repaired.extend(
+                DatabaseTask::Repair { tablets: *tablets }.mark(node).map(|it| (it, table.clone())),
+            );
+        }
+    }
+
+    /// Returns those of these tables that the repair on this node has not finished.
+    pub(crate) fn unrepaired(
+        &self,
+        node: &str,
+        tablets: bool,
+        mut all: BTreeSet<String>,
+    ) -> BTreeSet<String> {
+        let last =
+            DatabaseTask::Repair { tablets }.mark(node).and_then(|it| self.repaired.get(&it));
+        all.retain(|table| Some(table) > last);
+        all
+    }
+
+    /// Returns the last task, if it has begun the replacement of a host.
+    pub(crate) fn replacing(&self) -> Option<(HostId, &LastTask)> {
+        let last = self.last.as_ref()?;
+        if let DatabaseTask::Replace { host, .. } = last.task { Some((host, last)) } else { None }
+    }
+
+    /// Lets the last replacement begin once more.
+    pub(crate) fn retry(&mut self) {
+        if let Some(mark) = self.replacing().and_then(|(_, last)| last.task.mark("")) {
+            self.done.remove(&mark);
+            self.last = None;
+        }
+        self.retries += 1;
+    }
+
     /// Returns the marks that hold for a changed plan, too. Every other task may be repeated.
     pub(crate) fn replacements(&self) -> BTreeSet<String> {
         self.done.iter().filter(|mark| mark.starts_with(REPLACEMENT)).cloned().collect()
@@ -79,10 +135,14 @@ impl DatabaseTask {
             Self::Configure { key, value } => {
                 format!("{node} {key}={}", value.as_deref().unwrap_or(""))
             }
-            Self::Repair { tablets: true } => "repair of tablets".into(),
-            Self::Repair { tablets: false } => format!("{node} repair"),
+            Self::Refill { .. } => format!("{node} refill"),
+            Self::Repair { tablets: true }
+            | Self::RepairTable { tablets: true, is_last: true, .. } => "repair of tablets".into(),
+            Self::Repair { tablets: false }
+            | Self::RepairTable { tablets: false, is_last: true, .. } => format!("{node} repair"),
             Self::Replace { host, .. } => format!("{REPLACEMENT}{host}"),
             Self::Write { .. }
+            | Self::RepairTable { .. }
             | Self::RemoveHost { .. }
             | Self::RestartPod { .. }
             | Self::Exclude { .. }
@@ -124,6 +184,9 @@ pub struct TableLoss {
     pub billionths: BTreeMap<Exposure, u32>,
     /// The exposed ranges, the worst first. A journal keeps only so many.
     pub ranges: Vec<LostRange>,
+    /// The views and indexes among these tables, each as `KEYSPACE.NAME`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub views: Vec<String>,
 }
 
 /// How a range of tokens is exposed to the loss of some of its replicas.
@@ -178,13 +241,49 @@ pub struct DatabaseRecovery {
     pub ended_at: Option<Timestamp>,
     /// The choices of the procedure with `recovery_leader`. `None` in the other procedure.
     pub led: Option<LeaderPlan>,
-    /// The lost data, as it was before the first write. ScyllaDB later refills it empty.
+    /// The lost data, as it was before the first write. It later comes back empty.
     pub loss: Option<Vec<TableLoss>>,
     /// The tasks that are done, and whose effect no node shows.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub done: BTreeSet<String>,
     /// ScyllaDB's answer that a lost host is alive. No task begins while it is stored.
     pub contradiction: Option<Contradiction>,
+    /// The last table that each repair has finished. Tables are repaired in the order of their names.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub repaired: BTreeMap<String, String>,
+    /// The hosts that have served CQL during the recovery. None of them is an unfinished replacement.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub served: BTreeSet<HostId>,
+    /// How far the present step has come.
+    pub advance: Option<Advance>,
+    /// How often a person has had a replacement begun again.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub retries: u32,
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes references")]
+const fn is_zero(number: &u32) -> bool {
+    *number == 0
+}
+
+/// The progress of a long step.
+#[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Advance {
+    /// What is counted, for people.
+    pub unit: String,
+    /// How many are left.
+    pub left: usize,
+    /// The most that were ever left.
+    pub total: usize,
+    /// When `left` has last changed.
+    pub at: Timestamp,
+}
+
+impl fmt::Display for Advance {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { unit, left, total, at } = self;
+        write!(f, "{} of {total} {unit}; last advance at {at:.0}", total.saturating_sub(*left))
+    }
 }
 
 /// An answer of the database that contradicts a person's declaration.

@@ -13,8 +13,8 @@ mod stall;
 
 pub use action::Action;
 pub use database::{
-    Contradiction, DatabaseRecovery, DatabaseTask, Exposure, Fate, LastTask, LeaderPlan, LostRange,
-    TableLoss, Write,
+    Advance, Contradiction, DatabaseRecovery, DatabaseTask, Exposure, Fate, LastTask, LeaderPlan,
+    LostRange, TableLoss, Write,
 };
 pub use group0_types::{RecoveryPlan, RecoveryStep};
 pub use hosts::{Loss, LossEvidence, UnresponsiveHost};

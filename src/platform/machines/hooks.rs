@@ -10,12 +10,9 @@ use crate::{
             route::Route,
             ssh::{error::last_line, shell::Output},
         },
-        recovery::{
-            steps::repair_arguments,
-            writes::{LEADER_KEY, REPLACE_KEY},
-        },
+        recovery::words,
     },
-    model::{act::Failure, journal::DatabaseTask, text::printable},
+    model::{act::Failure, journal::DatabaseTask},
 };
 use clap::Args;
 use rustix::fs::{FileType, fstat};
@@ -39,14 +36,17 @@ pub(crate) struct Hooks {
     /// Sets $KEY to $VALUE in the scylla.yaml of $NODE, or removes it if $VALUE is empty.
     #[arg(long, value_name = "COMMAND")]
     configure: Option<String>,
-    /// Starts an empty node in the place of the lost $NODE, with replace_node_first_boot: $HOST_ID.
-    /// It runs once for each lost node.
+    /// Starts an empty node in the place of the lost $NODE, with replace_node_first_boot: $HOST_ID
+    /// and seeds: $SEEDS. It runs once for each lost node, also if it fails.
     #[arg(long, value_name = "COMMAND")]
     replace: Option<String>,
     /// Runs nodetool $ARGUMENTS on $NODE, and prints its output. Without --ssh, it is used only if
     /// the REST API cannot be reached from here.
     #[arg(long, value_name = "COMMAND")]
     nodetool: Option<String>,
+    /// Whether the output of these commands goes to standard error, because a program reads ours.
+    #[arg(skip)]
+    pub keeps_output_clean: bool,
 }
 
 /// The kinds of task that CQL cannot do. Each has an option for a command of the user.
@@ -62,13 +62,14 @@ pub(super) enum Chore {
 impl Chore {
     pub const fn of(task: &DatabaseTask) -> Option<Self> {
         Some(match task {
-            DatabaseTask::Write { .. } => return None,
+            DatabaseTask::Write { .. } | DatabaseTask::Refill { .. } => return None,
             DatabaseTask::Configure { .. } => Self::Configure,
             DatabaseTask::RestartPod { .. } => Self::Restart,
             DatabaseTask::Replace { .. } => Self::Replace,
             DatabaseTask::RemoveHost { .. }
             | DatabaseTask::Exclude { .. }
             | DatabaseTask::RemoveExcluded { .. }
+            | DatabaseTask::RepairTable { .. }
             | DatabaseTask::Repair { .. } => Self::Request,
         })
     }
@@ -101,76 +102,51 @@ pub(super) enum Way<'a> {
     Person,
 }
 
-/// A task as the variables of a command, and as words for the user.
-struct Errand {
-    variables: Vec<(&'static str, String)>,
-    words: String,
-    /// Whether the nodes show that it is done. Otherwise the user says so.
-    shows: bool,
+/// What a task needs to know of its run.
+pub(super) struct Errand<'a> {
+    pub task: &'a DatabaseTask,
+    /// The addresses of the living nodes, with commas.
+    pub seeds: String,
+    /// Whether the user has read of it before.
+    pub is_told: bool,
+    pub instruct: fn(&str, &[String]),
 }
 
-impl Errand {
-    fn of(task: &DatabaseTask) -> Option<Self> {
-        let nodetool = |arguments: String, shows| Self {
-            words: format!("run: nodetool {arguments}"),
-            variables: vec![("ARGUMENTS", arguments)],
-            shows,
-        };
-        let ids = |hosts: &[_], between| {
-            hosts.iter().map(ToString::to_string).collect::<Vec<_>>().join(between)
-        };
-        Some(match task {
-            DatabaseTask::Write { .. } => return None,
-            DatabaseTask::RestartPod { .. } => Self {
-                variables: Vec::new(),
-                words: "restart the node: nodetool drain && sudo systemctl restart scylla-server"
-                    .into(),
-                shows: true,
-            },
-            DatabaseTask::Configure { key, value } => Self {
-                variables: vec![("KEY", key.clone()), ("VALUE", value.clone().unwrap_or_default())],
-                words: value.as_ref().map_or_else(
-                    || format!("remove {key} from scylla.yaml."),
-                    |value| {
-                        format!(
-                            "add to scylla.yaml: {key}: {value}\n  and let the node read it: sudo \
-                             pkill -HUP -x scylla"
-                        )
-                    },
-                ),
-                shows: value.is_some() && key == LEADER_KEY,
-            },
-            DatabaseTask::Replace { host, .. } => Self {
-                variables: vec![("HOST_ID", host.to_string())],
-                words: format!(
-                    "or on another machine in its rack, start a node with an empty disk, without \
-                     {LEADER_KEY}, and with this in scylla.yaml: {REPLACE_KEY}: {host}"
-                ),
-                shows: true,
-            },
-            DatabaseTask::Exclude { hosts } => {
-                nodetool(format!("excludenode {}", ids(hosts, " ")), true)
+impl Errand<'_> {
+    fn variables(&self) -> Vec<(&'static str, String)> {
+        match self.task {
+            DatabaseTask::Configure { key, value } => {
+                vec![("KEY", key.clone()), ("VALUE", value.clone().unwrap_or_default())]
             }
-            DatabaseTask::RemoveExcluded { host } => nodetool(format!("removenode {host}"), true),
-            DatabaseTask::RemoveHost { host, ignore } => {
-                let ignore = (!ignore.is_empty())
-                    .then(|| format!("--ignore-dead-nodes {} ", ids(ignore, ",")));
-                nodetool(format!("removenode {}{host}", ignore.unwrap_or_default()), true)
+            DatabaseTask::Replace { host, .. } => {
+                vec![("HOST_ID", host.to_string()), ("SEEDS", self.seeds.clone())]
             }
-            DatabaseTask::Repair { tablets } => nodetool(repair_arguments(*tablets).into(), false),
-        })
+            _ => Vec::new(),
+        }
     }
 
     /// Asks the user to do it. Afterwards the outcome is unknown until the nodes show it.
-    async fn ask(self, node: &str, is_told: bool) -> Result<(), Failure> {
-        let Self { words, shows, .. } = self;
-        if !is_told {
+    async fn ask(&self, node: &Route) -> Result<(), Failure> {
+        let (more, shows) = match self.task {
+            DatabaseTask::Configure { value: Some(_), .. } => {
+                (Some("sudo pkill -HUP -x scylla".into()), true)
+            }
+            DatabaseTask::Replace { .. } => {
+                (Some(format!("# and with seeds: {}", self.seeds)), true)
+            }
+            DatabaseTask::Configure { .. }
+            | DatabaseTask::Repair { .. }
+            | DatabaseTask::RepairTable { .. } => (None, false),
+            _ => (None, true),
+        };
+        if !self.is_told {
             let end = if shows {
-                "This program continues when it sees that done."
+                "This program continues when it sees that done"
             } else {
-                "Then press Enter."
+                "Then press Enter"
             };
-            println!("\nTo do on {}, {words}\n  {end}\n", printable(node));
+            let lines: Vec<_> = words::line(self.task).into_iter().chain(more).collect();
+            (self.instruct)(&format!("To do on {node}. {end}:"), &lines);
         }
         if shows {
             return Err(Failure::Running);
@@ -208,24 +184,26 @@ impl Hooks {
         }
     }
 
-    /// Carries out a task without the REST API. `is_told` says that the user has read of it before.
+    /// Carries out a task without the REST API.
     pub(super) async fn run(
         &self,
         access: &Access,
         route: &Route,
-        task: &DatabaseTask,
-        is_told: bool,
+        chore: Chore,
+        errand: &Errand<'_>,
     ) -> Result<(), Failure> {
-        let (chore, errand) = Chore::of(task)
-            .zip(Errand::of(task))
-            .ok_or_else(|| Failure::Refused("it is no task for a machine".into()))?;
-        match (self.way(chore, route, false), task, &errand.variables[..]) {
-            (Way::Hook(_) | Way::BuiltIn(_), _, [(_, arguments)]) if chore == Chore::Request => {
-                self.nodetool(access, route, arguments).await.map(drop)
+        match (self.way(chore, route, false), errand.task, words::nodetool(errand.task)) {
+            (Way::Hook(_) | Way::BuiltIn(_), _, Some(arguments)) => {
+                self.nodetool(access, route, &arguments).await.map(drop)
             }
             (Way::Hook(command), ..) => {
                 let ended = shell(command, route)
-                    .envs(errand.variables)
+                    .envs(errand.variables())
+                    .stdout(if self.keeps_output_clean {
+                        io::stderr().into()
+                    } else {
+                        Stdio::inherit()
+                    })
                     .status()
                     .await
                     .map_err(|it| not_started(&it))?;
@@ -240,7 +218,7 @@ impl Hooks {
             (Way::BuiltIn(packages), DatabaseTask::RestartPod { .. }, _) => {
                 packages.restart().await
             }
-            _ => errand.ask(&route.to_string(), is_told).await,
+            _ => errand.ask(route).await,
         }
     }
 

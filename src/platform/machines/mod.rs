@@ -29,7 +29,7 @@ use crate::{
     model::{
         act::{Event, Failure, Order, Stored},
         crd::{ClusterRef, Dialect, Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
-        journal::Action,
+        journal::{Action, DatabaseTask},
         observe::{
             Home, HostId, Hosting, KubernetesNode, Object, Owner, Part, Pod, PodName, PodState,
             Reach, Set,
@@ -38,8 +38,9 @@ use crate::{
 };
 use file::JournalFile;
 use futures::future::join_all;
-use hooks::{Chore, Hooks, Way};
+use hooks::{Chore, Errand, Hooks, Way};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use packages::Packages;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -79,6 +80,8 @@ pub(crate) struct Machines {
     pub is_assumed_down: bool,
     /// The lost hosts that the user wants replaced.
     pub to_replace: BTreeSet<Uuid>,
+    /// Why the user's `--replace` has failed. The journal counts it as begun all the same.
+    pub failed_hook: Option<String>,
     witnesses: Witnesses,
     hooks: Hooks,
     shared: Shared,
@@ -89,6 +92,8 @@ pub(crate) struct Machines {
     told: Option<Action>,
     /// Each action that was begun, for people.
     pub announce: fn(&str),
+    /// Each task that a person must do, with its commands.
+    pub instruct: fn(&str, &[String]),
 }
 
 impl Machines {
@@ -110,6 +115,7 @@ impl Machines {
             ssh: None,
             is_assumed_down: false,
             to_replace: BTreeSet::new(),
+            failed_hook: None,
             witnesses: Witnesses::default(),
             hooks,
             shared,
@@ -118,6 +124,7 @@ impl Machines {
             job,
             told: None,
             announce: |_| (),
+            instruct: |_, _| (),
         };
         for (name, route, host) in nodes {
             platform.follow(&name, route, host);
@@ -197,18 +204,32 @@ impl Machines {
         self.file.write(&self.object).map_err(Failure::Refused)
     }
 
-    /// Records that a replacement was begun, or that it has failed. A command that runs twice could
-    /// wipe the new node, so the record comes first.
-    fn mark(&mut self, mark: String, is_begun: bool) -> Result<(), Failure> {
+    /// Records that a replacement was begun. A command that runs twice could wipe the new node, so the
+    /// record comes first, and stays after a failure.
+    fn mark(&mut self, node: &PodName, task: &DatabaseTask) -> Result<(), Failure> {
         let journal = self.object.status.as_mut().and_then(|status| status.journal.as_mut());
         if let Some(recovery) = journal.and_then(|journal| journal.database_recovery.as_mut()) {
-            if is_begun {
-                recovery.done.insert(mark)
-            } else {
-                recovery.done.remove(&mark)
-            };
+            recovery.complete(&node.name, task);
         }
         self.save()
+    }
+
+    /// Whether the survivors list this lost host, and no member that is still joining.
+    pub fn awaits_successor(&self, host: HostId) -> bool {
+        let (lost, survivors) = (self.lost(), self.survivors());
+        let is_known = |id| lost.contains(&id) || survivors.iter().any(|it| it.facts.host_id == id);
+        !survivors.is_empty()
+            && survivors.iter().all(|it| {
+                it.facts.in_topology.contains(&host.0) && it.facts.member_ids().all(is_known)
+            })
+    }
+
+    /// Returns ScyllaDB's own error, if ssh reaches this machine, and a server has started and ended there since then.
+    pub async fn last_error(&self, node: &str, since: Timestamp) -> Option<String> {
+        let machine = self.all.get(&PodName::of_machine(node))?.route.ssh()?;
+        let read =
+            Packages(machine).last_error(Timestamp::now().duration_since(since).as_secs() + 1);
+        timeout(self.shared.access.limit, read).await.ok()?
     }
 }
 
@@ -315,7 +336,13 @@ impl Platform for Machines {
             views::permit(&views, &survivors, &lost, self.is_assumed_down)?;
         }
         let is_told = self.told.replace(action.request()) == Some(action.request());
-        if !is_told {
+        // A line of progress stands for the tables of a repair.
+        if !is_told
+            && !matches!(
+                action,
+                Action::RecoverDatabase { task: DatabaseTask::RepairTable { .. }, .. }
+            )
+        {
             (self.announce)(&action.to_string());
         }
         let has_rest = answer.known().is_some_and(|node| node.api.mode.is_some());
@@ -323,18 +350,36 @@ impl Platform for Machines {
             Action::RecoverDatabase { task, .. } => Chore::of(task).map(|chore| (chore, task)),
             _ => None,
         };
+        let own = |it: &Witness| {
+            it.facts
+                .members
+                .iter()
+                .find(|own| own.host_id == Some(it.facts.host_id))
+                .map(|own| own.peer.to_string())
+        };
+        let (seeds, instruct) =
+            (self.survivors().iter().filter_map(own).collect::<Vec<_>>().join(","), self.instruct);
+        let errand = |task| Errand { task, seeds, is_told, instruct };
         match chore.map(|(chore, task)| (chore, task, self.hooks.way(chore, &route, has_rest))) {
-            None | Some((.., Way::Rest)) => {
-                self.job.perform(&self.shared.access, &route, action).await
-            }
+            // Only the REST API shows whether the repair of a table still runs, so that waits for it.
+            None
+            | Some(
+                (.., Way::Rest)
+                | (_, DatabaseTask::RepairTable { .. }, Way::BuiltIn(_) | Way::Person),
+            ) => self.job.perform(&self.shared.access, &route, action).await,
             Some((Chore::Replace, task, Way::Hook(_))) => {
-                let mark = task.mark(&node.name).unwrap_or_default();
-                self.mark(mark.clone(), true)?;
-                let outcome = self.hooks.run(&self.shared.access, &route, task, is_told).await;
-                self.mark(mark, outcome.is_ok()).and(outcome)
+                self.mark(node, task)?;
+                let outcome = self
+                    .hooks
+                    .run(&self.shared.access, &route, Chore::Replace, &errand(task))
+                    .await;
+                self.failed_hook = outcome.err().map(|why| why.reason().to_owned());
+                Ok(())
             }
+
             Some((chore, task, way)) => {
-                let outcome = self.hooks.run(&self.shared.access, &route, task, is_told).await;
+                let outcome =
+                    self.hooks.run(&self.shared.access, &route, chore, &errand(task)).await;
                 // The planner takes the silence after a restart for normal, so it would not show this.
                 if let (Chore::Restart, Way::Hook(_) | Way::BuiltIn(_), Err(why)) =
                     (chore, way, &outcome)

@@ -8,15 +8,12 @@ use crate::{
             error::{Cause, last_line},
             shell::{Output, User, with_variables},
         },
+        recovery::words::RESTART,
         settings::edited_bytes,
     },
-    model::act::Failure,
+    model::{act::Failure, text::shortened},
 };
 use sha2::{Digest as _, Sha256};
-
-/// systemd finishes this job even if the caller goes away. A node drains itself when it stops. After
-/// a separate drain, a broken connection would leave a node that serves nobody.
-pub(super) const RESTART: &str = "systemctl restart scylla-server";
 
 /// Fails unless systemd runs the node.
 const IS_SERVICE: &str = "systemctl is-active scylla-server >/dev/null ||
@@ -26,6 +23,9 @@ const IS_SERVICE: &str = "systemctl is-active scylla-server >/dev/null ||
 const WHY_IT_FAILED: &str = "{ journalctl -u scylla-server --since -10min -o cat |
     grep -E 'Startup failed|configuration file' | tail -n 1 >&2; exit 1; }";
 
+/// Prints the starts and the ends of the server within the last `$seconds`.
+const STARTS_AND_ENDS: &str = r#"journalctl -u scylla-server --since "-${seconds}s" -o cat |
+    grep -E '^Scylla version|Startup failed|Bad configuration|Aborting|Main process exited' | tail -n 20"#;
 /// Prints the arguments of the server, and the variables that choose its settings, one a line.
 const PROCESS: &str = r#"pid=$(systemctl show -p MainPID scylla-server); pid=${pid#*=}
     tr '\0' '\n' <"/proc/${pid:-0}/cmdline"
@@ -38,6 +38,19 @@ const READ: &str = r#"cat -- "$file" || exit; file=$(readlink -f -- "$file")
 /// The installation on one machine.
 #[derive(Clone, Copy)]
 pub(super) struct Packages<'a>(pub &'a SshMachine);
+
+impl Change {
+    /// Returns the seeds that the file lists.
+    pub fn seeds(&self) -> Vec<String> {
+        let text = String::from_utf8_lossy(&self.before);
+        let lists =
+            text.lines().filter_map(|it| Some(it.split('#').next()?.split_once("seeds:")?.1));
+        lists
+            .flat_map(|it| it.split(','))
+            .map(|it| it.trim_matches([' ', '"', '\'', '}', ']']).to_owned())
+            .collect()
+    }
+}
 
 /// A change of `scylla.yaml` that is not written yet.
 pub(super) struct Change {
@@ -71,6 +84,16 @@ impl Packages<'_> {
     /// Returns when the node serves again.
     pub async fn restart(self) -> Result<(), Failure> {
         self.as_root(&[], &format!("{RESTART} || {WHY_IT_FAILED}")).await.map(drop)
+    }
+
+    /// Returns the first error of the newest process, if it has started within this time, and has ended.
+    pub async fn last_error(self, seconds: i64) -> Option<String> {
+        let log = self
+            .as_root(&[("seconds", seconds.to_string().as_bytes())], STARTS_AND_ENDS)
+            .await
+            .ok()?
+            .text();
+        Some(shortened(log.rsplit_once("Scylla version")?.1.lines().nth(1)?, 300))
     }
 
     /// `arguments` are words with blanks between them.

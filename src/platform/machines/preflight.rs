@@ -2,14 +2,14 @@
 
 use super::{
     hooks::{Chore, Hooks, Way, can_press_enter},
-    packages::{Packages, RESTART},
+    packages::Packages,
     views::{self, READING_MAX},
 };
 use crate::{
     dialect::scylla::{
         client::{ask::Access, route::Route},
         cluster::{answer::Node, facts::Facts},
-        recovery::{RecoveryPlan, writes::LEADER_KEY},
+        recovery::{RecoveryPlan, words::RESTART, writes::LEADER_KEY},
     },
     model::{act::Failure, observe::GroupId, outline::item, text::listed},
 };
@@ -103,7 +103,8 @@ impl Trial<'_> {
                 "{what}: by you, when you are asked. With --ssh or {option}, this program does it"
             )),
             (_, Way::Person) => Err(format!(
-                "there is no route for {what}, and no terminal to ask you. Add --ssh, or give {option}"
+                "there is no route for {what}, and no terminal to ask you. Add --ssh, or give \
+                 {option}"
             )),
         }
     }
@@ -113,8 +114,24 @@ impl Trial<'_> {
         Ok(match chore {
             Chore::Restart => packages.check_service().await.map(|()| format!("sudo {RESTART}"))?,
             Chore::Configure => {
-                let path = packages.prepare(LEADER_KEY, Some("trial")).await?.path;
-                format!("{path} is replaced with sudo, and a copy is kept beside it")
+                let change = packages.prepare(LEADER_KEY, Some("trial")).await?;
+                let mut dead = change.seeds();
+                dead.retain(|seed| {
+                    self.facts.members.iter().any(|it| !it.up && it.peer.to_string() == *seed)
+                });
+                let seeds = if dead.is_empty() {
+                    String::new()
+                } else {
+                    format!(
+                        ". Its seed {} is lost, so a new node needs other seeds: --replace gets \
+                         them as $SEEDS",
+                        listed(&dead)
+                    )
+                };
+                format!(
+                    "{} is replaced with sudo, and a copy is kept beside it{seeds}",
+                    change.path
+                )
             }
             Chore::Request | Chore::Replace => "nodetool on its machine".into(),
         })
@@ -134,8 +151,8 @@ impl Trial<'_> {
         };
         is_own.then_some(()).ok_or_else(|| {
             Failure::Refused(format!(
-                "on the machine that ssh reaches, neither the REST API nor `nodetool info` shows host \
-                 {own}. Check your settings of ssh, and --api-port"
+                "on the machine that ssh reaches, neither the REST API nor `nodetool info` shows \
+                 host {own}. Check your settings of ssh, and --api-port"
             ))
         })
     }

@@ -8,7 +8,7 @@ use crate::model::{
 };
 
 /// The reasons that only the upgrade of a ScyllaDB cluster has, each with its page.
-const REASONS: [(&str, &str); 12] = [
+const REASONS: [(&str, &str); 13] = [
     ("ClusterNotReady", SCYLLA_FINDINGS),
     ("NodeNeeded", OVERVIEW),
     ("NodesReplaced", OVERVIEW),
@@ -16,6 +16,7 @@ const REASONS: [(&str, &str); 12] = [
     ("RecoveryByHand", SCYLLA_RECOVERY),
     ("RecoveryNeedsCommand", SCYLLA_RECOVERY),
     ("RecoveryRefused", SCYLLA_RECOVERY),
+    ("RecoveryStepFailed", SCYLLA_RECOVERY),
     ("RecoveryStepRunning", SCYLLA_RECOVERY),
     ("RollUnderWay", OVERVIEW),
     ("TopologyRequested", OVERVIEW),

@@ -76,6 +76,11 @@ pub(super) fn is_harmless(
             is_new(own) && hosts.iter().all(|it| recovery.lost.contains(it))
         }
         (DatabaseTask::RemoveExcluded { host }, _) => is_doomed(host, false).is_some(),
-        (DatabaseTask::Repair { .. }, _) => are_clear,
+        (
+            DatabaseTask::Repair { .. }
+            | DatabaseTask::RepairTable { .. }
+            | DatabaseTask::Refill { .. },
+            _,
+        ) => are_clear,
     }
 }

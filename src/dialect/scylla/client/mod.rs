@@ -14,6 +14,7 @@ mod json;
 mod placement;
 pub(crate) mod poll;
 pub mod recovery;
+mod repair;
 pub mod rest;
 pub mod route;
 pub(crate) mod sample;

@@ -10,15 +10,17 @@ use crate::dialect::scylla::{
         disks::Disk,
         rows::{HOSTS_MAX, kept},
     },
-    placement::{AUDIT, Placement, Range, TabletTable},
+    placement::{INTERNAL, Placement, Range, TabletTable},
     recovery::survivors::{Details, questions},
 };
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 /// The most tablets and tokens that are read. A million need about 100 MB.
 const RANGES_MAX: usize = 2_000_000;
 
+/// The most names of tables that are kept: twenty times the tables that ScyllaDB supports.
+const TABLES_MAX: usize = 100_000;
 /// The stages in which a tablet is written only to its new replicas.
 const ARRIVED: [&str; 3] = ["use_new", "cleanup", "end_migration"];
 
@@ -56,17 +58,8 @@ impl Session {
         let details = answers.and_then(|it| Details::read(&it).map_err(ReadFailure::Refused));
         let Details { keyspaces, history, .. } = details.map_err(PlacementError::Node)?;
         let mut placement = Placement { history, keyspaces, ..Placement::default() };
-        if placement.keyspaces.contains_key(AUDIT) {
-            let rows = self
-                .cql
-                .select(
-                    "SELECT table_name FROM system_schema.tables WHERE keyspace_name = 'audit' \
-                     LIMIT 2",
-                )
-                .await?;
-            placement.audit_tables =
-                rows.iter().filter_map(|it| Some(kept(it.get("table_name")?.as_str()?))).collect();
-        }
+        placement.table_names = self.names("system_schema.tables", "table_name").await?;
+        placement.views = self.names("system_schema.views", "view_name").await?;
         let mut count = 0;
         self.tablets(&mut placement, &mut count).await?;
         for table in ["system.peers", "system.local"] {
@@ -82,6 +75,21 @@ impl Session {
             return Err(PlacementError::TooMany);
         }
         Ok(placement)
+    }
+
+    async fn names(&mut self, table: &str, column: &str) -> Result<BTreeSet<String>, CqlFailure> {
+        let mut names = BTreeSet::new();
+        let note = |[keyspace, name]: [Cell<'_>; 2]| {
+            let keyspace =
+                keyspace.text().filter(|it| !INTERNAL.contains(it) && names.len() < TABLES_MAX);
+            names.extend(
+                keyspace
+                    .zip(name.text())
+                    .map(|(keyspace, name)| format!("{}.{}", kept(keyspace), kept(name))),
+            );
+        };
+        missing_is_empty(self.cql.scan(table, ["keyspace_name", column], 0, note).await)?;
+        Ok(names)
     }
 
     /// Reads the disks from the leader of group 0. Without a leader that has all figures, this hangs.

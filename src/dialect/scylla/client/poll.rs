@@ -3,6 +3,7 @@
 use super::{
     ask::{Access, Session, forget_others},
     route::Route,
+    sample::DISKS_MAX,
 };
 use crate::{
     dialect::{
@@ -30,6 +31,7 @@ use crate::{
 };
 use k8s_openapi::jiff::Timestamp;
 use std::{
+    collections::BTreeMap,
     fmt::{self, Write as _},
     hash::{DefaultHasher, Hasher as _},
     net::IpAddr,
@@ -285,7 +287,7 @@ impl Poll {
             }
         }
         let rehearsal = self.rehearsed.as_ref().map(|(rehearsal, _)| rehearsal.clone());
-        self.sample(&mut session, &facts, &api).await;
+        self.sample(&mut session, &route, &facts, &api).await;
         let samples = self.samples.clone();
         let node = ScyllaNode {
             sequence: 0,
@@ -339,7 +341,7 @@ impl Poll {
     }
 
     /// Takes a sample for the health of the cluster, if that is due.
-    async fn sample(&mut self, session: &mut Session, facts: &Facts, api: &Api) {
+    async fn sample(&mut self, session: &mut Session, route: &Route, facts: &Facts, api: &Api) {
         let age = self.sampled.map(|at| at.elapsed());
         if age.is_some_and(|age| age < SAMPLE_EVERY) && self.samples.vitals.is_some() {
             return;
@@ -350,13 +352,24 @@ impl Poll {
         let is_up = |host| facts.members.iter().any(|it| it.host_id == Some(host) && it.up);
         let vitals = session.vitals(facts, api, quorum::count(facts, is_up).is_majority()).await;
         let is_same = earlier.as_ref().is_some_and(|it| it.history == vitals.history);
+        let is_focus = self.shared.focus.get() == Some(facts.host_id);
         let activity = match self.samples.activity.take() {
-            _ if api.leader != Some(facts.host_id) => None,
+            _ if api.leader != Some(facts.host_id) && !is_focus => None,
             // Requests and tablets change only through group 0.
             Some(known) if is_same => Some(known),
             _ => session.activity(&vitals).await.ok(),
         };
-        self.samples = Samples { vitals: Some(vitals), earlier, activity };
+        let mut disks = BTreeMap::new();
+        if is_focus && !facts.excluded.is_empty() && vitals.transition.is_none() {
+            // A reading that hangs must not block the connection of the polls.
+            let read = async { self.shared.access.open(route).await.ok()?.disks().await.ok() };
+            disks = timeout(self.shared.access.limit.min(DISKS_MAX), Box::pin(read))
+                .await
+                .ok()
+                .flatten()
+                .unwrap_or_default();
+        }
+        self.samples = Samples { vitals: Some(vitals), earlier, activity, disks };
         self.sampled = Some(Instant::now());
     }
 

@@ -3,14 +3,11 @@
 
 use super::{
     ask::{Access, Session},
-    rest::Connection,
+    repair::Scope,
     route::Route,
 };
 use crate::{
-    dialect::scylla::{
-        placement::Placement,
-        recovery::writes::{exclusion_path, is_in_recovery_mode, removal_path},
-    },
+    dialect::scylla::recovery::writes::{exclusion_path, is_in_recovery_mode, removal_path},
     model::{
         act::Failure,
         journal::{DatabaseTask, Write},
@@ -59,13 +56,14 @@ impl Access {
                 }
                 Ok(self.loopback(route).await?.patient().order(&removal_path(&host.0, &[])).await?)
             }
-            DatabaseTask::Repair { tablets: true } => {
-                let placement =
-                    session.placement().await.map_err(|why| refused(why.to_string()))?;
-                repair_tablets(&mut self.loopback(route).await?.patient(), &placement).await
+            DatabaseTask::RepairTable { tablets, table, .. } => {
+                self.repair(route, table, &Scope::of(*tablets)).await
             }
-            DatabaseTask::Repair { tablets: false } => {
-                repair_ranges(&mut self.loopback(route).await?.patient()).await
+            DatabaseTask::Repair { tablets } => {
+                self.repair_all(route, session, &Scope::of(*tablets)).await
+            }
+            DatabaseTask::Refill { ignore } => {
+                self.repair_all(route, session, &Scope::AllRanges(ignore)).await
             }
             DatabaseTask::RestartPod { .. }
             | DatabaseTask::Configure { .. }
@@ -91,39 +89,4 @@ impl Session {
         }
         Ok(())
     }
-}
-
-/// Repairs one table after the other, as `nodetool cluster repair` does.
-async fn repair_tablets(rest: &mut Connection, placement: &Placement) -> Result<(), Failure> {
-    for table in placement.tables.iter().filter(|table| table.base.is_none()) {
-        let (keyspace, name) = (escaped(&table.keyspace), escaped(&table.name));
-        let query = format!("ks={keyspace}&table={name}&tokens=all&await_completion=true");
-        rest.order(&format!("/storage_service/tablets/repair?{query}")).await?;
-    }
-    Ok(())
-}
-
-/// Repairs one keyspace after the other, as `nodetool repair -pr` does.
-async fn repair_ranges(rest: &mut Connection) -> Result<(), Failure> {
-    let keyspaces = "/storage_service/keyspaces?type=non_local_strategy&replication=vnodes";
-    for name in rest.list(keyspaces, |name: String| name).await? {
-        let path = format!("/storage_service/repair_async/{}?primaryRange=true", escaped(&name));
-        // The id is 0 if the keyspace has nothing to repair.
-        let Some(id) = rest.call(&path).await?.as_u64().filter(|id| *id > 0) else { continue };
-        let result = rest.read(&format!("/storage_service/repair_status?id={id}")).await?;
-        if result != "SUCCESSFUL" {
-            return Err(Failure::Refused(format!(
-                "the repair of {name} has ended as {result}; see the node's log"
-            )));
-        }
-    }
-    Ok(())
-}
-
-/// Returns a name as a part of a URL.
-fn escaped(name: &str) -> String {
-    let plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'_';
-    name.bytes()
-        .map(|it| if plain(it) { char::from(it).to_string() } else { format!("%{it:02X}") })
-        .collect()
 }

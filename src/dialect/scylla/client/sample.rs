@@ -46,7 +46,7 @@ const CONNECT_MAX: Duration = Duration::from_millis(300);
 /// The time for the REST API of a node whose CQL port is closed.
 const PROBE_MAX: Duration = Duration::from_secs(3);
 /// The time for the figures of the disks. A new leader may take a minute to collect them.
-const DISKS_MAX: Duration = Duration::from_secs(2);
+pub(super) const DISKS_MAX: Duration = Duration::from_secs(2);
 
 /// How much is read of each node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -11,8 +11,9 @@ use uuid::Uuid;
 
 /// The most hosts that one table may list as members: twice the largest cluster that is supported.
 pub(crate) const HOSTS_MAX: usize = 2_000;
-/// The most characters of a name that are kept, such as that of a cluster, a rack or a state.
-const NAME_CHARS_MAX: usize = 128;
+/// The most characters of a name that are kept, such as that of a cluster, a rack or a state. A table
+/// may have 192, and its log or its index some more.
+const NAME_CHARS_MAX: usize = 222;
 
 /// Another node, as `system.peers` describes it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -161,8 +161,10 @@ pub(crate) struct TabletMove {
 pub struct Samples {
     pub(crate) vitals: Option<Vitals>,
     pub(crate) earlier: Option<Vitals>,
-    /// Only the leader of group 0 is asked for this.
+    /// Only the leader of group 0, and that of a recovery, are asked for this.
     pub(crate) activity: Option<Activity>,
+    /// Only the leader of a recovery is asked for these, while an excluded host is a member.
+    pub(crate) disks: BTreeMap<Uuid, Disk>,
 }
 
 impl Survey {

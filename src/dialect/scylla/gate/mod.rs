@@ -4,7 +4,7 @@
 pub(crate) mod advice;
 pub(crate) mod answer;
 mod replicas;
-mod room;
+pub(super) mod room;
 
 use super::{
     cluster::{

@@ -7,7 +7,10 @@ use super::{
     names,
 };
 use crate::{
-    dialect::scylla::{cluster::members::Member, placement::Placement},
+    dialect::scylla::{
+        cluster::{members::Member, view::View},
+        placement::Placement,
+    },
     model::text::listed,
 };
 use std::collections::BTreeSet;
@@ -54,16 +57,19 @@ impl Gate<'_> {
     }
 }
 
+/// Returns why the tablets of a dead host do not fit on the nodes that answer, if they do not.
+pub(crate) fn lack_of_space(view: &View<'_>, placement: &Placement, host: Uuid) -> Option<String> {
+    let mut ruling = Ruling::default();
+    let others = view.those(|it| it.failure.is_none() && placement.stores(it.host_id));
+    space(placement, view.member(host)?, others, &mut ruling);
+    ruling.objections.pop().map(|it| it.message)
+}
+
 /// Compares the tablets of a host with the room on the nodes that would get them.
 fn space(placement: &Placement, own: &Member, mut takers: Vec<&Member>, ruling: &mut Ruling) {
     takers.retain(|it| it.data_center == own.data_center);
     let racks: BTreeSet<_> = takers.iter().map(|it| &it.rack).collect();
-    // A tablet stays in its rack if every rack has a replica, or if its keyspace names the racks.
-    let mut used = placement.with_tablets.iter().filter_map(|it| placement.keyspaces.get(it));
-    if used.any(|it| {
-        it.1.contains_key(&own.data_center) || it.0.get(&own.data_center) >= Some(&racks.len())
-    }) && racks.contains(&own.rack)
-    {
+    if placement.keeps_rack(&own.data_center, racks.len()) && racks.contains(&own.rack) {
         takers.retain(|it| it.rack == own.rack);
     }
     let disks: Option<Vec<_>> = takers.iter().map(|it| it.disk).collect();

@@ -72,11 +72,16 @@ pub(super) fn remote_answer(remote: &RemoteNode<ScyllaNode>) -> Result<&ScyllaNo
 
 /// Judges the health of the cluster, and its readiness.
 pub(in crate::dialect::scylla) fn health(input: &PlanInput<'_>) -> Health {
+    assess(&survey(input), None, STUCK_AFTER)
+}
+
+pub(super) fn survey(input: &PlanInput<'_>) -> Survey {
     let mut survey = Survey { at: input.now, nodes: nodes(input), ..Survey::default() };
     let answering = survey.nodes.iter().filter(|node| node.answer.is_ok());
     let answering: BTreeSet<_> = answering.filter_map(|node| node.host_id).collect();
     for node in input.observed.all_answers().filter(|it| answering.contains(&it.facts.host_id)) {
-        let Samples { vitals, earlier, activity } = node.samples.clone();
+        let Samples { vitals, earlier, activity, disks } = node.samples.clone();
+        survey.disks.extend(disks);
         survey.vitals.extend(vitals.map(|it| (node.facts.host_id, it)));
         survey.earlier.extend(earlier.map(|it| (node.facts.host_id, it)));
         survey.activity = survey.activity.take().or(activity);
@@ -95,5 +100,5 @@ pub(in crate::dialect::scylla) fn health(input: &PlanInput<'_>) -> Health {
         };
         survey.probes.extend(pod.map(|pod| (name.name.clone(), starts(pod))));
     }
-    assess(&survey, None, STUCK_AFTER)
+    survey
 }

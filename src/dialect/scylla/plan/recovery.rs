@@ -8,9 +8,9 @@
 use super::{answers, task};
 use crate::{
     dialect::scylla::{
-        cluster::{facts::Migration, release::Behavior},
+        cluster::{facts::Migration, release::Behavior, states::Work},
         node::PlanInput,
-        placement::AUDIT,
+        placement::{AUDIT, keyspace_of},
         recovery::{
             self, RecoveryInput, exposure,
             refusal::{self, Refusal, RestartedPod},
@@ -31,16 +31,19 @@ use crate::{
     },
 };
 use k8s_openapi::jiff::SignedDuration;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 /// A survivor that has not started after this time is reported like any other node that does not
 /// answer.
 const RESTART_PATIENCE: SignedDuration = SignedDuration::from_hours(1);
-const UNTESTED_RELEASE: &str = "the operator carries out the procedure with recovery_leader only on \
-                                2026.1 and 2026.2, because it has run on no other release";
-const READING: &str = "read which nodes have the replicas, check the right to write, and wait until the logs \
-                       of the survivors are at rest";
+const OLDER_RELEASE: &str =
+    "the procedure with recovery_leader has never run before release 2026.1";
+const NEWER_RELEASE: &str = "the release is newer than this program knows. If its manual has the \
+                             same steps, --allow-newer-release or spec.recovery.allowNewerRelease \
+                             carries the plan out";
+const READING: &str = "read which nodes have the replicas, check the right to write, and wait \
+                       until the logs of the survivors are at rest";
 const REMOTE_SURVIVOR: &str =
     "the operator cannot carry out this plan, because a survivor runs in none of its pods";
 const BEGUN_BY_HAND: &str = "the operator cannot carry out this plan, because the survivors have \
@@ -48,8 +51,8 @@ const BEGUN_BY_HAND: &str = "the operator cannot carry out this plan, because th
 const SCHEMA_MOVES: &str =
     "the operator cannot carry out this plan, because the schema is still moving to Raft";
 const SCHEMA_RETURNS: &str = "the survivors move their schema to the new group 0";
-const STOPPED: &str = "The recovery is stopped, but its finished steps are not undone. Undo them as \
-                       the first open step says, before any survivor restarts.";
+const STOPPED: &str = "The recovery is stopped, but its finished steps are not undone. Undo them \
+                       as the first open step says, before any survivor restarts.";
 const NOT_ORDERED: &str =
     "alternatively, set spec.recovery.carryOut to true to let the operator carry out the plan";
 
@@ -124,10 +127,11 @@ fn contradicted(answer: &str, is_on_machines: bool) -> Refusal {
         "edit a reason in spec.recovery.confirmDead"
     };
     let message = format!(
-        "ScyllaDB answers that a host which is declared lost is alive ({answer}). The recovery has \
-         stopped. The cluster may now be split in two: change neither schema nor topology, and run \
-         `nodetool status` on a survivor. If those hosts have served clients all along, keep them \
-         running, and ask ScyllaDB's support. Only if you give up their data, switch them off, and {resume}."
+        "ScyllaDB answers that a host which is declared lost is alive ({answer}). The recovery \
+         has stopped. The cluster may now be split in two: change neither schema nor topology, \
+         and run `nodetool status` on a survivor. If those hosts have served clients all along, \
+         keep them running, and ask ScyllaDB's support. Only if you give up their data, switch \
+         them off, and {resume}."
     );
     Refusal::new(RefusalCode::LostNodeAlive, vec![], message)
 }
@@ -158,7 +162,7 @@ fn end(input: &PlanInput<'_>, situation: &RecoveryInput) -> Outcome {
                 let commands = commands.iter().map(outline::command).collect();
                 [tasks, commands, exposure::to_restore(loss.unwrap_or_default())].concat()
             },
-            |led| recovery::leader::afterwards(loss, led),
+            |led| recovery::leader::afterwards(loss, led, input.spec.recovery.skip_repair),
         );
         DatabaseRecoveryReport {
             step: StepKind::Done.name(),
@@ -216,7 +220,19 @@ fn situation(input: &PlanInput<'_>, lost: BTreeSet<Uuid>) -> RecoveryInput {
         obstacles: obstacles(input, &lost),
         lost,
         none_lost: false,
+        skips_repair: input.spec.recovery.skip_repair,
+        rolled_back: rolled_back(input),
     }
+}
+
+/// Returns ScyllaDB's error, if its newest replacement has failed since the last one was begun.
+fn rolled_back(input: &PlanInput<'_>) -> Option<String> {
+    let (_, last) = input.journal.active_database_recovery()?.replacing()?;
+    let requests =
+        input.observed.answers().flat_map(|it| &it.samples.activity).flat_map(|it| &it.requests);
+    let newest =
+        requests.filter(|it| Work::read(&it.kind) == Work::Replace).max_by_key(|it| it.began)?;
+    newest.error.clone().filter(|_| newest.began >= last.at)
 }
 
 /// Returns the reasons why the operator must not restart the survivors' pods. For example, a pod's
@@ -250,9 +266,9 @@ fn obstacles(input: &PlanInput<'_>, lost: &BTreeSet<Uuid>) -> Vec<Refusal> {
     }
     let mut found = refusal::against_restarts(&pods);
     if !unknown.is_empty() {
-        let message = "This pod or its StatefulSet cannot be read now, so the operator cannot tell \
-                       whether a restart would change the pod's ScyllaDB release. Wait, or check \
-                       that both exist.";
+        let message = "This pod or its StatefulSet cannot be read now, so the operator cannot \
+                       tell whether a restart would change the pod's ScyllaDB release. Wait, or \
+                       check that both exist.";
         found.push(Refusal::new(RefusalCode::TemplatePending, unknown, message));
     }
     found.extend(
@@ -377,7 +393,9 @@ fn follow(
     let is_read = plan.data.is_some()
         && is_rehearsed
         && plan.steps.iter().all(|it| it.kind != StepKind::ConfirmLeader || it.is_done());
-    if plan.led.is_some() && !is_read && !recovery::has_begun(situation) {
+    let lacks_loss =
+        frozen.is_none() && plan.data.is_none() && active.is_some_and(|it| it.loss.is_some());
+    if plan.led.is_some() && (lacks_loss || (!is_read && !recovery::has_begun(situation))) {
         let mut waits = input
             .wait(Phase::Recovering, vec![Blocker::RecoveryStepRunning { step: READING.into() }]);
         waits.report.database_recovery =
@@ -396,6 +414,10 @@ fn follow(
             last: None,
             ended_at: None,
             contradiction: None,
+            repaired: BTreeMap::new(),
+            advance: None,
+            served: active.map(|it| it.served.clone()).unwrap_or_default(),
+            retries: active.map_or(0, |it| it.retries),
             led: plan.led.clone(),
             loss: plan.data.as_deref().map(exposure::bounded),
             done: active.map(DatabaseRecovery::replacements).unwrap_or_default(),
@@ -417,9 +439,13 @@ fn only_by_hand(
     plan: &recovery::RecoveryPlan,
 ) -> Option<&'static str> {
     plan.led.as_ref()?;
-    let mut answers = situation.nodes.iter().flat_map(|node| &node.answer);
-    if answers.any(|facts| !facts.has(Behavior::ExcludeNode) || facts.has(Behavior::Untested)) {
-        return Some(UNTESTED_RELEASE);
+    let answers = || situation.nodes.iter().flat_map(|node| &node.answer);
+    if answers().any(|facts| !facts.has(Behavior::ExcludeNode)) {
+        return Some(OLDER_RELEASE);
+    } else if answers().any(|facts| facts.has(Behavior::Untested))
+        && !input.spec.recovery.allow_newer_release
+    {
+        return Some(NEWER_RELEASE);
     }
     input.observed.reach.hosting.homes.values().find_map(|home| home.fixed_settings)
 }
@@ -430,10 +456,14 @@ fn only_by_hand(
 fn hash(group: GroupId, lost: &BTreeSet<HostId>, plan: &recovery::RecoveryPlan) -> String {
     let lost: Vec<_> = lost.iter().map(ToString::to_string).collect();
     // Stored approvals of the procedure without a leader must stay valid.
-    let is_covered =
-        |loss: &&TableLoss| loss.tables.iter().any(|it| it.split('.').next() != Some(AUDIT));
-    // So must those of release 0.2, which did not know the loss of `audit`.
-    let data = plan.data.as_ref().map(|all| all.iter().filter(is_covered).collect::<Vec<_>>());
+    let is_covered = |loss: &&TableLoss| loss.tables.iter().any(|it| keyspace_of(it) != AUDIT);
+    // So must those of release 0.2, which knew neither views nor the loss of `audit`.
+    let data = plan.data.as_ref().map(|all| {
+        all.iter()
+            .filter(is_covered)
+            .map(|it| TableLoss { views: Vec::new(), ..it.clone() })
+            .collect::<Vec<_>>()
+    });
     let choices = plan.led.as_ref().map(|led| format!(" led {}", serde_json::json!([led, data])));
     approval_hash(&format!(
         "group {} without {}{}",

@@ -26,6 +26,8 @@ pub(in crate::dialect::scylla) fn without_effect(spec: &Group0UpgradeSpec) -> Ve
                 approved_plan_hash: _,
                 carry_out: _,
                 delete_lost_claims: _,
+                skip_repair: _,
+                allow_newer_release: _,
             },
         overrides,
         backup,

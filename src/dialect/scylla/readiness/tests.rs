@@ -142,7 +142,7 @@ fn the_quorum_counts_voters_that_are_up() {
 #[test]
 fn the_report_has_a_row_for_each_node_and_the_next_command() {
     let report = |nodes: &[Node]| CheckReport::new(nodes, judge(nodes), 10000, &Shell::Machine);
-    expect![[r#"
+    expect![[r"
         cluster peer
 
         NODE        RELEASE  SCHEMA  TOPOLOGY  AUTH     VIEWS  UP
@@ -161,9 +161,9 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
 
         Before you run this command, make sure that nobody changes the schema, that no repair runs, and that `nodetool status` shows no node that leaves. Do not add, replace, remove or start a node in the 2 minutes before the command, or while it runs. A node that is still starting would be left out of the cluster permanently.
         Afterwards, run this check again. Do not add, replace or remove nodes until one minute after the last node has moved its topology to Raft.
-    "#]]
+    "]]
     .assert_eq(&report(&recorded("a-legacy-healthy")).text());
-    expect![[r#"
+    expect![[r"
         cluster peer
 
         NODE        RELEASE  SCHEMA  TOPOLOGY  AUTH     VIEWS  UP
@@ -177,7 +177,7 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
         - 127.0.77.3: The node cannot be read: port 9042: connection refused. The node is down. Until it is back, no node can join or leave, and no tablet can migrate. Start it. If it is permanently lost, replace it, or ask `group0-operator ok-to-remove HOST`. After either it can never return.
         - 127.0.77.3: At least one node does not see this node up and NORMAL. Check again in a minute. If nothing has changed by then, start the nodes that are down, or repair the network between the nodes.
         - 127.0.77.1, 127.0.77.2: The topology is not on Raft yet. You must request the move, after you have resolved all other findings.
-    "#]].assert_eq(&report(&recorded("b-legacy-one-down")).text());
+    "]].assert_eq(&report(&recorded("b-legacy-one-down")).text());
     let json = serde_json::to_value(report(&recorded("e-done"))).unwrap();
     assert_eq!(
         (&json["outcome"], &json["nodes"][0]["topology"], &json["next"]),

@@ -2,7 +2,7 @@
 //! a range without a living replica comes back empty, and ScyllaDB logs nothing about it.
 
 use crate::{
-    dialect::scylla::placement::{AUDIT, Location, Placement, Spread, percent},
+    dialect::scylla::placement::{AUDIT, Location, Placement, Spread, keyspace_of, percent},
     model::{
         journal::{Exposure, LostRange, TableLoss},
         quorum::Quorum,
@@ -14,7 +14,7 @@ use uuid::Uuid;
 
 const BILLION: f64 = 1e9;
 
-/// The most tables that a text names, and the most ranges that it shows for each.
+/// The most entries that a text describes, and the most ranges that it shows for each. It names all.
 const TABLES_MAX: usize = 20;
 const RANGES_MAX: usize = 4;
 
@@ -28,6 +28,14 @@ pub(super) fn of(
         .spreads(members, |it| it == AUDIT || placement.is_of_users(it))
         .map(|spread| loss(&spread, members, lost));
     let mut all: Vec<_> = all.filter(|loss| !loss.ranges.is_empty()).collect();
+    for loss in &mut all {
+        let is_hit = |view: &&String| {
+            loss.tables
+                .iter()
+                .any(|it| it == *view || it.strip_suffix(".*") == Some(keyspace_of(view)))
+        };
+        loss.views = placement.views.iter().filter(is_hit).cloned().collect();
+    }
     all.sort_by_cached_key(|loss| (loss.ranges[0].exposure, loss.tables.clone()));
     all
 }
@@ -61,7 +69,7 @@ fn loss(
     )]
     let billionths = |share: f64| (share * BILLION).round().clamp(1.0, BILLION) as u32;
     let billionths = shares.into_iter().map(|(it, share)| (it, billionths(share))).collect();
-    TableLoss { tables: tables.collect(), billionths, ranges }
+    TableLoss { tables: tables.collect(), billionths, ranges, views: Vec::new() }
 }
 
 /// A write may be missing if all replicas that had to acknowledge it can be among the lost.
@@ -71,8 +79,10 @@ fn exposures(
     lost: &BTreeSet<Uuid>,
 ) -> Vec<Exposure> {
     let place = |host: &Uuid| members.get(host).and_then(|at| at.data_center.as_deref());
+    // Tablets name a replaced host until they are rebuilt.
+    let is_gone = |host: &Uuid| lost.contains(host) || !members.contains_key(host);
     let gone = |counts: &dyn Fn(&Uuid) -> bool| Quorum {
-        up: replicas.iter().filter(|host| counts(host) && lost.contains(*host)).count(),
+        up: replicas.iter().filter(|host| counts(host) && is_gone(host)).count(),
         voters: replicas.iter().filter(|host| counts(host)).count(),
     };
     let all = gone(&|_| true);
@@ -90,7 +100,32 @@ fn exposures(
     levels.into_iter().filter(|(_, holds)| *holds).map(|(exposure, _)| exposure).collect()
 }
 
-/// Returns the loss with at most so many tables and ranges, for a journal.
+/// Adds the loss by a further host to an earlier one. The nodes may no longer show the earlier.
+pub(super) fn merged(mut earlier: Vec<TableLoss>, now: Vec<TableLoss>) -> Vec<TableLoss> {
+    let width = |after: i64, last: i64| last.wrapping_sub(after).wrapping_sub(1).cast_unsigned();
+    let contains = |outer: &LostRange, inner: &LostRange| {
+        let end = width(outer.after, inner.last);
+        outer.exposure <= inner.exposure
+            && (outer.after == outer.last
+                || (end <= width(outer.after, outer.last) && width(inner.after, inner.last) <= end))
+    };
+    let covers = |outer: &TableLoss, inner: &TableLoss| {
+        outer.tables == inner.tables
+            && !inner.ranges.is_empty()
+            && inner.ranges.iter().all(|range| outer.ranges.iter().any(|it| contains(it, range)))
+    };
+    for loss in now {
+        if !earlier.iter().any(|it| covers(it, &loss)) {
+            earlier.retain(|it| !covers(&loss, it));
+            earlier.push(loss);
+        }
+    }
+    earlier.sort_by_key(|it| it.billionths.keys().next().copied());
+    earlier
+}
+
+/// Returns the loss with at most so many entries and ranges, for a journal. One further entry names the
+/// other tables that must be restored.
 pub(crate) fn bounded(loss: &[TableLoss]) -> Vec<TableLoss> {
     /// Together about 300 kB, of the 1,500 that an object may have.
     const KEPT_TABLES: usize = 500;
@@ -101,27 +136,67 @@ pub(crate) fn bounded(loss: &[TableLoss]) -> Vec<TableLoss> {
         left -= ranges.len();
         TableLoss { ranges, ..loss.clone() }
     };
-    loss.iter().take(KEPT_TABLES).map(keep).collect()
+    let rest = loss
+        .iter()
+        .skip(KEPT_TABLES)
+        .filter(|it| it.billionths.contains_key(&Exposure::Lost))
+        .cloned();
+    let rest = rest.reduce(|mut all, mut more| {
+        all.tables.append(&mut more.tables);
+        all.views.append(&mut more.views);
+        all
+    });
+    loss.iter()
+        .take(KEPT_TABLES)
+        .map(keep)
+        .chain(rest.map(|it| TableLoss { ranges: Vec::new(), ..it }))
+        .collect()
 }
 
 /// Returns a sentence for each table. None says that nothing is lost without naming the level.
 pub(super) fn lines(all: &[TableLoss]) -> Vec<String> {
-    let mut lines: Vec<_> = all.iter().take(TABLES_MAX).map(line).collect();
-    if all.len() > TABLES_MAX {
-        let more = all.len() - TABLES_MAX;
-        lines.push(format!("{more} further tables are hit; `recovery-plan -o json` lists all."));
-    }
+    let mut lines: Vec<_> = all.iter().take(TABLES_MAX).flat_map(line).collect();
+    let (certain, possible): (Vec<_>, Vec<_>) =
+        all.iter().skip(TABLES_MAX).partition(|it| it.billionths.contains_key(&Exposure::Lost));
+    lines
+        .extend(named("Rows are also certainly lost in", certain.iter().flat_map(|it| &it.tables)));
+    lines.extend(named(
+        "Acknowledged writes may also be missing in",
+        possible.iter().flat_map(|it| &it.tables),
+    ));
     lines.push(
-        "Outside of what is certainly lost, every write that was acknowledged at ALL is on a survivor.".into(),
+        "Outside of what is certainly lost, every write that was acknowledged at ALL is on a \
+         survivor."
+            .into(),
     );
     lines
+}
+
+/// Joins names into lists that each fit into a line of the status.
+fn in_lines<'a>(names: impl IntoIterator<Item = &'a String>) -> Vec<String> {
+    const LIST_BYTES_MAX: usize = 240;
+    let mut lines = Vec::<String>::new();
+    for name in names {
+        match lines.last_mut().filter(|it| it.len() + name.len() < LIST_BYTES_MAX) {
+            Some(line) => line.extend([", ", name]),
+            None => lines.push(name.clone()),
+        }
+    }
+    lines
+}
+
+fn named<'a>(words: &str, names: impl Iterator<Item = &'a String>) -> Vec<String> {
+    in_lines(names.collect::<BTreeSet<_>>())
+        .iter()
+        .map(|names| format!("{words} {names}."))
+        .collect()
 }
 
 fn share(loss: &TableLoss, exposure: Exposure) -> Option<String> {
     loss.billionths.get(&exposure).map(|share| percent(f64::from(*share) / BILLION))
 }
 
-fn line(loss: &TableLoss) -> String {
+fn line(loss: &TableLoss) -> impl Iterator<Item = String> {
     let levels = [
         (Exposure::Quorum, "QUORUM"),
         (Exposure::LocalQuorum, "LOCAL_QUORUM"),
@@ -135,13 +210,17 @@ fn line(loss: &TableLoss) -> String {
     let doubts = (!doubts.is_empty())
         .then(|| format!("acknowledged writes may be missing {doubts} of the tokens"));
     let parts: Vec<_> = certain.into_iter().chain(doubts).collect();
-    format!("{}: {}", listed(&loss.tables), parts.join("; "))
+    in_lines(&loss.tables).into_iter().map(move |names| format!("{names}: {}", parts.join("; ")))
 }
 
-/// Returns the tables that must be restored, with their first ranges.
+/// Names every table that must be restored, the first ones with their ranges, and every view to recreate.
 pub(crate) fn to_restore(all: &[TableLoss]) -> Vec<String> {
-    let line = |loss: &TableLoss| {
-        let share = share(loss, Exposure::Lost)?;
+    fn tables(loss: &TableLoss) -> impl Iterator<Item = &String> {
+        loss.tables.iter().filter(|it| !loss.views.contains(it))
+    }
+    let lost = || all.iter().filter_map(|it| Some((it, share(it, Exposure::Lost)?)));
+    let mut lines = Vec::new();
+    for (loss, share) in lost().take(TABLES_MAX) {
         let ranges = loss.ranges.iter().filter(|range| range.exposure == Exposure::Lost);
         let mut ranges: Vec<_> = ranges
             .map(|it| {
@@ -151,11 +230,77 @@ pub(crate) fn to_restore(all: &[TableLoss]) -> Vec<String> {
         if ranges.len() > RANGES_MAX {
             ranges.splice(RANGES_MAX.., ["…".to_owned()]);
         }
-        Some(format!(
-            "Restore {} from a backup. {share} of the tokens come back empty: {}",
-            listed(&loss.tables),
-            ranges.join(" ")
-        ))
-    };
-    all.iter().filter_map(line).take(TABLES_MAX).collect()
+        let effect = format!("{share} of the tokens come back empty: {}", ranges.join(" "));
+        lines.extend(
+            in_lines(tables(loss)).iter().map(|it| format!("Restore {it} from a backup. {effect}")),
+        );
+    }
+    lines.extend(named("Also restore", lost().skip(TABLES_MAX).flat_map(|it| tables(it.0))));
+    lines.extend(named(
+        "After the restore, drop and recreate the views and indexes",
+        lost().flat_map(|it| &it.0.views),
+    ));
+    lines
+}
+
+/// Returns the loss in one sentence.
+pub(super) fn summary(all: &[TableLoss]) -> String {
+    let lost = all.iter().filter(|it| it.billionths.contains_key(&Exposure::Lost));
+    let tables = Vec::from_iter(lost.flat_map(|it| &it.tables).collect::<BTreeSet<_>>());
+    if tables.is_empty() {
+        "Only writes that no survivor has received are lost.".into()
+    } else {
+        format!("Rows are certainly lost in {}.", listed(&tables))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::dialect::scylla::placement::{Range, Replication, TabletTable};
+
+    /// The loss of tables with two tablets each. Host 1 lives, 2 and 3 are members, and 9 has left.
+    fn loss(count: u128, lost: &[u128]) -> Vec<TableLoss> {
+        let range = |(last, hosts): (i64, [u128; 2])| Range {
+            last,
+            replicas: hosts.map(Uuid::from_u128).into(),
+        };
+        let table = |id| TabletTable {
+            id: Uuid::from_u128(id),
+            keyspace: "k".into(),
+            name: format!("t{id}x"),
+            base: None,
+            tablets: [(0, [2, 9]), (i64::MAX, [2, 3])].map(range).into(),
+        };
+        let placement = Placement {
+            keyspaces: [("k".into(), Replication::default())].into(),
+            tables: (0..count).map(table).collect(),
+            views: ["k.t0x".into()].into(),
+            ..Placement::default()
+        };
+        of(
+            &placement,
+            &[1, 2, 3].map(|it| (Uuid::from_u128(it), Location::default())).into(),
+            &lost.iter().copied().map(Uuid::from_u128).collect(),
+        )
+    }
+
+    #[test]
+    fn every_table_is_named_and_a_view_is_recreated() {
+        let all = loss(700, &[2]);
+        for text in [lines(&all), to_restore(&bounded(&all))] {
+            assert!(text.iter().all(|line| line.len() < 512));
+            let text = text.join("\n");
+            assert!((0..700).all(|id| text.matches(&format!("k.t{id}x")).count() == 1), "{text}");
+        }
+        assert!(to_restore(&all).pop().unwrap().ends_with("views and indexes k.t0x."));
+    }
+
+    #[test]
+    fn a_further_loss_names_no_table_twice() {
+        let (half, whole) = (loss(2, &[2]), loss(2, &[2, 3]));
+        assert_eq!(merged(half.clone(), half.clone()), half);
+        assert_eq!(merged(half.clone(), whole.clone()), whole);
+        assert_eq!(merged(whole.clone(), half), whole);
+    }
 }

@@ -22,6 +22,7 @@ pub mod rehearsal;
 pub mod steps;
 pub mod survivors;
 pub(crate) mod text;
+pub(crate) mod words;
 pub mod writes;
 
 #[cfg(test)]
@@ -70,6 +71,10 @@ pub struct RecoveryInput {
     pub is_assumed_down: bool,
     /// The lost hosts that get a new node even if the cluster could do without them.
     pub to_replace: BTreeSet<Uuid>,
+    /// Whether another tool does the final repair.
+    pub skips_repair: bool,
+    /// ScyllaDB's error, if it has rolled back the replacement that was begun last.
+    pub rolled_back: Option<String>,
 }
 
 /// The procedure that fits the cluster. It follows from where the topology is stored.

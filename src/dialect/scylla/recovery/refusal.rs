@@ -74,16 +74,16 @@ pub(crate) fn against_restarts(pods: &[RestartedPod]) -> Vec<Refusal> {
 /// Returns a refusal for each kind of pod that must not be restarted. Kubernetes would recreate the
 /// `outdated` pods from a changed template. It would not recreate the `blocked` pods at all.
 pub fn of_pods(outdated: Vec<String>, blocked: Vec<String>) -> Vec<Refusal> {
-    let outdated_message = "The template of the StatefulSet has changed since the pod was created, \
-                            so a restart would also change its release or settings. Undo that \
-                            change first (kubectl rollout undo statefulset NAME).";
+    let outdated_message = "The template of the StatefulSet has changed since the pod was \
+                            created, so a restart would also change its release or settings. Undo \
+                            that change first (kubectl rollout undo statefulset NAME).";
     let blocked_message = "The recovery must restart this pod, but Kubernetes would not recreate \
                            it. A pod with a lower ordinal is lost, and the StatefulSet has \
                            podManagementPolicy OrderedReady. Delete the StatefulSet but keep its \
                            pods: kubectl delete statefulset NAME --cascade=orphan. Then create it \
-                           again with podManagementPolicy Parallel. scylla-operator would undo that: \
-                           for its pods, follow `group0-operator recovery-plan --namespace`, which \
-                           restarts containers and keeps the pods.";
+                           again with podManagementPolicy Parallel. scylla-operator would undo \
+                           that: for its pods, follow `group0-operator recovery-plan \
+                           --namespace`, which restarts containers and keeps the pods.";
     [
         (RefusalCode::TemplatePending, outdated, outdated_message),
         (RefusalCode::OrderedPods, blocked, blocked_message),
@@ -102,16 +102,16 @@ pub(crate) fn replaced(set: &str, remedy: &str) -> Refusal {
 
 /// Returns the refusal for nodes of which nobody knows whether they live.
 pub(crate) fn no_view(nodes: Vec<String>) -> Refusal {
-    let message = "No survivor says whether it sees these nodes up. They may work behind a firewall, \
-                   and a recovery would then split the cluster. Add --ssh, or give `recover` the \
-                   option --nodetool. If neither can work, run `nodetool status` on each survivor. \
-                   Only if all of them show these nodes down, add --assume-down.";
+    let message = "No survivor says whether it sees these nodes up. They may work behind a \
+                   firewall, and a recovery would then split the cluster. Add --ssh, or give \
+                   `recover` the option --nodetool. If neither can work, run `nodetool status` on \
+                   each survivor. Only if all of them show these nodes down, add --assume-down.";
     Refusal::new(RefusalCode::NoView, nodes, message)
 }
 
 /// How nodes return from recovery mode to their group 0.
-const WAY_BACK: &str = "These nodes are in recovery mode, or will enter it at their next start. If \
-                        the cluster has never finished moving its schema to Raft, follow \
+const WAY_BACK: &str = "These nodes are in recovery mode, or will enter it at their next start. \
+                        If the cluster has never finished moving its schema to Raft, follow \
                         ScyllaDB's manual. Otherwise, to return them to their group 0, run this \
                         statement on each node: UPDATE system.scylla_local SET value = \
                         'use_post_raft_procedures' WHERE key = 'group0_upgrade_state' IF value = \
@@ -235,7 +235,9 @@ impl SafetyChecks<'_> {
             let message = format!(
                 "These members cannot be read{why}, but they answer, or a survivor sees them up. \
                  Do not declare them lost. If they have just stopped, try again in half a minute. \
-                 Otherwise fix the error, add --ssh, or give an address at which they answer."
+                 Otherwise fix the error, add --ssh, or give an address at which they answer. The \
+                 one exception is a node that was still joining or replacing another when the \
+                 majority was lost. It never opens CQL: stop it, and then declare it lost."
             );
             let nodes = living.iter().map(name).collect();
             refusals.push(Refusal::new(RefusalCode::SurvivorUnreadable, nodes, message));
@@ -248,8 +250,8 @@ impl SafetyChecks<'_> {
             let message = format!(
                 "These members do not answer{why}, but they may be alive or able to restart. Try \
                  to bring them back: group 0 works again as soon as a majority of its voters is \
-                 up. Declare them lost only if their disks or machines are permanently gone. To do \
-                 so, add their host ids to --lost, or to spec.recovery.confirmDead in the \
+                 up. Declare them lost only if their disks or machines are permanently gone. To \
+                 do so, add their host ids to --lost, or to spec.recovery.confirmDead in the \
                  Group0Upgrade: {}",
                 ids.join(",")
             );
@@ -305,8 +307,8 @@ impl SafetyChecks<'_> {
     /// Refuses to call a recovery unnecessary while group 0 visibly does not work.
     fn leaderless(&self) -> Option<Refusal> {
         let message = "Enough voters are left for a majority, but no node knows a leader of group \
-                       0. Start the voters that are down, and try again in a minute. If nothing has \
-                       changed by then, check the network between the voters, and their logs.";
+                       0. Start the voters that are down, and try again in a minute. If nothing \
+                       has changed by then, check the network between the voters, and their logs.";
         self.view.is_leaderless().then(|| Refusal::new(RefusalCode::NoLeader, vec![], message))
     }
 
@@ -315,8 +317,8 @@ impl SafetyChecks<'_> {
         let refuse = |code, nodes, message: &str| Err(vec![Refusal::new(code, nodes, message)]);
         let begun = self.those(|node| node.reached != RecoveryStage::Nothing);
         if begun.is_empty() {
-            let message = "Every member answers, so there is nothing to recover. If schema changes \
-                           fail, run `group0-operator check`.";
+            let message = "Every member answers, so there is nothing to recover. If schema \
+                           changes fail, run `group0-operator check`.";
             return Err(vec![self.leaderless().unwrap_or(Refusal::new(
                 RefusalCode::NotNeeded,
                 vec![],
@@ -425,7 +427,8 @@ impl SafetyChecks<'_> {
             [] => " Start the nodes that are down. Replace or remove lost nodes in the usual way."
                 .into(),
             living => format!(
-                " These hosts are declared lost, but answer or are seen up. Do not replace them: {}",
+                " These hosts are declared lost, but answer or are seen up. Do not replace them: \
+                 {}",
                 living.join(", ")
             ),
         };
@@ -461,17 +464,17 @@ impl SafetyChecks<'_> {
             node.reached == RecoveryStage::Left && node.facts.members.iter().any(is_lost)
         };
         let message = "A lost host is still a member, but this node's stored state `recovery` was \
-                       already deleted. To store it again, run this statement on the node: \
-                       UPDATE system.scylla_local SET value = 'recovery' WHERE key = \
-                       'group0_upgrade_state' IF value = null; then restart the node, and continue \
-                       the recovery.";
+                       already deleted. To store it again, run this statement on the node: UPDATE \
+                       system.scylla_local SET value = 'recovery' WHERE key = \
+                       'group0_upgrade_state' IF value = null; then restart the node, and \
+                       continue the recovery.";
         self.if_any(RefusalCode::AlreadyBegun, has_left, message)
     }
 
     fn survivors_in_order(&self) -> Vec<Refusal> {
         let starting = "The node is starting. Try again when it has started.";
-        let unstable = "The node is joining or leaving the cluster. Wait until it has finished. If \
-                        it cannot finish, stop it, and add its host id to --lost, or to \
+        let unstable = "The node is joining or leaving the cluster. Wait until it has finished. \
+                        If it cannot finish, stop it, and add its host id to --lost, or to \
                         spec.recovery.confirmDead in the Group0Upgrade.";
         let apart = "At least one survivor does not see this node up. Try again in half a minute. \
                      If nothing has changed by then, repair the network between the survivors.";
@@ -497,8 +500,8 @@ impl SafetyChecks<'_> {
         let groups: BTreeSet<_> =
             self.survivors.iter().filter_map(|node| node.facts.group).collect();
         if groups.len() > 1 && !self.has_forgotten() {
-            let message = "The survivors are not all in the same group 0. Perhaps one survivor was \
-                           removed from the cluster in the past, or went through an earlier \
+            let message = "The survivors are not all in the same group 0. Perhaps one survivor \
+                           was removed from the cluster in the past, or went through an earlier \
                            recovery. Ask ScyllaDB's support which survivor has the right data.";
             found.push(Refusal::new(RefusalCode::GroupsDiffer, vec![], message));
         }

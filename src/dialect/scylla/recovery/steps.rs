@@ -21,10 +21,14 @@ use crate::{
     model::{
         journal::{DatabaseTask, LeaderPlan, Write},
         observe::{GroupId, HostId},
+        setback::Setback,
     },
 };
 use serde::{Serialize, Serializer};
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::IpAddr,
+};
 use uuid::Uuid;
 
 /// An operation on one node. A plan prints it for people, and the operator carries out its
@@ -61,6 +65,8 @@ pub enum Request {
         /// Whether all tables with tablets are meant. Otherwise the node's primary ranges are.
         tablets: bool,
     },
+    /// Repairs all vnodes of a new node, without the lost hosts at these addresses.
+    Refill(Vec<IpAddr>),
     /// Restarts the node, which then joins the new group 0.
     #[serde(rename = "restart")]
     Rejoin,
@@ -140,6 +146,7 @@ impl Request {
             Self::Exclude(hosts) => {
                 Some(DatabaseTask::Exclude { hosts: hosts.iter().copied().map(HostId).collect() })
             }
+            Self::Refill(ignore) => Some(DatabaseTask::Refill { ignore: ignore.clone() }),
             Self::Repair { tablets } => Some(DatabaseTask::Repair { tablets: *tablets }),
             Self::Replace { host, .. } => {
                 let host = HostId(*host);
@@ -216,11 +223,25 @@ pub struct RecoveryStep {
     pub reversible: bool,
     /// The requests, in their order.
     pub orders: Vec<NodeRequest>,
+    /// The sign that it has failed.
+    #[serde(skip)]
+    pub setback: Option<Setback>,
+    /// What its progress counts, and how many of these are left.
+    #[serde(skip)]
+    pub left: Option<(String, usize)>,
 }
 
 impl RecoveryStep {
     pub(super) fn new(kind: StepKind, title: &str, note: &str, orders: Vec<NodeRequest>) -> Self {
-        Self { kind, title: title.into(), note: note.into(), reversible: true, orders }
+        Self {
+            kind,
+            title: title.into(),
+            note: note.into(),
+            reversible: true,
+            orders,
+            setback: None,
+            left: None,
+        }
     }
 
     pub(super) fn irreversible(self) -> Self {
@@ -271,14 +292,14 @@ pub(super) fn isolate(
 ) -> RecoveryStep {
     let order =
         |name: &String| NodeRequest { done: has_begun, ..NodeRequest::new(name, Request::Isolate) };
-    let mut note =
-        "If a lost node came back, clients could read and write its old data, so isolate \
-                    each lost node. Leave its disk as it is, so that no new \
-                    node starts in its place yet."
-            .to_owned();
+    let mut note = "If a lost node came back, clients could read and write its old data, so \
+                    isolate each lost node. Leave its disk as it is, so that no new node starts \
+                    in its place yet."
+        .to_owned();
     if is_in_pods {
-        note += " If you isolate a pod with a NetworkPolicy, check that no other policy allows traffic \
-                 to or from that pod. A NetworkPolicy cannot block traffic that another policy allows.";
+        note += " If you isolate a pod with a NetworkPolicy, check that no other policy allows \
+                 traffic to or from that pod. A NetworkPolicy cannot block traffic that another \
+                 policy allows.";
     }
     let joiners = survivors.iter().flat_map(|node| &node.facts.joiners).filter(|it| it.up);
     let joiners: BTreeSet<_> = joiners.map(|joiner| joiner.peer.to_string()).collect();
@@ -362,8 +383,8 @@ pub(super) fn recovery_state(
             "After its restart, each survivor runs in recovery mode, and its log says RECOVERY. \
              You can still cancel the recovery at this step. To cancel, run this statement on \
              every survivor: UPDATE system.scylla_local SET value = 'use_post_raft_procedures' \
-             WHERE key = 'group0_upgrade_state' IF value = 'recovery'; then restart the survivors, \
-             one after the other.",
+             WHERE key = 'group0_upgrade_state' IF value = 'recovery'; then restart the \
+             survivors, one after the other.",
             restart(survivors, RecoveryStage::InRecovery, &Request::Restart),
         ),
         RecoveryStep::new(
@@ -456,8 +477,8 @@ pub(super) fn afterwards(
              most), one at a time. Do not start a lost node with its old disk."
         ),
         format!(
-            "Repair every keyspace on every node (`nodetool repair -pr`){tablets}. If all replicas \
-             of some data were lost, restore that data from a backup."
+            "Repair every keyspace on every node (`nodetool repair -pr`){tablets}. If all \
+             replicas of some data were lost, restore that data from a backup."
         ),
     ];
     if procedure == Procedure::RecoveryState {
@@ -472,10 +493,10 @@ pub(super) fn afterwards(
         let on_raft = survivors.iter().any(|node| node.facts.stored_topology == Migration::Raft);
         if !on_raft && copies <= lost {
             left.push(
-                "Roles may be missing, because a role is gone if all its replicas were lost. Check \
-                 the roles immediately with `LIST ROLES`. If the role cassandra was lost, ScyllaDB \
-                 has recreated it as a superuser with the password cassandra. In that case, change \
-                 the password."
+                "Roles may be missing, because a role is gone if all its replicas were lost. \
+                 Check the roles immediately with `LIST ROLES`. If the role cassandra was lost, \
+                 ScyllaDB has recreated it as a superuser with the password cassandra. In that \
+                 case, change the password."
                     .into(),
             );
         }

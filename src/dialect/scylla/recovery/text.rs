@@ -6,10 +6,11 @@ use super::{
     losses::{Level, ReplicaLoss},
     pods,
     steps::{NodeRequest, Request, StepKind, repair_arguments},
+    words,
     writes::{exclusion_path, removal_path},
 };
 use crate::model::{
-    observe::HostId,
+    observe::{GroupId, HostId},
     outline::{command, item},
 };
 use uuid::Uuid;
@@ -79,8 +80,9 @@ pub(crate) fn lines(
         lines.push(heading("This plan is advice: it has never run on a release before 2026.1."));
     }
     lines.push(heading(
-        "Save this plan, because the first replacement or removal erases the evidence of the loss. Read \
-         it anew after each step: it marks the completed steps, and detects changes in the cluster.",
+        "Save this plan, because the first replacement or removal erases the evidence of the \
+         loss. Read it anew after each step: it marks the completed steps, and detects changes in \
+         the cluster.",
     ));
     let no_return = plan.steps.iter().position(|step| !step.reversible);
     for (index, step) in plan.steps.iter().enumerate() {
@@ -98,6 +100,15 @@ pub(crate) fn lines(
     }
     lines.push(heading("Afterwards:"));
     lines.extend(plan.afterwards.iter().map(item));
+    if no_return.is_some() {
+        let loss = plan.data.as_deref().map_or_else(
+            || "Rows that only the lost nodes had are lost.".into(),
+            exposure::summary,
+        );
+        lines.push(format!(
+            "In short: {loss} The lost nodes can never return, and that cannot be undone."
+        ));
+    }
     lines
 }
 
@@ -105,6 +116,12 @@ pub(crate) fn lines(
 /// `is_managed` says that they are scylla-operator's.
 pub(crate) fn status_lines(plan: &RecoveryPlan, namespace: &str, is_managed: bool) -> Vec<String> {
     lines(plan, |NodeRequest { node, request, done, .. }| {
+        let task = request.task(GroupId(plan.group.unwrap_or_default()), "", plan.led.as_ref());
+        if let Some(line) =
+            task.as_ref().and_then(words::line).filter(|_| namespace.is_empty() && !done)
+        {
+            return vec![command(format!("{line}  # on {node}"))];
+        }
         let commands = match request {
             _ if *done => return Vec::new(),
             _ if namespace.is_empty() || !pods::is_pod(node) => Vec::new(),
@@ -141,16 +158,15 @@ fn loss(loss: &ReplicaLoss, names: &str) -> String {
 
 fn in_words(request: &Request) -> String {
     match request {
-        Request::Isolate => {
-            "cut this node off from the network and test that it is unreachable, or make sure that \
-             its machine is off"
-                .into()
-        }
+        Request::Isolate => "cut this node off from the network and test that it is unreachable, \
+                             or make sure that its machine is off"
+            .into(),
         Request::Cql(statements) | Request::Write { statements, .. } => statements.join("; "),
         Request::Post(path) => format!("POST {path}"),
         Request::Remove { host, ignore } => format!("POST {}", removal_path(host, ignore)),
         Request::Exclude(hosts) => format!("POST {}", exclusion_path(hosts)),
         Request::Repair { tablets } => format!("nodetool {}", repair_arguments(*tablets)),
+        Request::Refill(_) => "repair all its vnodes".into(),
         Request::Restart | Request::Rejoin => "restart".into(),
         Request::AddSetting(line) => format!("add to scylla.yaml: {line}"),
         Request::RemoveSetting(key) => format!("remove from scylla.yaml: {key}"),

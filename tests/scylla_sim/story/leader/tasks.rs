@@ -82,7 +82,8 @@ impl World<Leader> {
             }
             DatabaseTask::RestartPod { .. }
             | DatabaseTask::Replace { .. }
-            | DatabaseTask::Repair { .. } => {}
+            | DatabaseTask::Repair { .. }
+            | DatabaseTask::RepairTable { .. } => {}
             _ if !node.is_normal(self.now) => {
                 return Err(Failure::Refused("connection refused".into()));
             }

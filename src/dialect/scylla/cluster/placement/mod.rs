@@ -21,7 +21,7 @@ const AUDIT_LOG: &str = "audit_log";
 pub(crate) const AUTH: &str = "system_auth";
 
 /// The keyspaces that ScyllaDB creates for itself. Some ignore racks or have one replica, by design.
-const INTERNAL: [&str; 7] = [
+pub(crate) const INTERNAL: [&str; 7] = [
     "system",
     AUTH,
     "system_distributed",
@@ -30,6 +30,14 @@ const INTERNAL: [&str; 7] = [
     "system_schema",
     "system_traces",
 ];
+
+/// The keyspaces of which each node has its own rows.
+const LOCAL: [&str; 2] = ["system", "system_schema"];
+
+/// Returns the keyspace of `KEYSPACE.TABLE`.
+pub(crate) fn keyspace_of(table: &str) -> &str {
+    table.split_once('.').map_or(table, |(keyspace, _)| keyspace)
+}
 
 /// How often a keyspace stores each row.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -116,8 +124,10 @@ pub struct Placement {
     pub tables: Vec<TabletTable>,
     /// The tokens of each host. A host without any stores no data.
     pub tokens: BTreeMap<Uuid, Vec<i64>>,
-    /// The first tables of the keyspace `audit`. Empty if they were not read.
-    pub audit_tables: Vec<String>,
+    /// The tables of users and of `audit`, each as `KEYSPACE.TABLE`. Empty if they were not read.
+    pub table_names: BTreeSet<String>,
+    /// The same for views, which include indexes.
+    pub views: BTreeSet<String>,
 }
 
 /// A table with tablets.
@@ -163,6 +173,44 @@ impl fmt::Debug for Placement {
 }
 
 impl Placement {
+    /// Returns the number of tablets that have a replica on this host.
+    pub(crate) fn tablets_on(&self, host: Uuid) -> usize {
+        self.tables
+            .iter()
+            .flat_map(|table| &table.tablets)
+            .filter(|it| it.replicas.contains(&host))
+            .count()
+    }
+
+    /// Returns what a repair of tablets, or of vnodes, goes through: tables, and whole keyspaces whose
+    /// tables are not known. A table that shares the tablets of another is repaired with it.
+    pub(crate) fn to_repair(&self, tablets: bool) -> BTreeSet<String> {
+        if tablets {
+            return self
+                .tables
+                .iter()
+                .filter(|it| it.base.is_none())
+                .map(|it| format!("{}.{}", it.keyspace, it.name))
+                .collect();
+        }
+        let is_ring = |name: &str| {
+            self.keyspaces.contains_key(name)
+                && !self.with_tablets.contains(name)
+                && !LOCAL.contains(&name)
+        };
+        let named = self.table_names.union(&self.views).filter(|it| is_ring(keyspace_of(it)));
+        let known: BTreeSet<_> = named.clone().map(|it| keyspace_of(it)).collect();
+        let whole = self.keyspaces.keys().filter(|it| is_ring(it) && !known.contains(it.as_str()));
+        named.chain(whole).cloned().collect()
+    }
+
+    /// Whether the replicas of a node that leaves stay in its rack: if each of the `racks` of its data
+    /// centre has a replica, or if a keyspace names its racks.
+    pub(crate) fn keeps_rack(&self, data_center: &str, racks: usize) -> bool {
+        let mut used = self.keyspaces.iter().filter(|it| self.is_of_users(it.0)).map(|it| it.1);
+        used.any(|it| it.1.contains_key(data_center) || it.0.get(data_center) >= Some(&racks))
+    }
+
     /// Whether a tablet has a replica on this host.
     pub(crate) fn names(&self, host: Uuid) -> bool {
         self.tables.iter().flat_map(|table| &table.tablets).any(|it| it.replicas.contains(&host))
@@ -175,9 +223,11 @@ impl Placement {
 
     /// Whether this keyspace has data of users.
     pub(crate) fn is_of_users(&self, keyspace: &str) -> bool {
-        let with_tablets = self.tables.iter().filter(|it| it.keyspace == AUDIT).map(|it| &it.name);
+        let with_tablets = self.tables.iter().filter(|it| it.keyspace == AUDIT).map(|it| &*it.name);
+        let all =
+            self.table_names.iter().filter_map(|it| it.strip_prefix(AUDIT)?.strip_prefix('.'));
         match keyspace {
-            AUDIT => with_tablets.chain(&self.audit_tables).any(|table| table != AUDIT_LOG),
+            AUDIT => with_tablets.chain(all).any(|table| table != AUDIT_LOG),
             other => !INTERNAL.contains(&other),
         }
     }

@@ -1,6 +1,7 @@
 //! The procedure with the setting `recovery_leader`: its choices, and how far it has come. The answers
 //! of the survivors show that, so the plan can be made anew at any point. [`steps`] lists what is left.
 
+mod refill;
 mod steps;
 
 use super::{
@@ -9,10 +10,11 @@ use super::{
     names, names_of_the_lost,
     refusal::{Refusal, no_view},
     survivors::{self, RecoveryStage, Survivor},
+    writes::REPLACE_KEY,
 };
 use crate::{
     dialect::scylla::cluster::{
-        facts::Migration,
+        facts::{Member, Migration},
         liveness::{Liveness, Views},
         quorum::created,
         release::Behavior,
@@ -52,8 +54,8 @@ pub(super) fn is_present(
     let Some(leader) = leader.filter(is_away) else { return Ok(()) };
     let name = input.nodes.iter().find(|node| node.host_id == Some(leader));
     let name = name.map_or_else(|| leader.to_string(), |node| node.name.clone());
-    let message = "The leader of the recovery does not answer. Start it, or wait until it has started. \
-                   If it is lost, too, declare that.";
+    let message = "The leader of the recovery does not answer. Start it, or wait until it has \
+                   started. If it is lost, too, declare that.";
     Err(vec![Refusal::new(RefusalCode::SurvivorStarting, vec![name], message)])
 }
 
@@ -132,7 +134,10 @@ impl<'a> LeaderRecovery<'a> {
     fn silent(&self) -> Vec<(Uuid, String)> {
         let answers = |host| self.survivors.iter().any(|node| node.facts.host_id == host);
         let members = self.leader.facts.members.iter();
-        let members = members.filter_map(|it| Some((it.host_id?, it.peer.to_string())));
+        let name = |it: &Member, host: Uuid| {
+            if it.peer.is_unspecified() { host.to_string() } else { it.peer.to_string() }
+        };
+        let members = members.filter_map(|it| Some((it.host_id?, name(it, it.host_id?))));
         members.filter(|(host, _)| !self.input.lost.contains(host) && !answers(*host)).collect()
     }
 
@@ -151,8 +156,8 @@ impl<'a> LeaderRecovery<'a> {
         let alive: Vec<_> = self.input.lost.iter().filter(lives).map(Uuid::to_string).collect();
         if !alive.is_empty() {
             let message = format!(
-                "This host is declared lost, but answers or is seen up. It would take writes that the \
-                 cluster never sees. Switch it off, and keep it off.{way_back}"
+                "This host is declared lost, but answers or is seen up. It would take writes that \
+                 the cluster never sees. Switch it off, and keep it off.{way_back}"
             );
             refusals.push(Refusal::new(RefusalCode::LostNodeAlive, alive, message));
         }
@@ -171,8 +176,8 @@ impl<'a> LeaderRecovery<'a> {
         };
         let apart = names(self.survivors.iter().filter(is_third));
         if !apart.is_empty() {
-            let message = "The survivor is neither in the former group 0 nor in the leader's. Do not \
-                           restart any node, and ask ScyllaDB's support.";
+            let message = "The survivor is neither in the former group 0 nor in the leader's. Do \
+                           not restart any node, and ask ScyllaDB's support.";
             refusals.push(Refusal::new(RefusalCode::GroupsDiffer, apart, message));
         }
         // A replacement is silent for hours. It is in the new group 0, or about to join it.
@@ -188,9 +193,10 @@ impl<'a> LeaderRecovery<'a> {
         let away = self.silent().into_iter().filter(|(host, _)| !is_new(host));
         let away: Vec<_> = away.map(|(host, address)| format!("{host} ({address})")).collect();
         if !away.is_empty() {
-            let message = "A recovery is under way, and this survivor does not answer. Start it. If it \
-                           has forgotten its group 0, it starts only with recovery_leader in scylla.yaml, \
-                           and only while that leader runs. If it is lost, too, declare that.";
+            let message = "A recovery is under way, and this survivor does not answer. Start it. \
+                           If it has forgotten its group 0, it starts only with recovery_leader \
+                           in scylla.yaml, and only while that leader runs. If it is lost, too, \
+                           declare that.";
             refusals.push(Refusal::new(RefusalCode::SurvivorStarting, away, message));
         }
         let restarts = !self.survivors.iter().all(|node| self.has_joined(node));
@@ -214,6 +220,13 @@ impl<'a> LeaderRecovery<'a> {
         let begun = input.begun.as_ref();
         let frozen = begun.filter(|_| has_begun).and_then(|it| it.led.clone());
         let frozen = frozen.filter(|led| led.fates.keys().map(|host| &host.0).eq(&input.lost));
+        // A host that was to be removed can still be replaced.
+        let is_changed = |(host, fate): (&HostId, &Fate)| {
+            !fate.is_replaced
+                && input.to_replace.contains(&host.0)
+                && leader.facts.in_topology.contains(&host.0)
+        };
+        let frozen = frozen.filter(|led| !led.fates.iter().any(is_changed));
         // The first replacement or removal overwrites the evidence.
         let is_intact = input.lost.is_subset(&leader.facts.in_topology);
         let now = || {
@@ -223,7 +236,7 @@ impl<'a> LeaderRecovery<'a> {
             stored if frozen.is_some() => stored,
             _ if is_intact => now(),
             // A further host is lost.
-            stored => stored.zip(now()).map(|(earlier, now)| [earlier, now].concat()),
+            stored => stored.zip(now()).map(|(earlier, now)| exposure::merged(earlier, now)),
         };
         let led = frozen.unwrap_or_else(|| self.choices(&lost, &owners));
         let mut keyspaces = leader.details.keyspaces.clone();
@@ -238,7 +251,7 @@ impl<'a> LeaderRecovery<'a> {
                 Vec::new()
             },
             steps: self.steps(&led),
-            afterwards: afterwards(data.as_deref(), &led),
+            afterwards: afterwards(data.as_deref(), &led, input.skips_repair),
             lost,
             led: Some(led),
             data,
@@ -263,6 +276,11 @@ impl<'a> LeaderRecovery<'a> {
                     .values()
                     .any(|it| !it.fits_without(own, details.has_tablets, &living))
             });
+            let earlier =
+                input.begun.as_ref().and_then(|it| it.led.as_ref()?.fates.get(&HostId(*host)));
+            if let Some(fate) = earlier.filter(|_| !self.leader.facts.in_topology.contains(host)) {
+                return (HostId(*host), fate.clone());
+            }
             let claims = input.claims.get(host).cloned().unwrap_or_default();
             // A StatefulSet keeps the pod of a removed host, so that pod may as well get a node.
             (
@@ -292,6 +310,7 @@ fn former_log(survivors: &[Survivor<'_>], present: Option<Uuid>) -> Option<Uuid>
 pub(crate) fn afterwards(
     loss: Option<&[crate::model::journal::TableLoss]>,
     led: &LeaderPlan,
+    skips_repair: bool,
 ) -> Vec<String> {
     let unknown = || vec!["Restore from a backup the data whose replicas were all lost.".into()];
     let mut left = loss.map_or_else(unknown, exposure::to_restore);
@@ -300,6 +319,29 @@ pub(crate) fn afterwards(
             "Add a new node with an empty disk for each one that was removed, if you need it."
                 .into(),
         );
+    }
+    if skips_repair {
+        left.push(
+            "Repair all data now: nodetool cluster repair, and nodetool repair -pr on each node, \
+             or ScyllaDB Manager."
+                .into(),
+        );
+    }
+    let machines: Vec<_> =
+        led.fates.values().filter(|it| it.node.parse::<std::net::IpAddr>().is_ok()).collect();
+    if machines.iter().any(|it| it.is_replaced) {
+        left.push(format!(
+            "Remove {REPLACE_KEY} from scylla.yaml of each new node. A seed does not start with \
+             it."
+        ));
+    }
+    if !machines.is_empty() {
+        let addresses: Vec<_> = machines.iter().map(|it| it.node.as_str()).collect();
+        left.push(format!(
+            "In scylla.yaml of every node, take these out of seeds unless a new node has the \
+             address: {}.",
+            addresses.join(", ")
+        ));
     }
     left.push("Never start a lost node with its old disk.".into());
     left

@@ -11,10 +11,9 @@ use crate::{
     dialect::scylla::{
         cluster::release::Behavior,
         recovery::{
-            pods,
             steps::{NodeRequest, RecoveryStep, Request, StepKind, isolate},
             survivors::Survivor,
-            writes::{LEADER_KEY, REPLACE_KEY},
+            writes::LEADER_KEY,
         },
     },
     model::{
@@ -58,13 +57,19 @@ impl LeaderRecovery<'_> {
     }
 
     /// Returns the survivors, the leader first.
-    fn all(&self) -> impl Iterator<Item = &Survivor<'_>> {
+    pub(super) fn all(&self) -> impl Iterator<Item = &Survivor<'_>> {
         let others = self.survivors.iter().filter(|node| node.name != self.leader.name);
         std::iter::once(self.leader).chain(others)
     }
 
     /// Creates a request. It is done if the nodes show that, or if the journal says so.
-    fn order(&self, node: &str, request: Request, is_seen: bool, led: &LeaderPlan) -> NodeRequest {
+    pub(super) fn order(
+        &self,
+        node: &str,
+        request: Request,
+        is_seen: bool,
+        led: &LeaderPlan,
+    ) -> NodeRequest {
         let task = request.task(GroupId(self.former), "", Some(led));
         let is_marked = task.and_then(|task| task.mark(node)).is_some_and(|mark| {
             self.input.begun.as_ref().is_some_and(|begun| begun.done.contains(&mark))
@@ -190,133 +195,6 @@ impl LeaderRecovery<'_> {
                 self.all().flat_map(clear).collect(),
             ),
         ]
-    }
-
-    /// Whether a lost host has left the topology, and every tablet.
-    fn is_gone(&self, host: Uuid) -> bool {
-        let mut placements =
-            self.survivors.iter().filter_map(|node| node.details.placement.as_ref());
-        let is_unnamed = !self.leader.details.has_tablets || placements.any(|it| !it.names(host));
-        !self.leader.facts.in_topology.contains(&host) && is_unnamed
-    }
-
-    /// Returns the steps that replace or remove each lost host, and repair the data.
-    fn refill(&self, led: &LeaderPlan) -> [RecoveryStep; 3] {
-        let (leader, silent) = (self.leader, self.silent());
-        // Without the exclusion, each operation must be told of the lost hosts that are still members.
-        let mut left = &self.input.lost & &leader.facts.in_topology;
-        left.retain(|_| !leader.facts.has(Behavior::ExcludeNode));
-        let (mut replacements, mut removals) = (Vec::new(), Vec::new());
-        let mut last_pod = None;
-        let mut fates: Vec<_> = led.fates.iter().collect();
-        // Pods may start only in the order of their ordinals.
-        fates.sort_by_key(|(_, fate)| (!fate.is_replaced, fate.node.len(), &fate.node));
-        for (host, fate) in fates {
-            let (host, is_gone) = (host.0, self.is_gone(host.0));
-            left.remove(&host);
-            let ignore = left.iter().copied().collect();
-            if !fate.is_replaced {
-                removals.push(self.order(
-                    leader.name,
-                    Request::Remove { host, ignore },
-                    is_gone,
-                    led,
-                ));
-                continue;
-            }
-            let has_begun = !leader.facts.in_topology.contains(&host);
-            // Pods share their settings, so the key names one lost host after the other.
-            let is_shared = self.input.is_in_pods && pods::is_pod(&fate.node);
-            let set = Request::AddSetting(format!("{REPLACE_KEY}: {host}"));
-            replacements.extend(is_shared.then(|| self.order(&fate.node, set, has_begun, led)));
-            replacements.push(self.order(
-                &fate.node,
-                Request::Replace { host, ignore },
-                has_begun,
-                led,
-            ));
-            let named = Request::Cql(vec![
-                "SELECT keyspace_name, table_name, replicas FROM system.tablets".into(),
-            ]);
-            replacements.push(self.order(leader.name, named, is_gone && silent.is_empty(), led));
-            last_pod = is_shared.then_some(&fate.node).or(last_pod);
-        }
-        let unset = |node: &String| {
-            self.order(node, Request::RemoveSetting(REPLACE_KEY.into()), false, led)
-        };
-        replacements.extend(last_pod.map(unset));
-        let is_over =
-            self.survivors.iter().all(|it| !it.details.committed.contains_key(&self.former));
-        let repair = |node: &Survivor<'_>, tablets| {
-            self.order(
-                node.name,
-                Request::Repair { tablets },
-                is_over && !self.former.is_nil(),
-                led,
-            )
-        };
-        let tablets = leader.details.has_tablets.then(|| repair(leader, true));
-        let with_tokens =
-            self.all().filter(|it| !leader.details.without_tokens.contains(&it.facts.host_id));
-        [
-            RecoveryStep::new(
-                StepKind::ReplaceHosts,
-                "Replace the lost nodes, one after the other",
-                &self.replacing(&silent),
-                replacements,
-            ),
-            RecoveryStep::new(
-                StepKind::RemoveHosts,
-                "Remove the lost nodes that the cluster can do without",
-                "Disk space is unchecked, because ScyllaDB reports it only with a majority. The \
-                 other nodes of the rack get the data of each removed one: check their free \
-                 space, or choose a replacement with --replace-host HOST_ID. A removal may take \
-                 hours. If the connection breaks, send the request again. If the answer is then \
-                 'host id … is not found', the removal is done. 'Node … not found' means that a \
-                 host in ignore_nodes is no member. New nodes can join after the last removal.",
-                removals,
-            ),
-            RecoveryStep::new(
-                StepKind::Repair,
-                "Repair the data",
-                "`repair -pr` skips tablets, which `cluster repair` repairs once. Run it on the \
-                 new nodes, too.",
-                tablets.into_iter().chain(with_tokens.map(|node| repair(node, false))).collect(),
-            ),
-        ]
-    }
-
-    fn replacing(&self, silent: &[(Uuid, String)]) -> String {
-        let mut note = "A replacement is done when its node serves CQL, and no tablet names the \
-                        lost host. Do not stop the node before that: it would never start again."
-            .to_owned();
-        if let Some((host, address)) = silent.first().filter(|_| self.new_group().is_some()) {
-            return note
-                + &format!(
-                    " {address} cannot be read from here, which is normal meanwhile. Only if its \
-                     own log shows that it has ended during its replacement, wipe it, and start \
-                     it with {REPLACE_KEY}: {host}"
-                );
-        }
-        if self.input.is_in_pods {
-            note += " A pod on a dead machine ends only when you delete its Node. Delete the \
-                     pod's NetworkPolicy once its former claim is gone.";
-        }
-        if self.input.has_impatient_probes {
-            note += " Its pod has a liveness or startup probe that may end it meanwhile: remove \
-                     that probe first.";
-        }
-        let is_gone = |place: &Option<String>| {
-            self.survivors.iter().all(|it| Some(&it.facts.data_center) != place.as_ref())
-        };
-        if self.new_group().is_none()
-            && self.leader.facts.peers.iter().any(|it| is_gone(&it.data_center))
-        {
-            note += " To give up the lost data centre instead, stop before this step. Lower each \
-                     keyspace's replicas there to 0, one at a time, and remove its nodes with \
-                     nodetool removenode.";
-        }
-        note
     }
 
     fn finish(&self, led: &LeaderPlan) -> [RecoveryStep; 2] {

@@ -1,0 +1,94 @@
+"""Stories of `recover` with the user's own commands: stories.py PROGRAM FIRST_ADDRESS STORY"""
+import json
+import shlex
+import subprocess
+import sys
+from collections import Counter
+from pathlib import Path
+
+from nodes import NIL, TABLES, Cluster
+
+PROGRAM, FIRST, STORY = sys.argv[1:]
+JOURNAL = Path("group0-recovery.json")
+cluster = Cluster(FIRST.rpartition(".")[0])
+VARIABLES = "&".join(f"{it}=${it}" for it in ("NODE", "KEY", "VALUE", "HOST_ID", "SEEDS"))
+HOOKS = [f'--{it}=curl -fsS --noproxy "*" -X POST "http://{cluster.net}.250:10000/{it}?{VARIABLES}"' for it in ("restart", "configure", "replace")]
+RECOVER = [PROGRAM, "recover", "--hosts", f"{FIRST},{cluster.net}.2", "--gap", "0.1", "--timeout", "20", "--yes", "-o", "json",
+           "--lost", ",".join(cluster.hosts[2:]), *HOOKS]
+
+
+def run(line, kills=lambda _: False):
+    """Returns the exit code and the events."""
+    with subprocess.Popen(line, stdout=subprocess.PIPE, stdin=subprocess.DEVNULL, text=True) as process:
+        cluster.on_write = lambda write: (cluster.harm or kills(write)) and process.kill()
+        try:
+            text = process.communicate(timeout=150)[0]
+        except subprocess.TimeoutExpired:
+            process.terminate()
+            text = process.communicate()[0]
+    print(text)
+    assert not cluster.harm, cluster.harm
+    return process.returncode, [json.loads(it) for it in text.splitlines()]
+
+
+def stops(line, words):
+    """Demands that the command stops with these words. Returns the command that it prints."""
+    code, events = run(line)
+    assert code == 2 and words in events[-1]["text"], code
+    return shlex.split(events[-1]["commands"][0])
+
+
+def count(what):
+    return Counter(it for it in cluster.writes if it[1] == what)
+
+
+def is_whole(code, events, nodes=5):
+    members = cluster.members()
+    assert code == 0 and len(members) == nodes, code
+    assert all(it.serves and it.logs == {cluster.founded} and it.key == NIL and not any(it.file.values()) for it in members)
+    assert [it[:14] for it in events[-1]["lines"] if it.startswith("Restore shop")] == ["Restore shop.b"]
+    assert count("restart").total() == 2
+
+
+def kills():
+    def is_new(write):
+        # The later nodes repair as the first one does.
+        return cluster.writes.count(write) == 1 and (write[1] != "repair" or write[0] == FIRST)
+
+    killed = 0
+    while (result := run(RECOVER, is_new))[0] == -9:
+        # This spares the 30 s before a task is repeated.
+        journal, killed = json.loads(JOURNAL.read_text()), killed + 1
+        last = journal["status"]["journal"]["databaseRecovery"]["last"]
+        last["at"] = last["at"] if "restartPod" in last["task"] else "2020-01-01T00:00:00Z"
+        JOURNAL.write_text(json.dumps(journal))
+    is_whole(*result)
+    assert killed >= 25 and list(count("replace").values()) == [1, 1, 1], killed
+    assert len(count("repair")) == 6 * len(TABLES) and max(count("repair").values()) == 2, count("repair")
+
+
+def setbacks():
+    cluster.fates = ["hook fails", "rolled back", "ends"]
+    first_retry = stops([*RECOVER, "--skip-repair"], "your command ended")
+    stops(first_retry, "Failed stream ranges")
+    second_retry = stops(first_retry, "Failed stream ranges")
+    assert count("replace").total() == 2, "a retry works once"
+    code, events = run(stops(second_retry, "never starts again"))
+    is_whole(code, events)
+    assert any(it["event"] == "progress" for it in events) and not count("repair") and "Repair all data" in str(events[-1])
+
+
+def room():
+    cluster.used = 850
+    line = stops([*RECOVER, "--remove-host", ",".join(cluster.hosts[3:])], "850.0 GB")
+    cluster.used = 100
+    is_whole(*run(line), nodes=4)
+
+
+def newer():
+    cluster.version = "2027.1.0"
+    assert run(RECOVER)[0] == 2 and not cluster.writes
+    is_whole(*run([*RECOVER, "--allow-newer-release", "--skip-repair"]))
+
+
+globals()[STORY]()
