@@ -71,6 +71,8 @@ fn a_process_that_runs_is_not_restarting_for_ever() {
 fn a_restart_that_the_gate_refuses_says_its_cost() {
     let scene = || Scene::load("2026.1.11/lagging-a");
     scene().serve_both().expect("health", '1', &["systemctl restart", "!has a cost"]);
+    let doomed = scene().setting(ALL, "force_gossip_topology_changes", "true").serve_both();
+    doomed.expect("health", '1', &["Resolve GossipForced first", "!systemctl restart"]);
     let five = json!({"class": "NetworkTopologyStrategy", "dc1": "5"});
     scene().set("system_schema.keyspaces", ALL, "replication", &five).serve_both().expect(
         "health",

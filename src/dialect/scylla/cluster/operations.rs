@@ -63,14 +63,11 @@ impl View<'_> {
                 }
             }
         }
-        let changing = self.survey.vitals.values().flat_map(|it| &it.changing).flatten().flatten();
-        for address in changing.collect::<BTreeSet<_>>() {
-            if self.reference.members.iter().all(|it| it.peer != *address || it.host_id.is_none()) {
-                all.push(Operation {
-                    description: format!("join or leave of {address}"),
-                    ..new("join", None, None)
-                });
-            }
+        for address in self.unlisted_changes() {
+            all.push(Operation {
+                description: format!("join or leave of {address}"),
+                ..new("join", None, None)
+            });
         }
         if let Some(oldest) = self.moves().first() {
             let count = counted(self.moves().len(), "tablet");
@@ -104,6 +101,16 @@ impl View<'_> {
         let now = (self.now.topology_version, &self.now.transition);
         now.1.is_some()
             && self.before.is_some_and(|it| (it.topology_version, &it.transition) == now)
+    }
+
+    /// Returns the addresses that join or leave a topology on gossip, but that no member has.
+    pub fn unlisted_changes(&self) -> Vec<String> {
+        let mut all: BTreeSet<_> =
+            self.survey.vitals.values().flat_map(|it| &it.changing).flatten().flatten().collect();
+        all.retain(|address| {
+            self.reference.members.iter().all(|it| it.peer != **address || it.host_id.is_none())
+        });
+        all.iter().map(ToString::to_string).collect()
     }
 
     /// Whether a node could join or leave unseen: on gossip, only the REST API shows that.

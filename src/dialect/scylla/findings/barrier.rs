@@ -50,8 +50,15 @@ impl Cluster<'_> {
         operations: &[Operation],
     ) -> Option<ExplainedFinding> {
         let repairs = |it: &Member| self.vitals(it).and_then(|it| it.repairs);
-        let repairing: Vec<_> = members.iter().filter(|it| repairs(it) == Some(true)).collect();
-        let cause = if repairing.is_empty() { "" } else { ", which runs a repair" };
+        // A repair also works on the other replicas.
+        let mut repairing = self.those(|it| repairs(it) == Some(true));
+        let is_own = members.iter().any(|it| repairs(it) == Some(true));
+        repairing.retain(|it| !is_own || members.iter().any(|own| own.host_id == it.host_id));
+        let cause = match (is_own, repairing.is_empty()) {
+            (true, _) => ", which runs a repair",
+            (_, false) => ", while another node runs a repair",
+            _ => "",
+        };
         let message = format!(
             "The barrier of an operation waits for this node{cause}. Later operations wait, too."
         );
@@ -83,7 +90,7 @@ impl Cluster<'_> {
             "The operation then goes on."
         };
         let remedy = format!(
-            "It leads no repair. If its log shows no other long work, kill and start it. {cost}"
+            "No repair runs. If its log shows no other long work, kill and start it. {cost}"
         );
         Some(finding.remedy(remedy).on_each(&Remedy::Kill).cured_by(Cure::Interrupt))
     }

@@ -3,6 +3,7 @@
 use super::{
     Cluster, about, each,
     finding::{Cure, ExplainedFinding, Grade, Remedy},
+    if_named, named,
 };
 use crate::{
     dialect::scylla::cluster::{
@@ -45,6 +46,11 @@ impl Cluster<'_> {
         let joining = "The node joins the cluster, which is normal. Do not stop it before it \
                        serves clients: it would have to begin again with an empty disk.";
         let findings = [
+            if_named(named(
+                Code::NodeJoining,
+                self.unlisted_changes(),
+                "The host joins or leaves the cluster. Wait for that.",
+            )),
             self.closed(),
             self.full(),
             self.frozen(),
@@ -95,6 +101,7 @@ impl Cluster<'_> {
         for member in &self.members {
             let is_replaced =
                 self.survey.activity.iter().any(|it| it.replaced.contains(&member.host_id));
+            let is_young = matches!(self.survey.probes.get(&member.node), Some(Probe::Runs { since: Some(at), .. }) if self.age(*at) < RESTART_MAX);
             let kind = match (member.state, member.mode) {
                 // These have findings of their own.
                 (State::Down, _)
@@ -110,6 +117,7 @@ impl Cluster<'_> {
                 (State::Excluded, _) => Absence::LeftBehind,
                 (State::Down, None) => Absence::Off,
                 (State::Down, Some(Mode::Starting)) => Absence::Starts,
+                (State::Down, Some(Mode::Normal)) if is_young => Absence::Starts,
                 (State::Down, Some(_)) => Absence::Withdrawn,
                 _ => continue,
             };

@@ -11,6 +11,7 @@ use crate::{
         findings::{
             self,
             finding::{Cure, ExplainedFinding, Remedy},
+            table::{Ban, policy},
         },
     },
     model::text::listed,
@@ -78,6 +79,24 @@ fn costs(ruling: &Ruling) -> Option<String> {
 impl Gate<'_> {
     fn advise(&self, mut finding: ExplainedFinding) -> ExplainedFinding {
         let mut notes = vec![std::mem::take(&mut finding.remedy)];
+        let mut fatal = BTreeSet::new();
+        finding.operations.retain(|operation| {
+            let member = stopped(self.view, operation).and_then(|host| self.view.member(host));
+            let mut others = self.forbidding(|it| it.stop, member.as_slice()).into_iter();
+            let other =
+                others.find(|it| policy(it.code).stop == Ban::Own && it.code != finding.code);
+            fatal.extend(other.map(|it| it.code.name()));
+            other.is_none()
+        });
+        if !fatal.is_empty() {
+            notes.insert(
+                0,
+                format!(
+                    "Resolve {} first, or the node would not start again. Only then:",
+                    listed(&Vec::from_iter(fatal))
+                ),
+            );
+        }
         if finding.cure == Cure::Change && self.view.is_quorum_lost() {
             notes.insert(0, "The remedy works only once group 0 has its majority again.".into());
             finding.operations.clear();

@@ -169,6 +169,14 @@ impl Gate<'_> {
         if view.members.iter().all(|it| it.host_id == host) {
             ruling.object(Ground::Voters, "It is the only node. Add another one first.");
         }
+        if view.member(host).is_some_and(|it| it.state == State::Down)
+            && view.members.iter().all(|it| it.mode.is_none())
+        {
+            ruling.except(
+                Gap::Nodes,
+                "It is unknown whether its process still runs, drained. Add --ssh.",
+            );
+        }
         self.room(host, &away, &mut ruling);
         if is_dead {
             self.replicas(&hosts, &hosts, &mut ruling);
