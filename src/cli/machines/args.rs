@@ -10,13 +10,14 @@ use uuid::Uuid;
 
 /// Arguments of `recover`.
 #[derive(Args, Debug)]
+#[command(mut_group("cluster", |it| it.required(false)), mut_arg("hosts", |it| it.required(true)))]
 #[command(about = None, long_about = None, mut_args = on_machines, after_help = "After a kill, run the same command again.\n\n\
     Exit code: 0 if the cluster is recovered, 1 if no recovery is needed, 2 if a safety check refuses \
     it or a step has failed, 3 if the plan was not confirmed.")]
 pub struct RecoverArguments {
     /// The host ids of the permanently lost nodes, separated by commas. Without this option, the
     /// command lists the members that do not answer.
-    #[arg(long, value_name = "HOST_ID")]
+    #[arg(long, visible_alias = "confirm-dead", value_name = "HOST_ID")]
     pub(super) lost: Vec<Lost>,
     /// The file that keeps the approved plan, the loss and the progress.
     #[arg(long, value_name = "FILE", default_value = "group0-recovery.json")]
@@ -52,6 +53,7 @@ pub struct RecoverArguments {
 
 /// Arguments of `move-topology`.
 #[derive(Args, Debug)]
+#[command(mut_group("cluster", |it| it.required(false)), mut_arg("hosts", |it| it.required(true)))]
 #[command(about = None, long_about = None, mut_args = on_machines, after_help = "After a kill, run the same command again.\n\n\
     Exit code: 0 if the topology is on Raft, 1 if something must be done first, 2 if the command has \
     failed, 3 if the move was not confirmed.")]
