@@ -59,7 +59,8 @@ impl Access {
         let mut options = match scope {
             Scope::Tablets => return self.repair_tablets(route, &keyspace, &name).await,
             Scope::PrimaryRanges => vec!["primaryRange=true".to_owned()],
-            Scope::AllRanges([]) => Vec::new(),
+            // ScyllaDB refuses an empty query.
+            Scope::AllRanges([]) => vec!["primaryRange=false".to_owned()],
             Scope::AllRanges(dead) => vec![format!(
                 "ignore_nodes={}",
                 dead.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")

@@ -186,8 +186,11 @@ fn advanced(before: Option<&Advance>, unit: String, left: usize, now: Timestamp)
     }
 }
 
-/// Returns a member that has served, and is silent now.
+/// Returns a member that has served, and is silent now for another reason than its restart.
 fn away(input: &PlanInput<'_>, recovery: &DatabaseRecovery) -> Option<String> {
+    if matches!(recovery.last, Some(LastTask { task: DatabaseTask::RestartPod { .. }, .. })) {
+        return None;
+    }
     let is_needed =
         |host: HostId| recovery.served.contains(&host) && !recovery.lost.contains(&host);
     let mut silent =
