@@ -94,10 +94,13 @@ fn choose(
     };
     let (step, order) = next(plan, has_restarted)
         .ok_or_else(|| running("check that every survivor is in the new group 0"))?;
-    recovery.advance = step
-        .left
-        .clone()
-        .map(|(unit, left)| advanced(recovery.advance.as_ref(), unit, left, input.now));
+    // After a start of this program, the first reconciles know no replicas and no tables.
+    if placement(input).is_some() {
+        recovery.advance = step
+            .left
+            .clone()
+            .map(|(unit, left)| advanced(recovery.advance.as_ref(), unit, left, input.now));
+    }
     if let Some(setback) = step.setback.clone() {
         return Err(failed(setback));
     }
@@ -127,6 +130,9 @@ fn choose(
         .ok_or_else(|| running(&step.title))?;
     let task = request.task(recovery.group, &uid, recovery.led.as_ref()).ok_or_else(pending)?;
     if recovery.led.is_some() && !is_whole(input, recovery) {
+        return Err(pending());
+    }
+    if matches!(task, DatabaseTask::Repair { .. }) && placement(input).is_none() {
         return Err(pending());
     }
     let task = by_table(input, recovery, name, task);
