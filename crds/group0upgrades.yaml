@@ -331,6 +331,11 @@ spec:
                   The actions that the operator may take when nodes are permanently lost, or when a node was
                   left in recovery mode.
                 properties:
+                  allowNewerRelease:
+                    description: |-
+                      For ScyllaDB clusters only: carry the plan out on a release that is newer than this operator
+                      knows. Compare it with the manual of that release first.
+                    type: boolean
                   approvedPlanHash:
                     description: >-
                       The hash of the recovery plan that a person approved, copied from
@@ -401,6 +406,9 @@ spec:
                       After a recovery, delete the volume claims and the pod of each removed host. The StatefulSet
                       then starts a new member in place of that host. In mode Automatic, this also applies to a
                       lost host that was removed without a recovery.
+                    type: boolean
+                  skipRepair:
+                    description: "For ScyllaDB clusters only: leave the final repair to another tool, such as ScyllaDB Manager."
                     type: boolean
                 type: object
               window:

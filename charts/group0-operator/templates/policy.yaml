@@ -68,7 +68,7 @@ spec:
         variables.spec.?recovery.?mode.orValue('') == 'Automatic' &&
         duration(variables.spec.recovery.deadAfter) < duration(variables.old.?recovery.?deadAfter.orValue('0s'))
         ? 'recovery.deadAfter' : '',
-        {{- range $field := list "carryOut" "deleteLostClaims" }}
+        {{- range $field := list "carryOut" "deleteLostClaims" "skipRepair" "allowNewerRelease" }}
         variables.spec.?recovery.?{{ $field }}.orValue(false) && !variables.old.?recovery.?{{ $field }}.orValue(false)
         ? 'recovery.{{ $field }}' : '',
         {{- end }}
