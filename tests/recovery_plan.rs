@@ -125,12 +125,13 @@ async fn recover_says_what_to_do_and_continues_after_a_kill() {
     let ended = 'runs: loop {
         let mut child = on_machines(&cluster, folder.path(), &arguments).spawn().unwrap();
         let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
+        let mut is_asked = false;
         loop {
             let Some(line) = timeout(WAIT_MAX, lines.next_line()).await.unwrap().unwrap() else {
                 break 'runs child.wait().await.unwrap();
             };
-            if line.starts_with("To do on") {
-                assert!(line.contains("restart the node"), "{line}");
+            is_asked |= line.contains("To do on");
+            if is_asked && line.trim() == "sudo systemctl restart scylla-server" {
                 break;
             }
         }
