@@ -7,7 +7,7 @@
 
 use super::{
     Column, ColumnRole, DroppedColumn, Index, RowKey, Schema, SchemaTable, Table,
-    ddl::{TABLETS_ENABLED, extension_text, option_columns},
+    ddl::{TABLETS_ENABLED, can_follow, extension_text, option_columns},
 };
 use crate::{
     cql::parse::{quote_name, quote_type_name},
@@ -166,6 +166,15 @@ impl Schema {
         });
         // If a column was dropped and added again, the statements repeat that history. They create
         // the column with its former type, drop it, and add it with its present type.
+        for former in &mut dropped {
+            // `ALTER TYPE` may have made the two incompatible since. The time of the drop is what
+            // hides old values, so the record keeps that, and gets the present type.
+            if let Some(column) = table.column(&former.name)
+                && !can_follow(self, &table.keyspace, &column.kind, &former.kind)
+            {
+                former.kind = column.kind.clone();
+            }
+        }
         let is_back = |column: &&Column| dropped.iter().any(|dropped| dropped.name == column.name);
         let columns = table.columns.iter().filter(|column| !is_back(column));
         let mut lines: Vec<_> =

@@ -245,19 +245,33 @@ fn generated_schemas_have_all_elements() {
     }
 }
 
+fn assert_reloads(steps: Vec<Step>) {
+    let (world, mut loaded) = (world_of(steps), World::default());
+    for creation in world.schema.creations(Ids::Shown) {
+        for statement in creation.statement.split_inclusive(";\n") {
+            if let Err(error) = loaded.run(statement) {
+                panic!("{error}: {statement}");
+            }
+        }
+    }
+    assert_eq!(timeless(&world.schema), timeless(&loaded.schema));
+    assert_eq!(world.schema.creations(Ids::Shown), loaded.schema.creations(Ids::Shown));
+}
+
+#[test]
+fn a_column_loads_after_the_type_of_its_predecessor_has_grown() {
+    let statements = [
+        "CREATE TABLE t (a int PRIMARY KEY, b map<text, frozen<\"count\">>)",
+        "ALTER TABLE t DROP b",
+        "ALTER TABLE t ADD b map<text, frozen<address>>",
+        "ALTER TYPE \"count\" ADD c int",
+    ];
+    assert_reloads(statements.map(|it| Step::Statement(it.into())).into());
+}
+
 proptest! {
     #[test]
     fn a_description_loads_as_the_same_schema(steps in steps()) {
-        let world = world_of(steps);
-        let mut loaded = World::default();
-        for creation in world.schema.creations(Ids::Shown) {
-            for statement in creation.statement.split_inclusive(";\n") {
-                if let Err(error) = loaded.run(statement) {
-                    prop_assert!(false, "{error}: {statement}");
-                }
-            }
-        }
-        prop_assert_eq!(timeless(&world.schema), timeless(&loaded.schema));
-        prop_assert_eq!(world.schema.creations(Ids::Shown), loaded.schema.creations(Ids::Shown));
+        assert_reloads(steps);
     }
 }

@@ -168,11 +168,7 @@ fn check_added(draft: &Draft, table: &Table, column: &Column) -> Result<(), CqlE
         _ => {}
     }
     match former {
-        Some(former)
-            if types::is_collection(kind)
-                && types::is_collection(&former.kind)
-                && !Comparison::new(draft.schema, &table.keyspace).sorts(kind, &former.kind) =>
-        {
+        Some(former) if !can_follow(draft.schema, &table.keyspace, kind, &former.kind) => {
             invalid(format!(
                 "Cannot add a collection with the name {name} because a collection with the same \
                  name and a different type has already been used in the past"
@@ -180,6 +176,18 @@ fn check_added(draft: &Draft, table: &Table, column: &Column) -> Result<(), CqlE
         }
         _ => Ok(()),
     }
+}
+
+/// Whether a column of this type may take the name of a dropped one.
+pub(in crate::schema) fn can_follow(
+    schema: &crate::schema::Schema,
+    keyspace: &str,
+    kind: &CqlType,
+    former: &CqlType,
+) -> bool {
+    !types::is_collection(kind)
+        || !types::is_collection(former)
+        || Comparison::new(schema, keyspace).sorts(kind, former)
 }
 
 fn drop(

@@ -26,6 +26,7 @@ use crate::{
     io::{CqlError, SchemaChange, SchemaEvent, SchemaTarget},
     value::Value,
 };
+pub(super) use alter::can_follow;
 pub(super) use keyspace::TABLETS_ENABLED;
 pub(super) use options::{extension_text, option_columns};
 pub use table::{COLUMNS_MAX, TABLES_MAX};
