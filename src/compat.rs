@@ -798,7 +798,14 @@ pub mod quorum_loss {
         pub fn lines(plan: &Plan, namespace: &str) -> Vec<String> {
             let steps = plan.steps.iter().map(Step::for_text).collect();
             let plan = moved!(plan.clone() => today::RecoveryPlan { procedure, group, lost, losses, afterwards; steps, led: None, data: None });
-            today::text::status_lines(&plan, namespace, false)
+            today::text::status_lines(
+                &plan,
+                &crate::dialect::scylla::procedure::commands::Commands::in_pods(
+                    namespace,
+                    "scylla",
+                    &crate::model::crd::ClusterRef::new(Vec::new()),
+                ),
+            )
         }
     }
 

@@ -25,3 +25,4 @@ pub(crate) mod text;
 pub(crate) mod timing;
 pub mod unique;
 pub(crate) mod window;
+pub mod workplace;

@@ -11,6 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 from cluster import Node, until
+from health import follow, health
 from loss import ROWS, Loss, fill, lose, start, two_of_five, verify, voters, write
 from recover import PATIENCE, Agent
 from user import User
@@ -34,6 +35,8 @@ class Administrator:
             for event in map(json.loads, self.process.stdout):
                 text = event.get("text") or "\n".join(event.get("lines", [])) or f"{event['done']} of {event['total']} {event['unit']}"
                 self.user.say(text)
+                if text.startswith("stuck:") and "kill and start" in text:
+                    follow(self.user, next(it for it in health(self.user)["findings"] if it["code"] == "BarrierStuck"))
                 if left and event["event"] != "plan" and re.search(left[0][0], text):
                     left.pop(0)[1]()
         assert not left, left

@@ -4,7 +4,6 @@
 
 use super::{
     args::{Lost, RecoveryPlanArguments},
-    commands::Commands,
     json, print,
     report::title,
     shell::Shell,
@@ -12,9 +11,12 @@ use super::{
 };
 use crate::{
     cli::terminal::{self, Output, WIDTH},
-    dialect::scylla::recovery::{
-        RecoveryInput, RecoveryPlan, is_over, plan, refusal::Refusal, remaining,
-        steps::NodeRequest, text::lines,
+    dialect::scylla::{
+        procedure::commands::Commands,
+        recovery::{
+            RecoveryInput, RecoveryPlan, is_over, plan, refusal::Refusal, remaining, snapshot,
+            steps::NodeRequest, text::lines,
+        },
     },
     model::{
         error::Error,
@@ -129,13 +131,16 @@ pub(crate) fn situation(
 
 /// Returns the reasons against a plan as text, and the exit code for them. Each reason stays on one
 /// line, because some contain commands that people copy.
-pub(crate) fn refused(refusals: &[Refusal]) -> (u8, String) {
+pub(crate) fn refused(refusals: &[Refusal], commands: &Commands) -> (u8, String) {
     let is_needless = refusals.iter().all(|refusal| refusal.code == RefusalCode::NotNeeded);
     let mut text =
         if is_needless { "No recovery is needed.\n" } else { "There is no plan:\n" }.to_owned();
     for Refusal { nodes, message, .. } in refusals {
         let about = if nodes.is_empty() { "the cluster".into() } else { nodes.join(", ") };
         text += &(printable(&format!("- {about}: {message}")) + "\n");
+    }
+    if let Some(it) = refusals.iter().find(|it| it.code == RefusalCode::Tablets) {
+        text += &terminal::plan(&snapshot::lines(&it.nodes, commands), "", WIDTH);
     }
     (if is_needless { 1 } else { 2 }, text)
 }
@@ -144,10 +149,12 @@ pub(crate) fn refused(refusals: &[Refusal]) -> (u8, String) {
 fn written(
     cluster: Option<&str>,
     outcome: &Result<RecoveryPlan, Vec<Refusal>>,
-    commands: &Commands<'_>,
+    commands: &Commands,
 ) -> String {
+    let is_led = outcome.as_ref().is_ok_and(|plan| plan.led.is_some());
     let order = |order: &NodeRequest| {
-        let (mark, steps) = if order.done { (" (done)", vec![]) } else { ("", commands.of(order)) };
+        let (mark, steps) =
+            if order.done { (" (done)", vec![]) } else { ("", commands.of(order, is_led)) };
         let head = [String::new(), format!("# {}{mark}", order.node)];
         head.into_iter().chain(steps).map(command).collect()
     };
@@ -158,6 +165,6 @@ fn written(
                 + "\n"
                 + &terminal::plan(&lines(plan, order), "", WIDTH)
         }
-        Err(refusals) => title(cluster) + &refused(refusals).1,
+        Err(refusals) => title(cluster) + &refused(refusals, commands).1,
     }
 }

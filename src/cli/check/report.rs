@@ -1,6 +1,6 @@
 //! Formats the verdict as a table for people, and as JSON for programs.
 
-use super::{commands::Target, shell::Shell};
+use super::shell::Shell;
 use crate::{
     dialect::scylla::{
         cluster::{
@@ -9,6 +9,7 @@ use crate::{
             quorum::Gossip,
             release::{Release, Rule},
         },
+        procedure::{commands::has_open_api, target::Target},
         readiness::verdict::{Next, Verdict},
     },
     model::{
@@ -65,7 +66,7 @@ impl CheckReport {
         let usable = nodes.iter().filter(|node| node.api.complaint.is_none());
         let asked = usable.min_by_key(|node| node.api.mode.is_none());
         let next = verdict.next.zip(asked).map(|(Next::UpgradeTopology, node)| {
-            Target::new(&node.name, Some(node), api_port, shell)
+            Target::new(&node.name, has_open_api(node), api_port, shell)
                 .post("/storage_service/raft_topology/upgrade")
         });
         let gossip = Gossip::of(nodes.iter().filter_map(|node| node.answer.as_ref().ok()));

@@ -3,8 +3,7 @@
 
 use super::{
     args::{CheckArguments, GAP, Host},
-    commands::Commands,
-    cqlshrc,
+    commands, cqlshrc,
     find::{self, AT_ONCE},
     pods::{Found, Namespace},
     saved,
@@ -26,6 +25,7 @@ use crate::{
         },
         findings::STUCK_AFTER,
         gate::advice::needs_placement,
+        procedure::commands::Commands,
         recovery::{
             refusal::Refusal,
             rehearsal,
@@ -149,8 +149,8 @@ impl Source {
     }
 
     /// Returns the writer of commands for the nodes of this cluster.
-    pub fn commands<'a>(&'a self, cluster: &'a Cluster) -> Commands<'a> {
-        Commands { settings: &self.settings, found: &cluster.found, nodes: &cluster.survey.nodes }
+    pub fn commands(&self, cluster: &Cluster) -> Commands {
+        commands::of(&self.settings, cluster)
     }
 
     pub async fn read(&mut self, purpose: Purpose) -> Result<Vec<Cluster>, Error> {

@@ -2,10 +2,11 @@
 
 use super::args::HealthOptions;
 use crate::{
-    cli::check::{commands::Commands, source::Cluster},
+    cli::check::source::Cluster,
     dialect::scylla::{
         findings::finding::ExplainedFinding,
         health::{Health, Status, assess},
+        procedure::commands::Commands,
     },
     model::finding::Code,
 };
@@ -13,12 +14,12 @@ use crate::{
 pub(super) struct Judged<'a> {
     pub cluster: &'a Cluster,
     pub health: Health,
-    commands: Commands<'a>,
+    commands: Commands,
     ignored: &'a [Code],
 }
 
 impl<'a> Judged<'a> {
-    pub fn new(cluster: &'a Cluster, commands: Commands<'a>, options: &'a HealthOptions) -> Self {
+    pub fn new(cluster: &'a Cluster, commands: Commands, options: &'a HealthOptions) -> Self {
         let health =
             assess(&cluster.survey, cluster.placement.as_ref().ok(), options.stuck_after());
         Self { cluster, health, commands, ignored: &options.ignore }

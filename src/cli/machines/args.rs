@@ -10,7 +10,7 @@ use uuid::Uuid;
 
 /// Arguments of `recover`.
 #[derive(Args, Debug)]
-#[command(mut_group("cluster", |it| it.required(false)), mut_arg("hosts", |it| it.required(true)))]
+#[command(mut_group("cluster", |it| it.required(false)), override_usage = "group0-operator recover [OPTIONS] --hosts <HOST>")]
 #[command(about = None, long_about = None, mut_args = on_machines, after_help = "After a kill, run the same command again.\n\n\
     Exit code: 0 if the cluster is recovered, 1 if no recovery is needed, 2 if a safety check refuses \
     it or a step has failed, 3 if the plan was not confirmed.")]
@@ -53,7 +53,7 @@ pub struct RecoverArguments {
 
 /// Arguments of `move-topology`.
 #[derive(Args, Debug)]
-#[command(mut_group("cluster", |it| it.required(false)), mut_arg("hosts", |it| it.required(true)))]
+#[command(mut_group("cluster", |it| it.required(false)), override_usage = "group0-operator move-topology [OPTIONS] --hosts <HOST>")]
 #[command(about = None, long_about = None, mut_args = on_machines, after_help = "After a kill, run the same command again.\n\n\
     Exit code: 0 if the topology is on Raft, 1 if something must be done first, 2 if the command has \
     failed, 3 if the move was not confirmed.")]

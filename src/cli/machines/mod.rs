@@ -89,7 +89,7 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
         Err(_) if begun.is_some() => Vec::new(),
         Err(refusals) => {
             drop(facts.map(std::fs::remove_file));
-            let (code, text) = refused(&refusals);
+            let (code, text) = refused(&refusals, &source.commands(&cluster));
             events::refuse(&text);
             let ended = journal.and_then(|it| it.database_recovery.as_ref()).filter(|_| code == 1);
             if let Some((ended, led)) = ended.and_then(|it| Some((it, it.led.as_ref()?))) {
@@ -169,6 +169,7 @@ async fn carry_out(mut run: Run, ways: &[String], facts: Option<&Path>) -> Resul
         }
         let begun = plan.journal.active_database_recovery();
         let has_begun = begun.is_some();
+        watch.name_causes(&plan);
         if watch.has_failed(&plan, &mut run.platform).await {
             return Ok(2);
         }

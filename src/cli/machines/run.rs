@@ -50,6 +50,7 @@ impl Run {
         hooks: Hooks,
         is_confirmed: bool,
     ) -> Self {
+        let commands = source.commands(&cluster);
         let (access, routes) = (source.settings.access, cluster.found.routes);
         journal.1.spec.deadlines.rpc = access.limit.into();
         let members = cluster.survey.nodes.into_iter().filter(|node| node.host_id.is_some());
@@ -57,6 +58,7 @@ impl Run {
             .filter_map(|it| Some((it.name.clone(), routes.get(&it.name)?.clone(), it.host_id)));
         let mut platform = Machines::new(journal, access, nodes.collect(), hooks);
         (platform.announce, platform.instruct, platform.ssh) = (say, events::instruct, source.ssh);
+        platform.commands = commands;
         Self {
             operator: Operator::default(),
             platform,

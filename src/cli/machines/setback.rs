@@ -1,12 +1,21 @@
 //! Tells a step that has failed from one that works, and prints the one command that goes on.
 
-use super::events::instruct;
+use super::events::{instruct, say};
 use crate::{
-    model::{blocker::Blocker, plan::Plan, setback::Setback, text::shell_word},
+    model::{
+        blocker::Blocker,
+        finding::{Code, Severity},
+        plan::Plan,
+        setback::Setback,
+        text::shell_word,
+    },
     platform::machines::Machines,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use std::time::{Duration, Instant};
+use std::{
+    collections::BTreeSet,
+    time::{Duration, Instant},
+};
 
 /// The survivors may see a new node down for a moment, so a setback must last this long.
 const LASTS: Duration = Duration::from_secs(10);
@@ -21,9 +30,29 @@ pub(super) struct Watch {
     read: Option<Instant>,
     /// The start of the replacement whose absence was reported.
     told: Option<Timestamp>,
+    /// The findings that were shown, by code and hosts.
+    causes: BTreeSet<(String, Vec<String>)>,
 }
 
 impl Watch {
+    /// Names each problem that holds a long step up, once. The others are the loss itself.
+    pub fn name_causes(&mut self, plan: &Plan) {
+        const CAUSES: [Code; 4] =
+            [Code::BarrierStuck, Code::TabletMoveSlow, Code::OperationSlow, Code::DiskFull];
+        let is_past = plan.journal.active_database_recovery().is_some_and(|it| it.is_irreversible);
+        for it in plan.report.health.iter().filter(|_| is_past).flat_map(|it| &it.findings) {
+            if it.severity != Severity::Note.name()
+                && CAUSES.iter().any(|code| code.name() == it.code)
+                && self.causes.insert((it.code.clone(), it.hosts.clone()))
+            {
+                say(&format!(
+                    "stuck: {} `group0-operator health` prints the commands.",
+                    it.message
+                ));
+            }
+        }
+    }
+
     /// Returns whether the command must end, after saying why.
     pub async fn has_failed(&mut self, plan: &Plan, platform: &mut Machines) -> bool {
         let Some(begun) = plan.journal.active_database_recovery() else { return false };

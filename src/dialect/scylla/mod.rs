@@ -2,7 +2,8 @@
 //! hold user data, so the operator repairs nothing without a person's approval.
 //!
 //! [`cluster`] makes one view from the answers of the nodes, and [`findings`] says what is wrong in it.
-//! [`readiness`], [`health`], the [`gate`] and [`recovery`] each ask these two. Only [`client`] does I/O.
+//! [`readiness`], [`health`], the [`gate`] and [`recovery`] each ask these two. [`procedure`] runs and words
+//! their steps. Only [`client`] does I/O.
 
 mod audit;
 pub mod client;
@@ -13,6 +14,7 @@ pub(crate) mod health;
 mod heartbeats;
 mod node;
 mod plan;
+pub(crate) mod procedure;
 mod profile;
 pub mod readiness;
 pub mod recovery;

@@ -1,7 +1,13 @@
 //! `status.recovery`.
 
 use super::cut;
-use crate::model::{blocker::Blocker, crd::RecoveryStatus, plan::Plan, report::ClusterReport};
+use crate::model::{
+    blocker::Blocker,
+    crd::RecoveryStatus,
+    outline::{Line, command},
+    plan::Plan,
+    report::ClusterReport,
+};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 
 /// The limits of the CRD.
@@ -15,7 +21,7 @@ pub(super) fn shown(plan: &Plan, cluster: &ClusterReport) -> Option<RecoveryStat
     let recovery = cluster.recovery.as_ref()?;
     let refusals = plan.report.blockers.iter().filter(|blocker| blocker.refuses_recovery());
     let text = |blocker: &Blocker| cut(&format!("{}: {blocker}", blocker.reason()), MAX_LINE_CHARS);
-    let mut lines: Vec<_> = recovery.lines.iter().map(|line| cut(line, MAX_LINE_CHARS)).collect();
+    let mut lines: Vec<_> = recovery.lines.iter().map(|line| fitted(line)).collect();
     if lines.len() > MAX_LINES {
         lines.truncate(MAX_LINES - 1);
         lines.push(
@@ -31,4 +37,14 @@ pub(super) fn shown(plan: &Plan, cluster: &ClusterReport) -> Option<RecoveryStat
         started_at: recovery.started_at.map(Time),
         frozen: None,
     })
+}
+
+/// Returns a line within the limit. A command that is cut could do something else, so it is left out.
+fn fitted(line: &str) -> String {
+    match Line::read(line) {
+        Line::Command(_) if line.chars().count() > MAX_LINE_CHARS => {
+            command("# this command does not fit here: group0-operator recovery-plan prints it")
+        }
+        _ => cut(line, MAX_LINE_CHARS),
+    }
 }

@@ -1,6 +1,7 @@
 //! The places in which the nodes run, as far as a recovery needs to know them.
 
 use super::PodName;
+use crate::model::workplace::Workplace;
 use group0_types::HostId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -12,6 +13,8 @@ pub struct Hosting {
     pub is_on_machines: bool,
     /// The place of each node.
     pub homes: BTreeMap<PodName, Home>,
+    /// Where a person runs printed commands. `None` if the spec says all that is known of it.
+    pub workplace: Option<Box<Workplace>>,
 }
 
 /// The place of one node.

@@ -8,7 +8,7 @@ use super::{
     scylla_operator,
 };
 use crate::{
-    dialect::scylla::{CONTAINER, settings::edited},
+    dialect::scylla::{CONTAINER, procedure::commands::Commands, settings::edited},
     model::{
         act::Failure,
         crd::ClusterRef,
@@ -61,7 +61,19 @@ pub(super) fn hosting(reader: &Reader, cached: &Cached, cluster: &ClusterRef) ->
         };
         Some((name.clone(), home))
     };
-    Hosting { is_on_machines: false, homes: cached.members.keys().filter_map(home).collect() }
+    let set_of = |rack: usize| reader.set(cluster.stateful_sets.get(rack)?).ok();
+    let server = set_of(0).and_then(|set| Some(container(&set, cluster)?.name.clone()));
+    let Commands(mut place) =
+        Commands::in_pods(&reader.namespace, server.as_deref().unwrap_or(CONTAINER), cluster);
+    place.config_maps.extend(cached.members.keys().filter_map(|pod| {
+        let set = set_of(pod.rack).filter(|set| scylla_operator::manages(set))?;
+        Some((pod.name.clone(), scylla_operator::config_map(&set)?))
+    }));
+    Hosting {
+        is_on_machines: false,
+        workplace: Some(place.into()),
+        homes: cached.members.keys().filter_map(home).collect(),
+    }
 }
 
 fn container<'a>(set: &'a StatefulSet, cluster: &ClusterRef) -> Option<&'a Container> {

@@ -10,7 +10,7 @@ use crate::{
             route::Route,
             ssh::{error::last_line, shell::Output},
         },
-        recovery::words,
+        procedure::commands::{self, Commands},
     },
     model::{act::Failure, journal::DatabaseTask},
 };
@@ -109,6 +109,7 @@ pub(super) struct Errand<'a> {
     pub seeds: String,
     /// Whether the user has read of it before.
     pub is_told: bool,
+    pub commands: Commands,
     pub instruct: fn(&str, &[String]),
 }
 
@@ -145,7 +146,8 @@ impl Errand<'_> {
             } else {
                 "Then press Enter"
             };
-            let lines: Vec<_> = words::line(self.task).into_iter().chain(more).collect();
+            let lines: Vec<_> =
+                self.commands.task(&node.to_string(), self.task).into_iter().chain(more).collect();
             (self.instruct)(&format!("To do on {node}. {end}:"), &lines);
         }
         if shows {
@@ -192,7 +194,7 @@ impl Hooks {
         chore: Chore,
         errand: &Errand<'_>,
     ) -> Result<(), Failure> {
-        match (self.way(chore, route, false), errand.task, words::nodetool(errand.task)) {
+        match (self.way(chore, route, false), errand.task, commands::nodetool(errand.task)) {
             (Way::Hook(_) | Way::BuiltIn(_), _, Some(arguments)) => {
                 self.nodetool(access, route, &arguments).await.map(drop)
             }

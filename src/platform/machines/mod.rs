@@ -23,6 +23,7 @@ use crate::{
                 ssh::Ssh,
             },
             cluster::addresses::addresses,
+            procedure::commands::Commands,
         },
     },
     engine::act::Platform,
@@ -94,6 +95,7 @@ pub(crate) struct Machines {
     pub announce: fn(&str),
     /// Each task that a person must do, with its commands.
     pub instruct: fn(&str, &[String]),
+    pub commands: Commands,
 }
 
 impl Machines {
@@ -116,6 +118,7 @@ impl Machines {
             is_assumed_down: false,
             to_replace: BTreeSet::new(),
             failed_hook: None,
+            commands: Commands::default(),
             witnesses: Witnesses::default(),
             hooks,
             shared,
@@ -312,7 +315,11 @@ impl Platform for Machines {
         };
         let refusing =
             self.all.iter().filter(|(_, it)| it.refuses.get()).map(|(name, _)| name.clone());
-        let hosting = Hosting { is_on_machines: true, homes: self.all.iter().map(home).collect() };
+        let hosting = Hosting {
+            is_on_machines: true,
+            workplace: Some(self.commands.0.clone().into()),
+            homes: self.all.iter().map(home).collect(),
+        };
         Observed::Scylla(Observation {
             object: Object { uid: NAME.into(), generation: 1, ..Object::default() },
             sets: vec![known(set)],
@@ -359,7 +366,8 @@ impl Platform for Machines {
         };
         let (seeds, instruct) =
             (self.survivors().iter().filter_map(own).collect::<Vec<_>>().join(","), self.instruct);
-        let errand = |task| Errand { task, seeds, is_told, instruct };
+        let commands = self.commands.clone();
+        let errand = |task| Errand { task, seeds, is_told, commands, instruct };
         match chore.map(|(chore, task)| (chore, task, self.hooks.way(chore, &route, has_rest))) {
             // Only the REST API shows whether the repair of a table still runs, so that waits for it.
             None

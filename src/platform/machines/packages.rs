@@ -8,7 +8,7 @@ use crate::{
             error::{Cause, last_line},
             shell::{Output, User, with_variables},
         },
-        recovery::words::RESTART,
+        procedure::commands::RESTART,
         settings::edited_bytes,
     },
     model::{act::Failure, text::shortened},

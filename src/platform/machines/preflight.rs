@@ -9,7 +9,8 @@ use crate::{
     dialect::scylla::{
         client::{ask::Access, route::Route},
         cluster::{answer::Node, facts::Facts},
-        recovery::{RecoveryPlan, words::RESTART, writes::LEADER_KEY},
+        procedure::commands::RESTART,
+        recovery::{RecoveryPlan, writes::LEADER_KEY},
     },
     model::{act::Failure, observe::GroupId, outline::item, text::listed},
 };

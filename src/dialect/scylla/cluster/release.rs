@@ -71,7 +71,7 @@ impl Behavior {
             Self::ExcludeNode => Release::new(2026, 1, 0),
             Self::StoresSchemaVersion => Release::new(2026, 1, 4),
             Self::StartConditions => Release::new(2026, 2, 0),
-            Self::Untested => Release::new(2026, 3, 0),
+            Self::Untested => Release::new(2026, 4, 0),
         }
     }
 

@@ -8,9 +8,11 @@
 use super::{answers, task};
 use crate::{
     dialect::scylla::{
+        CONTAINER,
         cluster::{facts::Migration, release::Behavior, states::Work},
         node::PlanInput,
         placement::{AUDIT, keyspace_of},
+        procedure::commands::Commands,
         recovery::{
             self, RecoveryInput, exposure,
             refusal::{self, Refusal, RestartedPod},
@@ -350,10 +352,9 @@ fn follow(
         !step.is_done() && (active.is_none() || step.kind != StepKind::Isolate)
     };
     let step = plan.steps.iter().find(is_open);
-    let is_managed = input.observed.reach.hosting.homes.values().any(|home| home.is_managed);
     let report = DatabaseRecoveryReport {
         step: step.map_or(StepKind::AwaitSurvivors, |step| step.kind).name(),
-        lines: text::status_lines(plan, &input.observed.object.namespace, is_managed),
+        lines: text::status_lines(plan, &commands(input, plan)),
         hash: hash.clone(),
         since: active.map(|recovery| recovery.began_at),
     };
@@ -430,6 +431,19 @@ fn follow(
     };
     planned.report.database_recovery = Some(report);
     Outcome::Recover(planned)
+}
+
+/// Returns the writer of the plan's commands. It names only the claims that the approval covers.
+fn commands(input: &PlanInput<'_>, plan: &recovery::RecoveryPlan) -> Commands {
+    let by_spec =
+        || Commands::in_pods(&input.observed.object.namespace, CONTAINER, &input.spec.cluster_ref);
+    let mut commands =
+        input.observed.reach.hosting.workplace.clone().map_or_else(by_spec, |it| Commands(*it));
+    let fates = plan.led.iter().flat_map(|led| led.fates.values());
+    commands.0.claims = fates
+        .map(|it| (it.node.clone(), it.claims.iter().map(|it| it.name.clone()).collect()))
+        .collect();
+    commands
 }
 
 /// Returns why no program carries this plan out, if none does.

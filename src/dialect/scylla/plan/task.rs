@@ -1,4 +1,4 @@
-//! Chooses the next task of an approved recovery, or waits until the effect of the last one shows.
+//! Gives the steps of an approved recovery their gates and tasks, and records each task that begins.
 
 use super::answers;
 use crate::{
@@ -7,10 +7,10 @@ use crate::{
         gate::room::lack_of_space,
         node::PlanInput,
         placement::Placement,
+        procedure::runner::{self, Begun, Count, Step, Task, Wait},
         recovery::{
             self,
-            next::next,
-            steps::{NodeRequest, Request, StepKind},
+            steps::{NodeRequest, RecoveryStep, Request, StepKind},
         },
     },
     model::{
@@ -18,12 +18,12 @@ use crate::{
         crd::Phase,
         journal::{Action, Advance, DatabaseRecovery, DatabaseTask, LastTask},
         observe::{Claim, HostId, NodeFacts, PodName},
-        plan::{Plan, RECONCILE_EVERY},
+        plan::Plan,
         setback::Setback,
         timing::fresh,
     },
 };
-use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use k8s_openapi::jiff::SignedDuration;
 
 /// If a task shows no effect, it is repeated after this time. Each task may be carried out twice.
 const REPEAT_AFTER: SignedDuration = SignedDuration::from_secs(30);
@@ -44,9 +44,6 @@ const BY_A_PERSON: &str = "it gives a lost pod an empty disk. The operator delet
                            claims that the approved plan names, and only with \
                            spec.recovery.deleteLostClaims";
 
-/// Why nothing is done now, and for how long at most.
-type Wait = (Box<Blocker>, SignedDuration);
-
 /// Returns the action for a task.
 pub(super) fn action(node: &PodName, task: &DatabaseTask) -> Action {
     Action::RecoverDatabase { node: node.clone(), task: task.clone() }
@@ -66,130 +63,165 @@ pub(super) fn plan(
     recovery
         .served
         .extend(input.observed.answers().filter(|_| plan.led.is_some()).map(NodeFacts::host));
-    let (blockers, actions, until) = match choose(input, plan, &mut recovery) {
-        Ok(action) => (Vec::new(), vec![action], RECONCILE_EVERY),
-        Err((blocker, pause)) => (vec![*blocker], Vec::new(), pause.min(RECONCILE_EVERY)),
+    let mut after = recovery.clone();
+    let steps = plan.steps.iter().map(|step| Observed { input, recovery: &recovery, step });
+    let turn = match runner::next(steps, &mut after.advance, input.now) {
+        Some((step, turn)) => turn.and_then(|action| step.begin(action, &mut after)),
+        None => Err(running("check that every survivor is in the new group 0")),
     };
-    let mut planned = Plan {
-        actions,
-        reconcile_at: input.now + until,
-        ..input.wait(Phase::Recovering, blockers)
-    };
-    planned.journal.database_recovery = Some(recovery);
+    let mut planned = runner::plan(input, Phase::Recovering, turn);
+    planned.journal.database_recovery = Some(after);
     planned
 }
 
-/// Returns the next action, and records it. Otherwise returns why and for how long to wait.
-fn choose(
-    input: &PlanInput<'_>,
-    plan: &recovery::RecoveryPlan,
-    recovery: &mut DatabaseRecovery,
-) -> Result<Action, Wait> {
-    let has_restarted = |node: &str| {
-        let restarted = recovery.restarted.iter().find(|(name, _)| name.name == node);
-        restarted.is_some_and(|(name, uid)| input.pod(name).is_some_and(|pod| pod.uid != *uid))
-    };
-    let running = |step: &str| {
-        (Box::new(Blocker::RecoveryStepRunning { step: step.to_owned() }), RECONCILE_EVERY)
-    };
-    let (step, order) = next(plan, has_restarted)
-        .ok_or_else(|| running("check that every survivor is in the new group 0"))?;
-    // After a start of this program, the first reconciles know no replicas and no tables.
-    if placement(input).is_some() {
-        recovery.advance = step
-            .left
-            .clone()
-            .map(|(unit, left)| advanced(recovery.advance.as_ref(), unit, left, input.now));
+fn running(step: impl Into<String>) -> Wait {
+    Wait::on([Blocker::RecoveryStepRunning { step: step.into() }])
+}
+
+fn by_a_person(why: &'static str) -> Wait {
+    Wait::on([Blocker::RecoveryNeedsCommand { why }])
+}
+
+/// A step of either recovery, with the observation and the journal.
+struct Observed<'a> {
+    input: &'a PlanInput<'a>,
+    recovery: &'a DatabaseRecovery,
+    step: &'a RecoveryStep,
+}
+
+impl Step for Observed<'_> {
+    /// A person isolates the lost nodes before the approval.
+    fn is_done(&self) -> bool {
+        self.step.is_done() || self.step.kind == StepKind::Isolate
     }
-    if let Some(setback) = step.setback.clone() {
-        return Err(failed(setback));
+
+    fn failure(&self) -> Option<Setback> {
+        self.step.setback.clone()
     }
-    let (away, advance) = (away(input, recovery), recovery.advance.clone());
-    let pending = || {
-        running(&match (&away, &advance) {
+
+    /// After a start of this program, the first reconciles know no replicas and no tables.
+    fn progress(&self) -> Count {
+        match (placement(self.input), self.step.left.clone()) {
+            (None, _) => Count::Unread,
+            (_, None) => Count::Nothing,
+            (_, Some((unit, left))) => Count::Left(unit, left),
+        }
+    }
+
+    fn gate(&self, advance: Option<&Advance>) -> Result<Task, Wait> {
+        let Self { input, recovery, step } = *self;
+        let pending = || self.pending(advance);
+        let NodeRequest { node, request, .. } = self.order().ok_or_else(pending)?;
+        let name = input.observed.nodes.keys().find(|name| name.name == *node);
+        let name = name.ok_or_else(|| match request {
+            Request::Replace { .. } => by_a_person(NO_POD),
+            _ => pending(),
+        })?;
+        // The pod of a lost node may be missing.
+        let uid = input.pod(name).map(|pod| pod.uid.as_str());
+        let uid = uid
+            .or((step.kind == StepKind::ReplaceHosts).then_some(""))
+            .ok_or_else(|| running(&step.title))?;
+        let task = request.task(recovery.group, uid, recovery.led.as_ref()).ok_or_else(pending)?;
+        if recovery.led.is_some() && !is_whole(input, recovery) {
+            return Err(pending());
+        }
+        match &task {
+            DatabaseTask::Repair { .. } if placement(input).is_none() => return Err(pending()),
+            DatabaseTask::RemoveExcluded { host } => has_room(input, recovery, *host, advance)?,
+            DatabaseTask::Replace { claims, .. } => may_empty(input, name, claims)?,
+            _ => {}
+        }
+        Ok(self.task(name, &by_table(input, recovery, name, task), advance))
+    }
+}
+
+impl Observed<'_> {
+    /// Returns the first order that is still to be sent. A node does not report that it has restarted to
+    /// rejoin, so the journal says that.
+    fn order(&self) -> Option<&NodeRequest> {
+        let is_joining = |order: &NodeRequest| {
+            order.request == Request::Rejoin
+                && self.recovery.restarted.iter().any(|(name, uid)| {
+                    name.name == order.node
+                        && self.input.pod(name).is_some_and(|pod| pod.uid != *uid)
+                })
+        };
+        self.step.orders.iter().find(|order| !order.done && !is_joining(order))
+    }
+
+    fn pending(&self, advance: Option<&Advance>) -> Wait {
+        let RecoveryStep { title, note, .. } = self.step;
+        running(match (away(self.input, self.recovery), advance) {
             (Some(node), _) => format!(
                 "{node} has served during this recovery, and does not answer now. Start it. If it \
                  is lost, too, declare that"
             ),
-            (_, Some(advance)) => format!("{}: {advance}", step.title),
-            _ => format!("{}. {}", step.title, step.note),
+            (_, Some(advance)) => format!("{title}: {advance}"),
+            _ => format!("{title}. {note}"),
         })
-    };
-    let NodeRequest { node, request, .. } = order.ok_or_else(pending)?;
-    let name = input.observed.nodes.keys().find(|name| name.name == *node);
-    let name = name.ok_or_else(|| match request {
-        Request::Replace { .. } => {
-            (Box::new(Blocker::RecoveryNeedsCommand { why: NO_POD }), RECONCILE_EVERY)
-        }
-        _ => pending(),
-    })?;
-    // The pod of a lost node may be missing.
-    let uid = input.pod(name).map(|pod| pod.uid.clone());
-    let uid = uid
-        .or((step.kind == StepKind::ReplaceHosts).then(String::new))
-        .ok_or_else(|| running(&step.title))?;
-    let task = request.task(recovery.group, &uid, recovery.led.as_ref()).ok_or_else(pending)?;
-    if recovery.led.is_some() && !is_whole(input, recovery) {
-        return Err(pending());
     }
-    if matches!(task, DatabaseTask::Repair { .. }) && placement(input).is_none() {
-        return Err(pending());
-    }
-    let task = by_table(input, recovery, name, task);
-    if let DatabaseTask::RemoveExcluded { host } = task {
-        has_room(input, recovery, host)?;
-    }
-    if let DatabaseTask::Replace { claims, .. } = &task {
-        let is_allowed = input.spec.recovery.delete_lost_claims && !claims.is_empty();
-        if !is_allowed && !input.observed.reach.hosting.is_on_machines {
-            // A person who repeats the command would wipe the new node.
-            if are_renewed(input, name, claims) {
-                return Err(running(&format!(
-                    "{name} has an empty disk, and its new node must join. Do not delete it \
-                     again. If a NetworkPolicy still isolates the pod, delete that"
-                )));
+
+    fn task(&self, node: &PodName, task: &DatabaseTask, advance: Option<&Advance>) -> Task {
+        let (input, action) = (self.input, action(node, task));
+        let failure =
+            input.journal.failed_action.as_ref().filter(|it| it.action == action.request());
+        let is_running = failure.is_some_and(|failed| failed.is_running);
+        let repeat_after = match task {
+            _ if would_stay_away(input, node, task) => SignedDuration::ZERO,
+            DatabaseTask::RemoveHost { .. } if !is_idle(input, node) => REPEAT_REMOVAL_AFTER,
+            DatabaseTask::Exclude { .. } if failure.is_some() => ASK_AGAIN_AFTER,
+            _ if is_running => ASK_AGAIN_AFTER,
+            _ => REPEAT_AFTER,
+        };
+        let meanwhile = match (failure.filter(|_| !is_running), advance) {
+            (Some(it), _) => {
+                Wait::on([Blocker::NotDone { action: action.clone(), why: it.error.clone() }])
             }
-            return Err((
-                Box::new(Blocker::RecoveryNeedsCommand { why: BY_A_PERSON }),
-                RECONCILE_EVERY,
-            ));
+            (_, Some(advance)) => running(format!("{action}: {advance}")),
+            _ => running(action.to_string()),
+        };
+        let last = self.recovery.last.as_ref().filter(|it| it.node == *node && it.task == *task);
+        Task { action, begun: last.map(|it| Begun { at: it.at, repeat_after, meanwhile }) }
+    }
+
+    /// Records the action. Fails if a person must carry it out.
+    fn begin(&self, action: Action, recovery: &mut DatabaseRecovery) -> Result<Action, Wait> {
+        let Action::RecoverDatabase { node, task } = &action else { return Ok(action) };
+        let begun = LastTask { node: node.clone(), task: task.clone(), at: self.input.now };
+        if would_stay_away(self.input, node, task) {
+            // The status then explains the silence of the node. The same task is recorded only once.
+            recovery.last = recovery.last.take().filter(|last| last.task == *task).or(Some(begun));
+            return Err(by_a_person(IN_ITS_POD));
         }
+        // Until the leader restarts, its group id can be written back.
+        let can_be_undone = recovery.led.is_some() && self.step.kind == StepKind::ForgetGroup;
+        recovery.is_irreversible |= !self.step.reversible && !can_be_undone;
+        match (self.order().map(|it| &it.request), task) {
+            (Some(Request::Rejoin), DatabaseTask::RestartPod { uid }) => {
+                recovery.restarted.insert(node.clone(), uid.clone())
+            }
+            _ => recovery.restarted.remove(node),
+        };
+        recovery.last = Some(begun);
+        Ok(action)
     }
-    // Until the leader restarts, its group id can be written back.
-    let can_be_undone = recovery.led.is_some() && step.kind == StepKind::ForgetGroup;
-    if matches!(task, DatabaseTask::RestartPod { .. }) && would_stay_away(input, name) {
-        // The status then explains the silence of the node. The same task is recorded only once.
-        let last = recovery.last.take().filter(|last| last.task == task);
-        recovery.last = last.or(Some(LastTask { node: name.clone(), task, at: input.now }));
-        return Err((Box::new(Blocker::RecoveryNeedsCommand { why: IN_ITS_POD }), RECONCILE_EVERY));
-    }
-    let action = action(name, &task);
-    if let Some(last) =
-        recovery.last.as_ref().filter(|last| last.node == *name && last.task == task)
-    {
-        await_effect(input, last, &action, recovery.advance.as_ref())?;
-    }
-    recovery.is_irreversible |= !step.reversible && !can_be_undone;
-    if *request == Request::Rejoin {
-        recovery.restarted.insert(name.clone(), uid);
-    } else {
-        recovery.restarted.remove(name);
-    }
-    recovery.last = Some(LastTask { node: name.clone(), task, at: input.now });
-    Ok(action)
 }
 
-fn failed(setback: Setback) -> Wait {
-    (Box::new(Blocker::RecoveryStepFailed { setback }), RECONCILE_EVERY)
-}
-
-fn advanced(before: Option<&Advance>, unit: String, left: usize, now: Timestamp) -> Advance {
-    match before.filter(|it| it.unit == unit) {
-        Some(same) if same.left == left => same.clone(),
-        before => {
-            Advance { total: before.map_or(left, |it| it.total.max(left)), unit, left, at: now }
-        }
+/// Fails unless the operator may delete these claims of a pod. On machines it deletes nothing.
+fn may_empty(input: &PlanInput<'_>, pod: &PodName, claims: &[Claim]) -> Result<(), Wait> {
+    let is_allowed = input.spec.recovery.delete_lost_claims && !claims.is_empty();
+    if is_allowed || input.observed.reach.hosting.is_on_machines {
+        return Ok(());
     }
+    // A person who repeats the command would wipe the new node.
+    if are_renewed(input, pod, claims) {
+        return Err(running(format!(
+            "{pod} has an empty disk, and its new node must join. Do not delete it again. If a \
+             NetworkPolicy still isolates the pod, delete that"
+        )));
+    }
+    Err(by_a_person(BY_A_PERSON))
 }
 
 /// Returns a member that has served, and is silent now for another reason than its restart.
@@ -237,7 +269,12 @@ fn by_table(
 }
 
 /// Fails until the disks of the survivors were read, and have room for the tablets of this host.
-fn has_room(input: &PlanInput<'_>, recovery: &DatabaseRecovery, host: HostId) -> Result<(), Wait> {
+fn has_room(
+    input: &PlanInput<'_>,
+    recovery: &DatabaseRecovery,
+    host: HostId,
+    advance: Option<&Advance>,
+) -> Result<(), Wait> {
     let survey = answers::survey(input);
     let (view, placement) = (View::of(&survey), placement(input));
     let is_removing =
@@ -253,28 +290,21 @@ fn has_room(input: &PlanInput<'_>, recovery: &DatabaseRecovery, host: HostId) ->
     };
     let why = match view.zip(placement).filter(is_read) {
         Some((view, placement)) => lack_of_space(&view, placement, host.0),
-        None if recovery
-            .advance
-            .as_ref()
-            .is_some_and(|it| input.now.duration_since(it.at) > DISKS_MAX) =>
-        {
+        None if advance.is_some_and(|it| input.now.duration_since(it.at) > DISKS_MAX) => {
             Some("system.load_per_node does not show the disks of the survivors.".into())
         }
         None => {
-            return Err((
-                Box::new(Blocker::RecoveryStepRunning {
-                    step: "read the free disk space of the survivors".into(),
-                }),
-                ASK_AGAIN_AFTER,
-            ));
+            return Err(
+                running("read the free disk space of the survivors").lasting(ASK_AGAIN_AFTER)
+            );
         }
     };
-    why.map_or(Ok(()), |why| Err(failed(Setback::NoRoom { host, why })))
+    why.map_or(Ok(()), |why| Err(Wait::failed(Setback::NoRoom { host, why })))
 }
 
-/// Whether scylla-operator's StatefulSet would not recreate this pod. The operator has no right to run
-/// a command in a pod, so a person restarts its container.
-fn would_stay_away(input: &PlanInput<'_>, pod: &PodName) -> bool {
+/// Whether scylla-operator's StatefulSet would not recreate the pod after this task. The operator has
+/// no right to run a command in a pod, so a person restarts its container.
+fn would_stay_away(input: &PlanInput<'_>, pod: &PodName, task: &DatabaseTask) -> bool {
     let is_managed =
         input.observed.reach.hosting.homes.get(pod).is_some_and(|home| home.is_managed);
     let mut before = input
@@ -282,7 +312,9 @@ fn would_stay_away(input: &PlanInput<'_>, pod: &PodName) -> bool {
         .nodes
         .iter()
         .filter(|(it, _)| it.rack == pod.rack && it.ordinal < pod.ordinal);
-    is_managed && before.any(|(_, view)| fresh(input.spec, &view.node).is_err())
+    matches!(task, DatabaseTask::RestartPod { .. })
+        && is_managed
+        && before.any(|(_, view)| fresh(input.spec, &view.node).is_err())
 }
 
 /// Whether new claims of the pod have taken the place of all these.
@@ -303,35 +335,6 @@ fn is_whole(input: &PlanInput<'_>, recovery: &DatabaseRecovery) -> bool {
         recovery.lost.iter().any(|lost| lost.0 == host)
             || answers().any(|it| it.facts.host_id == host)
     })
-}
-
-/// Fails while the same task, which was begun before, may still show its effect.
-fn await_effect(
-    input: &PlanInput<'_>,
-    last: &LastTask,
-    action: &Action,
-    advance: Option<&Advance>,
-) -> Result<(), Wait> {
-    let failure =
-        input.journal.failed_action.as_ref().filter(|failed| failed.action == action.request());
-    let is_running = failure.is_some_and(|failed| failed.is_running);
-    let pause = match last.task {
-        DatabaseTask::RemoveHost { .. } if !is_idle(input, &last.node) => REPEAT_REMOVAL_AFTER,
-        DatabaseTask::Exclude { .. } if failure.is_some() => ASK_AGAIN_AFTER,
-        _ if is_running => ASK_AGAIN_AFTER,
-        _ => REPEAT_AFTER,
-    };
-    let left = (last.at + pause).duration_since(input.now);
-    if !left.is_positive() {
-        return Ok(());
-    }
-    let blocker = failure.filter(|_| !is_running).map_or_else(
-        || Blocker::RecoveryStepRunning {
-            step: advance.map_or_else(|| action.to_string(), |it| format!("{action}: {it}")),
-        },
-        |failed| Blocker::NotDone { action: action.clone(), why: failed.error.clone() },
-    );
-    Err((Box::new(blocker), left))
 }
 
 /// Whether the node reports that no host is leaving and no repair runs. A request to remove a host

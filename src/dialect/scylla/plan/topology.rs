@@ -15,13 +15,14 @@ use crate::{
         },
         heartbeats::MIN_READING_DISTANCE,
         node::{NodeView, PlanInput, ScyllaNode},
+        procedure::runner::{self, Step, Task, Wait},
         readiness::{judge, verdict::Verdict},
     },
     model::{
         blocker::{Approval, Blocker},
         crd::Phase,
         finding::{Code, Finding, Outcome},
-        journal::{Action, Journal},
+        journal::{Action, Advance},
         observe::{HostId, NodeFacts, Part, PodName},
         ownership,
         plan::Plan,
@@ -29,7 +30,7 @@ use crate::{
         window,
     },
 };
-use k8s_openapi::jiff::SignedDuration;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeSet;
 
 /// The maximum age of a heartbeat that counts as proof that a member is alive. The limit ensures
@@ -50,6 +51,51 @@ const REQUEST_EVERY: SignedDuration = SignedDuration::from_mins(1);
 /// during this time.
 const SETTLING: SignedDuration = SignedDuration::from_mins(1);
 
+/// The time between two reconciles while the move waits for the nodes.
+const LOOK_EVERY: SignedDuration = SignedDuration::from_secs(1);
+
+/// The steps of the move, in their order.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Stage {
+    Check,
+    Request,
+    Follow,
+    Settle,
+}
+
+/// A step of the move, with the observation.
+struct Observed<'a> {
+    input: &'a PlanInput<'a>,
+    verdict: &'a Verdict,
+    stage: Stage,
+}
+
+impl Step for Observed<'_> {
+    fn is_done(&self) -> bool {
+        let Self { input, verdict, stage } = *self;
+        match stage {
+            Stage::Check => has_begun(input) || obstacles(input, verdict).is_empty(),
+            Stage::Request => has_begun(input),
+            Stage::Follow => verdict.outcome == Outcome::Ready,
+            Stage::Settle => settled_at(input) <= input.now,
+        }
+    }
+
+    fn gate(&self, _: Option<&Advance>) -> Result<Task, Wait> {
+        let Self { input, verdict, stage } = *self;
+        match stage {
+            Stage::Check => Err(Wait::on(obstacles(input, verdict))),
+            Stage::Request => request(input),
+            Stage::Follow => Err(Wait::on(awaited(input, verdict)).lasting(LOOK_EVERY)),
+            Stage::Settle => {
+                let until = settled_at(input);
+                Err(Wait::on([Blocker::TopologySettling { until }])
+                    .lasting(until.duration_since(input.now)))
+            }
+        }
+    }
+}
+
 /// Plans the next step for a ScyllaDB cluster.
 pub(in crate::dialect::scylla) fn decide(input: &PlanInput<'_>, verdict: Verdict) -> Plan {
     // A dry run stores nothing, so it could never finish the wait after a move.
@@ -60,7 +106,7 @@ pub(in crate::dialect::scylla) fn decide(input: &PlanInput<'_>, verdict: Verdict
         return input.wait(Phase::Complete, blockers(verdict.findings));
     }
     if has_begun(input) {
-        let mut plan = follow(input, &verdict);
+        let mut plan = run(input, &verdict);
         plan.report.blockers.splice(0..0, input.spec.cancel.then_some(Blocker::CancelRefused));
         return plan;
     }
@@ -70,7 +116,32 @@ pub(in crate::dialect::scylla) fn decide(input: &PlanInput<'_>, verdict: Verdict
     if input.journal.cancelled_at.is_some() {
         return Plan { new_run: true, ..input.wait(Phase::Pending, Vec::new()) };
     }
-    ask(input, &verdict)
+    run(input, &verdict)
+}
+
+/// Runs the steps, and records how far they have come.
+fn run(input: &PlanInput<'_>, verdict: &Verdict) -> Plan {
+    let stages = [Stage::Check, Stage::Request, Stage::Follow, Stage::Settle];
+    let steps = stages.map(|stage| Observed { input, verdict, stage });
+    let (now, mut journal) = (input.now, input.journal.clone());
+    let Some((Observed { stage, .. }, turn)) = runner::next(steps, &mut None, now) else {
+        journal.point_of_no_return_at.get_or_insert(now);
+        journal.completed_at = Some(now);
+        return input.with(&journal).wait(Phase::Complete, Vec::new());
+    };
+    match stage {
+        Stage::Check => {}
+        Stage::Request => journal.preflight_passed_at = journal.preflight_passed_at.or(Some(now)),
+        Stage::Follow => journal.gate_held_since = None,
+        Stage::Settle => journal.gate_held_since = journal.gate_held_since.or(Some(now)),
+    }
+    if let Ok(Action::UpgradeTopology { node }) = &turn {
+        journal.nodes.entry(node.clone()).or_default().last_attempt_at = Some(now);
+    } else if stage <= Stage::Request {
+        return runner::plan(&input.with(&journal), Phase::Preflight, turn);
+    }
+    journal.point_of_no_return_at.get_or_insert(now);
+    runner::plan(&input.with(&journal), Phase::Synchronizing, turn)
 }
 
 /// Returns descriptions of the steps that are left.
@@ -116,7 +187,7 @@ fn has_begun(input: &PlanInput<'_>) -> bool {
 }
 
 /// Returns the time after which the last request to move the topology counts as lost.
-fn requested_until(input: &PlanInput<'_>) -> Option<k8s_openapi::jiff::Timestamp> {
+fn requested_until(input: &PlanInput<'_>) -> Option<Timestamp> {
     let last = input.journal.nodes.values().filter_map(|node| node.last_attempt_at).max()?;
     Some(last.saturating_add(REQUEST_EVERY).unwrap_or(last))
 }
@@ -134,9 +205,8 @@ fn blockers(mut findings: Vec<Finding>) -> Vec<Blocker> {
     findings.into_iter().map(|finding| Blocker::ClusterNotReady { finding }).collect()
 }
 
-/// Returns the plan that asks a node to move the topology to Raft. If something prevents the move,
-/// returns a plan that waits and reports the blockers.
-fn ask(input: &PlanInput<'_>, verdict: &Verdict) -> Plan {
+/// Returns all that prevents the move.
+fn obstacles(input: &PlanInput<'_>, verdict: &Verdict) -> Vec<Blocker> {
     let mut waiting = not_ready(verdict);
     waiting.extend(input.scaled_to_zero());
     waiting.extend(rolls(input));
@@ -169,42 +239,28 @@ fn ask(input: &PlanInput<'_>, verdict: &Verdict) -> Plan {
         };
         waiting.push(Blocker::ClusterNotReady { finding });
     }
-    if !waiting.is_empty() {
-        return input.wait(Phase::Preflight, waiting);
-    }
-    let journal = Journal {
-        preflight_passed_at: input.journal.preflight_passed_at.or(Some(input.now)),
-        ..input.journal.clone()
-    };
-    let input = &input.with(&journal);
-    let run_id = &journal.run_id;
+    waiting
+}
+
+/// Returns the request to move the topology, once it is approved and every member is known to live. A
+/// request without effect is forgotten after [`REQUEST_EVERY`], so the list then begins anew.
+fn request(input: &PlanInput<'_>) -> Result<Task, Wait> {
+    let run_id = &input.journal.run_id;
     if input.spec.approved_run_id.as_ref() != Some(run_id) {
         let of = Approval::Topology { run_id: run_id.clone() };
-        return input.wait(Phase::Preflight, vec![Blocker::AwaitingApproval { of }]);
+        return Err(Wait::on([Blocker::AwaitingApproval { of }]));
     }
     if let Some((closed, until)) =
         input.spec.window.as_ref().and_then(|window| window::wait(window, input.now))
     {
-        let plan = input.wait(Phase::Preflight, vec![closed]);
-        return Plan { reconcile_at: until, ..plan };
+        return Err(Wait::on([closed]).lasting(until.duration_since(input.now)));
     }
-    let without_heartbeats = without_heartbeats(input);
+    let hosts = without_heartbeats(input);
     let with_rest = answering(input).find(|(_, node)| node.api.mode.is_some());
-    let Some((node, _)) = with_rest.filter(|_| without_heartbeats.is_empty()) else {
-        let plan = input
-            .wait(Phase::Preflight, vec![Blocker::NoProofOfLife { hosts: without_heartbeats }]);
-        return Plan { reconcile_at: input.now + SignedDuration::from_secs(1), ..plan };
+    let Some((node, _)) = with_rest.filter(|_| hosts.is_empty()) else {
+        return Err(Wait::on([Blocker::NoProofOfLife { hosts }]).lasting(LOOK_EVERY));
     };
-    request(input, node)
-}
-
-fn request(input: &PlanInput<'_>, node: &PodName) -> Plan {
-    let mut plan = input.wait(Phase::Synchronizing, Vec::new());
-    plan.journal.point_of_no_return_at = plan.journal.point_of_no_return_at.or(Some(input.now));
-    let known = plan.journal.nodes.entry(node.clone()).or_default();
-    known.last_attempt_at = Some(input.now);
-    plan.actions = vec![Action::UpgradeTopology { node: node.clone() }];
-    plan
+    Ok(Task { action: Action::UpgradeTopology { node: node.clone() }, begun: None })
 }
 
 /// Returns a blocker for each StatefulSet that has not yet recreated all its pods from the current
@@ -249,46 +305,27 @@ fn without_heartbeats(input: &PlanInput<'_>) -> Vec<HostId> {
     members.into_iter().filter(lacks_heartbeats).collect()
 }
 
-/// Waits until the topology is on Raft on every node, and then for [`SETTLING`].
-fn follow(input: &PlanInput<'_>, verdict: &Verdict) -> Plan {
-    let journal = Journal {
-        point_of_no_return_at: input.journal.point_of_no_return_at.or(Some(input.now)),
-        ..input.journal.clone()
-    };
-    let input = &input.with(&journal);
-    if verdict.outcome != Outcome::Ready {
-        // Once the topology has moved, a dead node may be replaced, as its finding says.
-        let has_moved =
-            answering(input).next().is_some() && answering(input).all(|it| it.1.has_moved());
-        let away = verdict
-            .findings
-            .iter()
-            .filter(|finding| finding.code == Code::NoAnswer && !has_moved)
-            .flat_map(|finding| &finding.nodes);
-        let mut waiting: Vec<_> =
-            away.map(|name| Blocker::NodeNeeded { name: name.clone() }).collect();
-        // A lost majority matters more than the nodes that the move waits for.
-        let at = if verdict.quorum.is_none_or(Quorum::is_majority) { waiting.len() } else { 0 };
-        waiting.splice(at..at, not_ready(verdict));
-        if let Some(until) = requested_until(input).filter(|_| waiting.is_empty()) {
-            waiting.push(Blocker::TopologyRequested { until });
-        }
-        let mut plan = input.wait(Phase::Synchronizing, waiting);
-        plan.journal.gate_held_since = None;
-        plan.reconcile_at = input.now + SignedDuration::from_secs(1);
-        return plan;
+/// Returns what keeps the topology from being on Raft on every node.
+fn awaited(input: &PlanInput<'_>, verdict: &Verdict) -> Vec<Blocker> {
+    // Once the topology has moved, a dead node may be replaced, as its finding says.
+    let has_moved =
+        answering(input).next().is_some() && answering(input).all(|it| it.1.has_moved());
+    let away = verdict
+        .findings
+        .iter()
+        .filter(|finding| finding.code == Code::NoAnswer && !has_moved)
+        .flat_map(|finding| &finding.nodes);
+    let mut waiting: Vec<_> = away.map(|name| Blocker::NodeNeeded { name: name.clone() }).collect();
+    // A lost majority matters more than the nodes that the move waits for.
+    let at = if verdict.quorum.is_none_or(Quorum::is_majority) { waiting.len() } else { 0 };
+    waiting.splice(at..at, not_ready(verdict));
+    if let Some(until) = requested_until(input).filter(|_| waiting.is_empty()) {
+        waiting.push(Blocker::TopologyRequested { until });
     }
-    let since = journal.gate_held_since.unwrap_or(input.now);
-    let until = since.saturating_add(SETTLING).unwrap_or(since);
-    let mut plan = if input.now < until {
-        Plan {
-            reconcile_at: until,
-            ..input.wait(Phase::Synchronizing, vec![Blocker::TopologySettling { until }])
-        }
-    } else {
-        input.wait(Phase::Complete, Vec::new())
-    };
-    plan.journal.gate_held_since = Some(since);
-    plan.journal.completed_at = (plan.report.phase == Phase::Complete).then_some(input.now);
-    plan
+    waiting
+}
+
+fn settled_at(input: &PlanInput<'_>) -> Timestamp {
+    let since = input.journal.gate_held_since.unwrap_or(input.now);
+    since.saturating_add(SETTLING).unwrap_or(since)
 }

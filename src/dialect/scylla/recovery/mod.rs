@@ -8,21 +8,20 @@
 //!
 //! [`survivors`] reads the progress of each surviving node. [`refusal`] explains why no plan can be
 //! made. [`losses`] and [`exposure`] say which data is gone, and [`steps`] and [`leader`] list the commands.
-//! [`procedure`] chooses between these two, and [`text`] writes the plan for people. If the operator
-//! carries out the plan, [`mod@next`] chooses its next task.
+//! [`procedure`] chooses between these two, and [`text`] writes the plan for people.
+//! [`snapshot`] is the way on where no procedure fits.
 
 pub(crate) mod exposure;
 pub(crate) mod leader;
 pub mod losses;
-pub(crate) mod next;
 pub mod pods;
 mod procedure;
 pub mod refusal;
 pub mod rehearsal;
+pub(crate) mod snapshot;
 pub mod steps;
 pub mod survivors;
 pub(crate) mod text;
-pub(crate) mod words;
 pub mod writes;
 
 #[cfg(test)]

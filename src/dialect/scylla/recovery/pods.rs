@@ -1,7 +1,6 @@
 //! The commands by which people isolate, restart and replace pods in a recovery.
 
-use super::writes::LEADER_KEY;
-use crate::{dialect::scylla::CONTAINER, model::text::shell_word};
+use crate::model::text::shell_word;
 use std::net::{IpAddr, SocketAddr};
 use uuid::Uuid;
 
@@ -48,15 +47,6 @@ pub(crate) fn emptying<'a>(
     let claims: Vec<_> = claims.into_iter().map(|claim| format!("pvc/{claim} ")).collect();
     let delete = format!("{kubectl} delete -n {namespace} {}pod/{pod}", claims.concat());
     vec![delete, end_of_isolation(kubectl, namespace, pod)]
-}
-
-/// Returns the command that restarts the container in a pod of scylla-operator, once the name of the
-/// leader has reached it. A change of a ConfigMap takes a minute for that.
-pub(super) fn container_restart(namespace: &str, pod: &str) -> String {
-    let script = format!(
-        "until grep -qs {LEADER_KEY} {MANAGED_FILE}; do sleep 2; done; nodetool drain; kill 1"
-    );
-    format!("kubectl exec -n {namespace} {pod} -c {CONTAINER} -- bash -c '{script}'")
 }
 
 /// Returns the command that deletes the NetworkPolicy of [`isolation`].

@@ -52,9 +52,9 @@ impl SafetyChecks<'_> {
             let message = "Some tables use tablets. After a recovery through the state \
                            `recovery`, the cluster would look healthy but crash at the next \
                            CREATE TABLE. Change no release now: such a node needs a majority to \
-                           start. Take a snapshot on each survivor (nodetool snapshot), save \
-                           DESCRIBE SCHEMA WITH INTERNALS, and load both into a new cluster.";
-            return Err(Refusal::new(RefusalCode::Tablets, tablets, message));
+                           start. Load snapshots of the survivors into a new cluster, as \
+                           `recovery-plan` prints.";
+            return Err(Refusal::new(RefusalCode::Tablets, names(self.survivors), message));
         }
         Ok(Procedure::RecoveryState)
     }

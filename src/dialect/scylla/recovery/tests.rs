@@ -5,6 +5,7 @@ use crate::dialect::scylla::cluster::{
     facts::{Facts, Migration},
     recorded::recorded,
 };
+use crate::{dialect::scylla::procedure::commands::Commands, model::crd::ClusterRef};
 
 /// The hosts that were lost in the recorded recoveries. A survivor forgets the ids of removed
 /// hosts.
@@ -238,10 +239,14 @@ fn the_approver_sees_every_keyspace_and_the_isolation_of_every_pod() {
         let replication = details.keyspaces["app"].clone();
         details.keyspaces.extend((10..30).map(|n| (format!("app{n}"), replication.clone())));
     }
-    let text = text::status_lines(&plan(&lost).unwrap(), "prod", false).join("\n");
+    let text = text::status_lines(
+        &plan(&lost).unwrap(),
+        &Commands::in_pods("prod", "scylla", &ClusterRef::new(Vec::new())),
+    )
+    .join("\n");
     assert!((10..30).all(|n| text.contains(&format!("app{n}"))), "{text}");
     assert_eq!(text.matches("kubectl apply -n prod").count(), 2, "{text}");
-    assert!(!text.contains("kubectl delete") && !text.contains("TRUNCATE"), "{text}");
+    assert!(!text.contains("pvc/") && !text.contains("TRUNCATE"), "{text}");
 }
 
 #[test]

@@ -1,17 +1,17 @@
-//! Writes a plan for people. `recovery-plan` and `status.recovery.plan` show the same lines, each
-//! with its own commands. [`crate::model::outline`] defines their form.
+//! Writes a plan for people. `recovery-plan`, `recover` and `status.recovery.plan` show the same text and
+//! the same commands. [`crate::model::outline`] defines their form.
 
 use super::{
     Procedure, RecoveryPlan, exposure,
     losses::{Level, ReplicaLoss},
-    pods,
-    steps::{NodeRequest, Request, StepKind, repair_arguments},
-    words,
-    writes::{exclusion_path, removal_path},
+    steps::{NodeRequest, StepKind},
 };
-use crate::model::{
-    observe::{GroupId, HostId},
-    outline::{command, item},
+use crate::{
+    dialect::scylla::procedure::commands::Commands,
+    model::{
+        observe::HostId,
+        outline::{command, item},
+    },
 };
 use uuid::Uuid;
 
@@ -112,30 +112,14 @@ pub(crate) fn lines(
     lines
 }
 
-/// Returns the plan for `status.recovery.plan`. `namespace` is that of the pods, and empty on machines.
-/// `is_managed` says that they are scylla-operator's.
-pub(crate) fn status_lines(plan: &RecoveryPlan, namespace: &str, is_managed: bool) -> Vec<String> {
-    lines(plan, |NodeRequest { node, request, done, .. }| {
-        let task = request.task(GroupId(plan.group.unwrap_or_default()), "", plan.led.as_ref());
-        if let Some(line) =
-            task.as_ref().and_then(words::line).filter(|_| namespace.is_empty() && !done)
-        {
-            return vec![command(format!("{line}  # on {node}"))];
-        }
-        let commands = match request {
-            _ if *done => return Vec::new(),
-            _ if namespace.is_empty() || !pods::is_pod(node) => Vec::new(),
-            Request::Isolate => vec![pods::isolation(namespace, node)],
-            Request::Restart if is_managed => vec![pods::container_restart(namespace, node)],
-            Request::Replace { host, .. } => {
-                let fate = plan.led.as_ref().and_then(|led| led.fates.get(&HostId(*host)));
-                let claims = fate.iter().flat_map(|it| &it.claims).map(|it| it.name.as_str());
-                pods::emptying("kubectl", namespace, node, claims)
-            }
-            _ => Vec::new(),
+/// Returns the plan in few lines, for `recover` and `status.recovery.plan`.
+pub(crate) fn status_lines(plan: &RecoveryPlan, commands: &Commands) -> Vec<String> {
+    lines(plan, |order| {
+        let all = if order.done { Vec::new() } else { commands.of(order, plan.led.is_some()) };
+        let placed = |line: String| {
+            if line.starts_with("kubectl") { line } else { format!("{line}  # on {}", order.node) }
         };
-        let words = item(format!("{node}: {}", in_words(request)));
-        [words].into_iter().chain(commands.iter().map(command)).collect()
+        all.into_iter().map(placed).map(command).collect()
     })
 }
 
@@ -154,27 +138,4 @@ fn loss(loss: &ReplicaLoss, names: &str) -> String {
     item(format!(
         "data of {names}{place}: at worst {lost} of {replicas} replicas are lost; {works}"
     ))
-}
-
-fn in_words(request: &Request) -> String {
-    match request {
-        Request::Isolate => "cut this node off from the network and test that it is unreachable, \
-                             or make sure that its machine is off"
-            .into(),
-        Request::Cql(statements) | Request::Write { statements, .. } => statements.join("; "),
-        Request::Post(path) => format!("POST {path}"),
-        Request::Remove { host, ignore } => format!("POST {}", removal_path(host, ignore)),
-        Request::Exclude(hosts) => format!("POST {}", exclusion_path(hosts)),
-        Request::Repair { tablets } => format!("nodetool {}", repair_arguments(*tablets)),
-        Request::Refill(_) => "repair all its vnodes".into(),
-        Request::Restart | Request::Rejoin => "restart".into(),
-        Request::AddSetting(line) => format!("add to scylla.yaml: {line}"),
-        Request::RemoveSetting(key) => format!("remove from scylla.yaml: {key}"),
-        Request::Nodetool(arguments) => format!("nodetool {arguments}"),
-        Request::Replace { host, ignore } => {
-            let ignore = pods::ignore_setting(ignore).map(|line| format!(", and {line}"));
-            let ignore = ignore.unwrap_or_default();
-            format!("start a node with an empty disk, replace_node_first_boot: {host}{ignore}")
-        }
-    }
 }

@@ -221,7 +221,7 @@ impl Story for Leader {
             let claims = vec![tasks::claim(of, host.id)];
             (pod_name(of), Home { host: Some(HostId(host.id)), claims, ..Home::default() })
         };
-        let hosting = Hosting { is_on_machines: false, homes: hosts().map(home).collect() };
+        let hosting = Hosting { homes: hosts().map(home).collect(), ..Hosting::default() };
         world.api.observe(pods, Reach { hosting, ..Reach::default() }, "v1")
     }
 

@@ -1,0 +1,304 @@
+//! Words each operation on a node as commands for bash: for a plan, the terminal, the status and the
+//! advice of `health`. Each connects as this program did, and every name in it is one quoted word. A
+//! line that is no command is a comment.
+
+use super::{cqlsh, target::Target};
+use crate::{
+    dialect::scylla::{
+        cluster::answer::Node,
+        findings::finding::Remedy,
+        recovery::{
+            pods::{self, MANAGED_FILE},
+            steps::{NodeRequest, Request, repair_arguments},
+            writes::{LEADER_KEY, REPLACE_KEY, exclusion_path, removal_path},
+        },
+    },
+    model::{
+        crd::ClusterRef,
+        journal::DatabaseTask,
+        observe::HostId,
+        text::shell_word,
+        workplace::{CqlOptions, Role, Shell, Workplace},
+    },
+};
+
+/// systemd finishes this job even if the caller goes away. A node drains itself when it stops. After
+/// a separate drain, a broken connection would leave a node that serves nobody.
+pub(crate) const RESTART: &str = "systemctl restart scylla-server";
+
+/// Whether the node's REST API has answered at the node's own address.
+pub(crate) const fn has_open_api(node: &Node) -> bool {
+    node.api.mode.is_some() && !node.api.is_local
+}
+
+/// Returns the arguments of `nodetool` for a task that it can do.
+pub(crate) fn nodetool(task: &DatabaseTask) -> Option<String> {
+    let ids = |hosts: &[_], between| {
+        hosts.iter().map(ToString::to_string).collect::<Vec<_>>().join(between)
+    };
+    Some(match task {
+        DatabaseTask::Exclude { hosts } => format!("excludenode {}", ids(hosts, " ")),
+        DatabaseTask::RemoveHost { host, ignore } if !ignore.is_empty() => {
+            format!("removenode --ignore-dead-nodes {} {host}", ids(ignore, ","))
+        }
+        DatabaseTask::RemoveHost { host, .. } | DatabaseTask::RemoveExcluded { host } => {
+            format!("removenode {host}")
+        }
+        DatabaseTask::Repair { tablets } => repair_arguments(*tablets).into(),
+        DatabaseTask::RepairTable { tablets, table, .. } => {
+            let names: Vec<_> = table.splitn(2, '.').map(shell_word).collect();
+            format!("{} {}", repair_arguments(*tablets), names.join(" "))
+        }
+        // nodetool cannot leave dead nodes out of a repair.
+        DatabaseTask::Refill { .. }
+        | DatabaseTask::Write { .. }
+        | DatabaseTask::RestartPod { .. }
+        | DatabaseTask::Configure { .. }
+        | DatabaseTask::Replace { .. } => return None,
+    })
+}
+
+/// Writes the commands for the nodes of one cluster.
+#[derive(Clone, Default)]
+pub(crate) struct Commands(pub Workplace);
+
+impl Commands {
+    /// Returns the writer for pods that a `Group0Upgrade` in this namespace names.
+    pub fn in_pods(namespace: &str, container: &str, cluster: &ClusterRef) -> Self {
+        let access = cluster.scylla.clone().unwrap_or_default();
+        let cql = CqlOptions {
+            port: access.cql_port,
+            role: access.credentials_secret_ref.map(Role::InSecret),
+            has_tls: access.ca_config_map_ref.is_some() || cluster.tls_secret_ref.is_some(),
+            ..CqlOptions::default()
+        };
+        let shell = Shell::Pod {
+            namespace: namespace.into(),
+            container: container.into(),
+            options: String::new(),
+        };
+        Self(Workplace { shell, api_port: access.api_port, cql, ..Workplace::default() })
+    }
+
+    fn target<'n>(&self, name: &'n str) -> Target<'n> {
+        Target::new(name, self.0.with_open_api.contains(name), self.0.api_port, &self.0.shell)
+    }
+
+    /// Returns the lines for a task of the journal that CQL cannot do, as its plan has them.
+    pub fn task(&self, node: &str, task: &DatabaseTask) -> Vec<String> {
+        let ids = |hosts: &[HostId]| hosts.iter().map(|it| it.0).collect();
+        let request = match task {
+            DatabaseTask::RestartPod { .. } => Request::Restart,
+            DatabaseTask::Configure { key, value: Some(value) } => {
+                Request::AddSetting(format!("{key}: {value}"))
+            }
+            DatabaseTask::Configure { key, value: None } => Request::RemoveSetting(key.clone()),
+            DatabaseTask::Replace { host, .. } => {
+                Request::Replace { host: host.0, ignore: Vec::new() }
+            }
+            DatabaseTask::Exclude { hosts } => Request::Exclude(ids(hosts)),
+            DatabaseTask::RemoveHost { host, ignore } => {
+                Request::Remove { host: host.0, ignore: ids(ignore) }
+            }
+            DatabaseTask::RemoveExcluded { host } => {
+                Request::Remove { host: host.0, ignore: Vec::new() }
+            }
+            DatabaseTask::Refill { ignore } => Request::Refill(ignore.clone()),
+            DatabaseTask::Repair { .. } | DatabaseTask::RepairTable { .. } => {
+                Request::Nodetool(nodetool(task).unwrap_or_default())
+            }
+            DatabaseTask::Write { .. } => return Vec::new(),
+        };
+        self.of(&NodeRequest::new(node, request), false)
+    }
+
+    /// Returns the lines that apply a remedy to a node.
+    pub fn remedy(&self, node: &str, remedy: &Remedy) -> Vec<String> {
+        let (target, pod) = (self.target(node), shell_word(node));
+        let line = match (remedy, &target.pod) {
+            (Remedy::Restart, _) => return self.restart(&target, false),
+            (Remedy::Nodetool(arguments), _) => target.inside("", &target.nodetool(arguments)),
+            (Remedy::Remove(host), _) => {
+                target.inside("", &target.nodetool(&format!("removenode {host}")))
+            }
+            (Remedy::Exclude(hosts), _) => {
+                let ids: Vec<_> = hosts.iter().map(ToString::to_string).collect();
+                target.inside("", &target.nodetool(&format!("excludenode {}", ids.join(" "))))
+            }
+            (Remedy::Log, None) => "sudo journalctl -u scylla-server -n 100 --no-pager".into(),
+            (Remedy::Log, Some((kubectl, namespace, container))) => {
+                format!("{kubectl} logs -n {namespace} {pod} -c {container} --tail=100")
+            }
+            (Remedy::Rest(method, path), _) => target.rest(method, path),
+            (Remedy::Start, None) => "sudo systemctl start scylla-server".into(),
+            (Remedy::Stop, None) => "sudo systemctl stop scylla-server".into(),
+            (Remedy::Kill, None) => "sudo systemctl kill -s KILL scylla-server; sudo systemctl \
+                                     restart scylla-server"
+                .into(),
+            // Kubernetes starts a pod by itself, unless something keeps it from that.
+            (Remedy::Start, Some((kubectl, namespace, _))) => {
+                format!("{kubectl} describe pod -n {namespace} {pod}")
+            }
+            (Remedy::Stop, Some((kubectl, namespace, _))) => {
+                pods::isolation_by(kubectl, namespace, node)
+            }
+            (Remedy::Kill, Some((kubectl, namespace, _))) => {
+                format!("{kubectl} delete pod -n {namespace} {pod} --grace-period=1")
+            }
+        };
+        vec![line]
+    }
+
+    /// Returns the lines that carry out a request. `is_led` says that a node needs `recovery_leader` to start.
+    pub fn of(&self, order: &NodeRequest, is_led: bool) -> Vec<String> {
+        let target = self.target(&order.node);
+        let config_map = self.0.config_maps.get(&order.node);
+        let file = config_map.map_or_else(
+            || "scylla.yaml".into(),
+            |name| format!("scylla.yaml in the ConfigMap {name} (create it if it is missing)"),
+        );
+        let is_managed = config_map.is_some();
+        // A change of a ConfigMap takes a minute to reach a pod. A restart before that misses it.
+        // A replacement runs in a new pod, which has the change at once.
+        let edit = |comment: String, key: &str, word: &str, text: &str| {
+            let wait = await_file(word, text);
+            let wait = target.inside("", &format!("bash -c {}", shell_word(&wait)));
+            [comment]
+                .into_iter()
+                .chain((is_managed && key != REPLACE_KEY).then_some(wait))
+                .collect()
+        };
+        match (&order.request, &target.pod) {
+            (Request::Cql(statements) | Request::Write { statements, .. }, _) => {
+                vec![cqlsh::command(&self.0.cql, &target, statements)]
+            }
+            (Request::Refill(dead), _) if dead.is_empty() => {
+                vec![target.inside("", &target.nodetool("repair"))]
+            }
+            (Request::Refill(_), _) => vec![
+                "# repair all its vnodes by the REST API, with the lost nodes in ignore_nodes"
+                    .into(),
+            ],
+            (Request::Post(path), _) => vec![target.post(path)],
+            (Request::Remove { host, ignore }, _) => vec![target.post(&removal_path(host, ignore))],
+            (Request::Exclude(hosts), _) => vec![target.post(&exclusion_path(hosts))],
+            (Request::Repair { tablets }, _) => {
+                vec![target.inside("", &target.nodetool(repair_arguments(*tablets)))]
+            }
+            (Request::Nodetool(arguments), _) => {
+                vec![target.inside("", &target.nodetool(arguments))]
+            }
+            (Request::Restart | Request::Rejoin, _) => self.restart(&target, is_led),
+            (Request::Isolate, Some((kubectl, namespace, _))) => vec![
+                pods::isolation_by(kubectl, namespace, &order.node),
+                "# then check that the policy is enforced, or that the pod's machine is off".into(),
+            ],
+            (Request::Isolate, None) => vec![
+                "# make sure that this node's machine is off and stays off, or block the node in \
+                 the firewall of every survivor"
+                    .into(),
+            ],
+            (Request::AddSetting(line), _) => {
+                let (key, value) = line.split_once(": ").unwrap_or((line, line));
+                edit(format!("# add to {file}: {line}"), key, "until", value)
+            }
+            (Request::RemoveSetting(key), _) => {
+                edit(format!("# remove from {file}: {key}"), key, "while", key)
+            }
+            (Request::Replace { host, ignore }, in_pod) => {
+                let ignore =
+                    pods::ignore_setting(ignore).map(|it| format!("# add to {file}: {it}"));
+                let claims = self.0.claims.get(&order.node).filter(|it| !it.is_empty());
+                if let Some(((kubectl, namespace, _), claims)) = in_pod.as_ref().zip(claims) {
+                    let empty = pods::emptying(
+                        kubectl,
+                        namespace,
+                        &order.node,
+                        claims.iter().map(String::as_str),
+                    );
+                    return ignore.into_iter().chain(empty).collect();
+                }
+                let start = format!(
+                    "# start a node with an empty disk in the same rack, without {LEADER_KEY}, \
+                     and with this in scylla.yaml: {REPLACE_KEY}: {host}"
+                );
+                let open = in_pod.as_ref().map(|(kubectl, namespace, _)| {
+                    let first =
+                        "# once the former disk is gone, so that the lost node cannot return:";
+                    [first.into(), pods::end_of_isolation(kubectl, namespace, &order.node)]
+                });
+                ignore.into_iter().chain([start]).chain(open.into_iter().flatten()).collect()
+            }
+        }
+    }
+
+    fn restart(&self, target: &Target<'_>, is_led: bool) -> Vec<String> {
+        let Some((kubectl, namespace, _)) = &target.pod else {
+            return vec![format!("sudo {RESTART}")];
+        };
+        let pod = shell_word(target.node);
+        let wait = |is_ready| {
+            let condition = format!("--for=condition=Ready={is_ready}");
+            format!("{kubectl} wait -n {namespace} {condition} pod/{pod} --timeout=24h")
+        };
+        if !self.0.config_maps.contains_key(target.node) {
+            return vec![format!("{kubectl} delete pod -n {namespace} {pod}"), wait(true)];
+        }
+        // scylla-operator's StatefulSet would not recreate a pod while an earlier one is lost.
+        let first = if is_led { await_file("until", LEADER_KEY) + "; " } else { String::new() };
+        let stop = shell_word(&format!("{first}{}; kill 1", target.nodetool("drain")));
+        vec![target.inside("", &format!("bash -c {stop}")), wait(false), wait(true)]
+    }
+}
+
+/// Returns a loop that waits `until` or `while` the settings in a pod of scylla-operator have this text.
+fn await_file(word: &str, text: &str) -> String {
+    format!("{word} grep -qsF {} {MANAGED_FILE}; do sleep 2; done", shell_word(text))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::process::Command;
+
+    /// Runs the lines for a pod of scylla-operator in bash. Returns each call of kubectl, with every
+    /// argument in brackets.
+    fn calls(request: Request) -> String {
+        let (namespace, container) = ("n $(s)".into(), "scylla".into());
+        let place = Workplace {
+            shell: Shell::Pod { namespace, container, options: String::new() },
+            config_maps: [("db-0".into(), "scylla-config".into())].into(),
+            api_port: 10_000,
+            cql: CqlOptions {
+                port: 9042,
+                role: Some(Role::InSecret("login".into())),
+                ..CqlOptions::default()
+            },
+            ..Workplace::default()
+        };
+        let order = NodeRequest { node: "db-0".into(), request, done: false };
+        let lines = Commands(place).of(&order, true).join("\n");
+        let secret = "[ $1 != get ] || { printf '%s' '-a $(b)' | base64; return; }";
+        let script = format!("kubectl() {{ {secret}; printf '[%s]' \"$@\"; echo; }}\n{lines}");
+        let output = Command::new("bash").args(["-ec", &script]).output().unwrap();
+        assert!(output.status.success(), "{lines}");
+        String::from_utf8(output.stdout).unwrap()
+    }
+
+    #[test]
+    fn commands_for_a_pod_keep_text_as_text() {
+        let requests = [
+            Request::Cql(vec!["SELECT '\"$(id)`id`!'".into()]),
+            Request::AddSetting("recovery_leader: 1a".into()),
+            Request::Restart,
+        ];
+        expect_test::expect![[r#"
+            [exec][-it][-n][n $(s)][db-0][-c][scylla][--][cqlsh][127.0.0.1][9042][--username=-a $(b)][-e][SELECT '"$(id)`id`!';]
+            [exec][-n][n $(s)][db-0][-c][scylla][--][bash][-c][until grep -qsF 1a /mnt/scylla-config/scylla.yaml; do sleep 2; done]
+            [exec][-n][n $(s)][db-0][-c][scylla][--][bash][-c][until grep -qsF recovery_leader /mnt/scylla-config/scylla.yaml; do sleep 2; done; nodetool drain; kill 1]
+            [wait][-n][n $(s)][--for=condition=Ready=false][pod/db-0][--timeout=24h]
+            [wait][-n][n $(s)][--for=condition=Ready=true][pod/db-0][--timeout=24h]
+        "#]]
+        .assert_eq(&requests.map(calls).concat());
+    }
+}

@@ -1,0 +1,45 @@
+//! The way on for a cluster with tablets before 2025.2, which no procedure recovers: its rows go into a
+//! new cluster. No step changes or deletes data of the survivors.
+
+use super::steps::{NodeRequest, Request};
+use crate::{
+    dialect::scylla::procedure::commands::Commands,
+    model::outline::{command, item},
+};
+
+const DATA: &str = r#""${DATA:-/var/lib/scylla/data}""#;
+
+/// Returns the steps as an outline.
+pub(crate) fn lines(survivors: &[String], commands: &Commands) -> Vec<String> {
+    let of = |node: &String, request| commands.of(&NodeRequest::new(node, request), false).concat();
+    let describe = Request::Cql(vec!["DESCRIBE SCHEMA WITH INTERNALS AND PASSWORDS".into()]);
+    let mut lines = vec![
+        "These steps copy the rows of the survivors into a new cluster. Rows that only lost nodes \
+         had need a backup. Set DATA if the data is not in /var/lib/scylla/data."
+            .into(),
+        "1. Stop the clients, and save the schema and the roles".into(),
+    ];
+    lines.extend(survivors.first().map(|it| command(of(it, describe) + " >schema.cql")));
+    lines.push("2. Take a snapshot on each survivor, and pack it where there is room".into());
+    for (number, node) in (1..).zip(survivors) {
+        let snapshot = of(node, Request::Nodetool("snapshot -t group0".into()));
+        let pack =
+            format!("(cd {DATA} && sudo tar -c -- */*/snapshots/group0) >survivor-{number}.tar");
+        lines.extend([snapshot, pack].map(|line| command(format!("{line}  # on {node}"))));
+    }
+    lines.extend([
+        "3. Start a new cluster".into(),
+        item(
+            "Give it the same release and data centres, enough nodes and racks for each keyspace, \
+              and no former node as a seed. Copy the files to one of its nodes.",
+        ),
+        "4. On that node, create the schema, and load the tables. Their views fill by themselves"
+            .into(),
+        item("Set NEW to its address, and add your login to cqlsh."),
+        command(r#"cqlsh "$NEW" -f schema.cql"#),
+    ]);
+    let script = include_str!("load-snapshots.sh").lines();
+    lines.extend(script.filter(|line| !line.starts_with('#')).map(command));
+    lines.push("5. Compare the data, and send the clients to the new cluster".into());
+    lines
+}
