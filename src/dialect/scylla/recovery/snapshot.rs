@@ -12,7 +12,9 @@ const DATA: &str = r#""${DATA:-/var/lib/scylla/data}""#;
 /// Returns the steps as an outline.
 pub(crate) fn lines(survivors: &[String], commands: &Commands) -> Vec<String> {
     let of = |node: &String, request| commands.of(&NodeRequest::new(node, request), false).concat();
-    let describe = Request::Cql(vec!["DESCRIBE SCHEMA WITH INTERNALS AND PASSWORDS".into()]);
+    // Without a login, nobody is the superuser that may ask for passwords.
+    let passwords = if commands.0.cql.role.is_some() { " AND PASSWORDS" } else { "" };
+    let describe = Request::Cql(vec![format!("DESCRIBE SCHEMA WITH INTERNALS{passwords}")]);
     let mut lines = vec![
         "These steps copy the rows of the survivors into a new cluster. Rows that only lost nodes \
          had need a backup. Set DATA if the data is not in /var/lib/scylla/data."
