@@ -12,8 +12,12 @@ const DATA: &str = r#""${DATA:-/var/lib/scylla/data}""#;
 /// Returns the steps as an outline.
 pub(crate) fn lines(survivors: &[String], commands: &Commands) -> Vec<String> {
     let of = |node: &String, request| commands.of(&NodeRequest::new(node, request), false).concat();
-    // Without a login, nobody is the superuser that may ask for passwords.
-    let passwords = if commands.0.cql.role.is_some() { " AND PASSWORDS" } else { "" };
+    // Without a login, nobody is the superuser that may read passwords or create roles.
+    let (passwords, filter) = if commands.0.cql.role.is_some() {
+        (" AND PASSWORDS", "")
+    } else {
+        ("", " | grep -v '^CREATE ROLE'")
+    };
     let describe = Request::Cql(vec![format!("DESCRIBE SCHEMA WITH INTERNALS{passwords}")]);
     let mut lines = vec![
         "These steps copy the rows of the survivors into a new cluster. Rows that only lost nodes \
@@ -21,7 +25,7 @@ pub(crate) fn lines(survivors: &[String], commands: &Commands) -> Vec<String> {
             .into(),
         "1. Stop the clients, and save the schema and the roles".into(),
     ];
-    lines.extend(survivors.first().map(|it| command(of(it, describe) + " >schema.cql")));
+    lines.extend(survivors.first().map(|it| command(of(it, describe) + filter + " >schema.cql")));
     lines.push("2. Take a snapshot on each survivor, and pack it where there is room".into());
     for (number, node) in (1..).zip(survivors) {
         let snapshot = of(node, Request::Nodetool("snapshot -t group0".into()));
