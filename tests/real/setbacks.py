@@ -20,6 +20,8 @@ Event = dict[str, Any]
 
 
 class Administrator:
+    was_stuck = False
+
     def __init__(self, user: User, loss: Loss, agent: Agent) -> None:
         self.user, self.loss, self.journal = user, loss, user.cluster.folder / "recovery.json"
         self.line = user.command("recover", "--lost", ",".join(loss.lost), "--journal", str(self.journal), "--yes", "-o", "json",
@@ -36,6 +38,7 @@ class Administrator:
                 text = event.get("text") or "\n".join(event.get("lines", [])) or f"{event['done']} of {event['total']} {event['unit']}"
                 self.user.say(text)
                 if text.startswith("stuck:") and "kill and start" in text:
+                    self.was_stuck = True
                     follow(self.user, next(it for it in health(self.user)["findings"] if it["code"] == "BarrierStuck"))
                 if left and event["event"] != "plan" and re.search(left[0][0], text):
                     left.pop(0)[1]()
@@ -49,6 +52,10 @@ class Administrator:
 
     def finishes(self, *troubles: tuple[str, Callable[[], object]]) -> str:
         code, event = self.run(*troubles)
+        if self.was_stuck and "Rolled back" in event.get("text", ""):
+            # The remedy has announced that.
+            self.line = shlex.split(event["commands"][0])
+            code, event = self.run()
         assert code == 0, event
         verify(self.user, self.loss, json.loads(self.journal.read_text())["status"]["journal"]["databaseRecovery"]["loss"])
         return "\n".join(event["lines"])
