@@ -507,7 +507,7 @@ spec:
               conditions:
                 default: []
                 description: |-
-                  The conditions. Each is always present, except Healthy, RecoveryPossible and
+                  The conditions. Each is always present, except Healthy, RecoveryPossible, RestoreNeeded and
                   FieldsWithoutEffect, which only ScyllaDB clusters have.
                   Ready, Reconciling and Stalled follow the conventions of kstatus.
                 items:
@@ -1072,6 +1072,40 @@ spec:
                       type: string
                     maxItems: 32
                     type: array
+                  due:
+                    description: >-
+                      The commands that a person must run now. Each leaves the list once it has taken
+                      effect.
+                    items:
+                      description: A command that the operator leaves to a person.
+                      properties:
+                        command:
+                          description: One line for bash.
+                          maxLength: 8192
+                          type: string
+                        kind:
+                          description: Its purpose.
+                          enum:
+                          - DeleteNode
+                          - IsolatePod
+                          - HideJob
+                          - RestartWithLeader
+                          - RestartWithoutLeader
+                          - DeleteClaims
+                          - RetryReplacement
+                          - DeclareLost
+                          type: string
+                        pod:
+                          description: The pod that it is about.
+                          maxLength: 253
+                          type: string
+                      required:
+                      - command
+                      - kind
+                      - pod
+                      type: object
+                    maxItems: 100
+                    type: array
                   frozen:
                     description: |-
                       Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The contents
@@ -1231,6 +1265,13 @@ spec:
                     description: The current step of the recovery.
                     maxLength: 64
                     type: string
+                  toRestore:
+                    description: The tables that have lost rows, until spec.recovery.confirmDead is emptied.
+                    items:
+                      maxLength: 512
+                      type: string
+                    maxItems: 1000
+                    type: array
                 required:
                 - planHash
                 - step

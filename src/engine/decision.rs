@@ -209,7 +209,11 @@ fn events(plan: &Plan, before: &Group0UpgradeStatus) -> Vec<Event> {
         message: why.to_string(),
         is_warning: why.needs_human(),
     };
-    first.map(event).into_iter().chain(health_events(plan, before)).collect()
+    let is_new = before.recovery.as_ref().is_none_or(|it| it.to_restore.is_empty());
+    let loss = plan.report.restore_needed().filter(|_| is_new);
+    let loss =
+        loss.map(|message| Event { reason: "RestoreNeeded", pod: None, message, is_warning: true });
+    first.map(event).into_iter().chain(loss).chain(health_events(plan, before)).collect()
 }
 
 /// Returns an event for each new problem of the cluster's health, and one when the last has ended.

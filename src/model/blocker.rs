@@ -14,6 +14,10 @@ use super::{
 use k8s_openapi::jiff::Timestamp;
 use std::fmt;
 
+/// The start of the message of `RecoveryStepRunning`.
+pub(crate) const STEP_RUNS: &str =
+    "the recovery of group 0 waits for the end of this step, which may take hours: ";
+
 /// The way in which a wait ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Ends {
@@ -215,10 +219,10 @@ blockers! {
         "group 0 has lost its majority and needs a recovery: run group0-operator recovery-plan and \
          follow the steps that it prints; {why}"
     )).how_to("scylladb/recover"),
-    /// The operator carries out the recovery of a ScyllaDB cluster, but leaves the next command of the
-    /// plan to a person. Ends when the nodes show its effect.
+    /// The operator carries out the recovery of a ScyllaDB cluster, but leaves the command in
+    /// `status.recovery.due` to a person. Ends when the nodes show its effect.
     RecoveryNeedsCommand { why: &'static str }: ByRepair => row(format!(
-        "carry out the next line of status.recovery.plan, and the operator continues: {why}"
+        "the recovery waits for a person: {why}"
     )).how_to("scylladb/recover"),
     /// A step in the recovery of a ScyllaDB cluster has failed, and is not repeated. Ends when a person
     /// has done what the message says.
@@ -226,7 +230,7 @@ blockers! {
     /// The operator waits for the effect of a step in the recovery of a ScyllaDB cluster. Removing
     /// a node or starting a node may take hours. Ends when the nodes show the effect.
     RecoveryStepRunning { step: String }: AsSpecified => row(format!(
-        "the recovery of group 0 waits for the end of this step, which may take hours: {step}"
+        "{STEP_RUNS}{step}"
     )).how_to("scylladb/recover"),
 
     /// A node reports that another operator process with a newer epoch has taken over, so this

@@ -2,7 +2,7 @@
 
 use super::{
     blocker::Blocker,
-    crd::{HealthStatus, Phase},
+    crd::{DueCommand, HealthStatus, Phase},
     journal::{Action, Journal, StallClass, Step},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -65,6 +65,10 @@ pub struct DatabaseRecoveryReport {
     pub hash: String,
     /// When the operator began to carry the plan out.
     pub since: Option<Timestamp>,
+    /// The commands that a person must run now.
+    pub due: Vec<DueCommand>,
+    /// The tables that have lost rows.
+    pub to_restore: Vec<String>,
 }
 
 /// Why the upgrade makes no progress.
@@ -79,6 +83,18 @@ pub struct Stall {
 }
 
 impl Report {
+    /// Says which tables a finished recovery has left to restore, if any.
+    pub(crate) fn restore_needed(&self) -> Option<String> {
+        let tables = &self.database_recovery.as_ref()?.to_restore;
+        (!tables.is_empty()).then(|| {
+            format!(
+                "rows were lost: restore {} from a backup, as status.recovery.plan says. Then \
+             empty spec.recovery.confirmDead",
+                super::text::listed(tables)
+            )
+        })
+    }
+
     /// A report with a bounded number of blockers.
     pub fn new(phase: Phase, mut blockers: Vec<Blocker>) -> Self {
         blockers.truncate(MAX_BLOCKERS);

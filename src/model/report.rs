@@ -2,7 +2,7 @@
 //! rendered from it and from the plan, and conditions, metrics and the plugin from the status.
 
 use super::{
-    crd::{NodeRaft, Run},
+    crd::{DueCommand, NodeRaft, Run},
     observe::{HostId, NodeView, Observation, Pod, PodName, PodState},
 };
 use k8s_openapi::jiff::Timestamp;
@@ -70,6 +70,10 @@ pub(crate) struct RecoveryReport {
     pub started_at: Option<Timestamp>,
     /// Its entry in the history, once it has ended.
     pub ended: Option<Run>,
+    /// The commands that a person must run now.
+    pub due: Vec<DueCommand>,
+    /// The tables that have lost rows.
+    pub to_restore: Vec<String>,
 }
 
 /// Whether the operator could recover the cluster from a loss of its majority.

@@ -13,6 +13,8 @@ pub enum Setback {
     ReplacementFailed { host: HostId, error: String },
     /// The data of the lost `host` does not fit on the other nodes, or their disks cannot be read.
     NoRoom { host: HostId, why: String },
+    /// Several new pods of this name have started without the change of `recovery_leader`.
+    SettingIgnored { pod: String },
 }
 
 impl fmt::Display for Setback {
@@ -28,6 +30,11 @@ impl fmt::Display for Setback {
                 f,
                 "The replacement of host {host} has failed: {error}. Remove that cause. The next \
                  attempt needs an empty disk."
+            ),
+            Self::SettingIgnored { pod } => write!(
+                f,
+                "{pod} starts without the change of recovery_leader. Stop whatever resets \
+                 its ConfigMap, change that as the plan says, and delete the pod."
             ),
             Self::NoRoom { host, why } => {
                 write!(f, "Host {host} is not removed. {why} Free disk space, or replace the host.")

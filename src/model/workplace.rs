@@ -35,6 +35,8 @@ pub struct Workplace {
     pub(crate) config_maps: BTreeMap<String, String>,
     /// The volume claims of each pod, where they are known.
     pub(crate) claims: BTreeMap<String, Vec<String>>,
+    /// The `Group0Upgrade` whose status lists the commands that are due.
+    pub(crate) upgrade: Option<String>,
 }
 
 /// The options of `cqlsh`. Paths are absolute.

@@ -484,6 +484,7 @@ fn on_volumes(set: StatefulSet, class: Option<&str>) -> StatefulSet {
 /// The same StatefulSet, with nodes that imitate ScyllaDB.
 fn as_scylla(set: StatefulSet) -> StatefulSet {
     let mut set = serde_json::to_value(set).unwrap();
+    set["spec"]["template"]["spec"]["containers"][0]["ports"] = json!([{"containerPort": 9042}]);
     let env = set["spec"]["template"]["spec"]["containers"][0]["env"].as_array_mut().unwrap();
     env.push(json!({"name": "GROUP0_SCYLLA_RELEASE", "value": "6.0.4"}));
     env.push(json!({"name": "GROUP0_CONSISTENT_CLUSTER_MANAGEMENT", "value": "true"}));

@@ -3,10 +3,11 @@
 
 use crate::{
     operator::Operator,
-    scene::{Scene, is_true},
+    plugin::Person,
+    scene::{SET, Scene, is_true},
 };
 use group0_node::cql::client::{Answer, CqlClient};
-use group0_operator::model::crd::{Group0UpgradeStatus, NodeStatus};
+use group0_operator::model::crd::{Group0Upgrade, Group0UpgradeStatus, NodeStatus};
 use serde_json::{Value, json};
 use std::net::{Ipv4Addr, SocketAddr};
 
@@ -119,6 +120,25 @@ async fn recover(replicas: usize, topology: Topology, kills: Kills) {
 #[tokio::test(flavor = "multi_thread")]
 async fn two_survivors_of_five_get_a_new_group_0() {
     recover(5, Topology::OnGossip, Kills::None).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn one_command_recovers_a_cluster_that_had_no_object() {
+    let scene = Scene::of_scylla_with_volumes(3).await;
+    let (operator, person) = (scene.operator(0), Person::new(&scene));
+    for machine in LOST {
+        scene.lose_machine(machine);
+    }
+    assert_eq!(person.group0("recover another").code, 2);
+    let unconfirmed = person.group0("recover");
+    assert_eq!(unconfirmed.code, 3, "{unconfirmed:?}");
+    let recovery = scene.api::<Group0Upgrade>().get(SET).await.unwrap().spec.recovery;
+    assert!(recovery.confirm_dead.is_empty() && !recovery.carry_out, "{recovery:?}");
+    let said = person.does("recover --yes --lost db-1,db-2");
+    assert!(said.contains("The recovery is complete"), "{said}");
+    let keyspace = "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}";
+    execute(&scene, 0, keyspace).await;
+    operator.terminate().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

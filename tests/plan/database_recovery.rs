@@ -76,6 +76,8 @@ fn begun() -> (Group0UpgradeSpec, Journal) {
         advance: None,
         served: BTreeSet::new(),
         retries: 0,
+        earlier_hosts: BTreeSet::new(),
+        earlier_tables: BTreeSet::new(),
     };
     (spec, Journal { database_recovery: Some(recovery), ..journal() })
 }

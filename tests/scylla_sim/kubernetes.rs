@@ -22,6 +22,10 @@ pub struct Kubernetes {
     pub object: Group0Upgrade,
     /// How often each pod was deleted, by its ordinal.
     deletions: BTreeMap<usize, u64>,
+    /// When a person has restarted the container of a pod.
+    pub started: BTreeMap<usize, Timestamp>,
+    /// Whether the StatefulSet creates its pods in their order.
+    pub is_ordered: bool,
     version: u64,
     generation: i64,
     owner: Option<Owner>,
@@ -31,7 +35,15 @@ impl Kubernetes {
     pub fn new() -> Self {
         let mut object = Group0Upgrade::new("db", scylla_spec());
         object.metadata.uid = Some("own-uid".into());
-        Self { object, deletions: BTreeMap::new(), version: 1, generation: 1, owner: None }
+        Self {
+            object,
+            deletions: BTreeMap::new(),
+            started: BTreeMap::new(),
+            is_ordered: false,
+            version: 1,
+            generation: 1,
+            owner: None,
+        }
     }
 
     /// Returns the spec to a person who changes it.
@@ -58,7 +70,11 @@ impl Kubernetes {
     }
 
     pub fn pod(&self, of: usize) -> Pod {
-        new_pod(1 + self.deletions.get(&of).unwrap_or(&0), false, Timestamp::UNIX_EPOCH)
+        new_pod(
+            1 + self.deletions.get(&of).unwrap_or(&0),
+            false,
+            self.started.get(&of).copied().unwrap_or_default(),
+        )
     }
 
     /// Deletes a pod, which the StatefulSet creates anew.
@@ -93,6 +109,7 @@ impl Kubernetes {
         let named = |(of, pod, node)| (pod_name(of), NodeView { pod: known(pod), node });
         let set = Set {
             owner: self.owner.clone(),
+            parallel: !self.is_ordered,
             template_hash: template_hash.into(),
             ..new_set("db", 1)
         };

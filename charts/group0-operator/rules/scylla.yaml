@@ -11,3 +11,11 @@
 - apiGroups: [scylla.scylladb.com]
   resources: [scyllaclusters, scylladbdatacenters]
   verbs: [get]
+# To find the host of a lost pod, and to tell scylla-operator which host a new node replaces.
+- apiGroups: [""]
+  resources: [services]
+  verbs: [list, patch]
+# To see whether a lost pod is isolated.
+- apiGroups: [networking.k8s.io]
+  resources: [networkpolicies]
+  verbs: [list]

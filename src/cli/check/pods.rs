@@ -17,13 +17,14 @@ use crate::{
         },
         cluster::{
             answer::{Node, ReadFailure},
-            identity::{add_remote, keep_strangers_out},
+            identity::{add_remote, keep_strangers_out, traced},
         },
         recovery::refusal::{self, Refusal, RestartedPod},
     },
     model::error::{Error, api_error_text},
     platform::kubernetes::{
         client_of, credentials,
+        homes::Network,
         kubeconfig::{self, Choice},
         scylla_operator::{self, CLUSTER_LABEL},
     },
@@ -179,8 +180,15 @@ impl Namespace {
     ) -> Found {
         let mut obstacles = obstacles(&pods, running);
         let (pods, mut nodes): (Vec<_>, Vec<_>) = pods.into_iter().unzip();
+        let network = if nodes.iter().any(|it| it.answer.is_err()) {
+            Network::read(&self.client, &self.name).await
+        } else {
+            Network::default()
+        };
         for set in sets.iter().filter(|set| pods.iter().any(|pod| pod.set == set.name_any())) {
-            let remedy = scylla_operator::replacement(&self.client, &self.name, set).await;
+            let remedy = scylla_operator::replacement(&self.client, &self.name, set)
+                .await
+                .or_else(|| network.replacement(set));
             obstacles.extend(remedy.map(|remedy| refusal::replaced(&set.name_any(), &remedy)));
         }
         keep_strangers_out(&mut nodes);
@@ -191,6 +199,7 @@ impl Namespace {
                 *why = format!("it has no pod in this namespace, and at its address: {why}");
             }
         }
+        name_hosts(&mut nodes, &mut remote, &network, running);
         add_remote(&mut nodes, remote);
         routes.extend(pods.iter().map(|pod| (pod.pod.clone(), self.route(&pod.pod))));
         let container = pods.first().map(|pod| pod.container.clone()).unwrap_or_default();
@@ -214,6 +223,22 @@ impl Namespace {
     pub fn route(&self, pod: &str) -> Route {
         let pods = Api::<Pod>::namespaced(self.client.clone(), &self.name);
         Route::Pod { pods, name: pod.to_owned(), address: None }
+    }
+}
+
+/// Gives each silent pod the host that its traces show. That member is then none without a pod.
+fn name_hosts(nodes: &mut [Node], remote: &mut Vec<Node>, network: &Network, running: &[Pod]) {
+    let silent = nodes.iter().filter(|it| {
+        it.host_id.is_none() && !matches!(it.answer, Err(ReadFailure::Stranger { .. }))
+    });
+    let of = |name: &String| {
+        (name.clone(), network.traces(name, running.iter().find(|it| it.name_any() == *name)))
+    };
+    let traces: BTreeMap<_, _> = silent.map(|it| of(&it.name)).collect();
+    let answers: Vec<_> = nodes.iter().chain(&*remote).flat_map(|it| &it.answer).collect();
+    for (name, host) in traced(&answers, traces.iter()) {
+        nodes.iter_mut().filter(|it| it.name == *name).for_each(|it| it.host_id = Some(host));
+        remote.retain(|it| it.host_id != Some(host));
     }
 }
 

@@ -7,7 +7,7 @@ use super::{
 };
 use crate::model::{
     blocker::{Blocker, Ends},
-    crd::{Group0Upgrade, Group0UpgradeStatus, NodeStatus, UnresponsiveHostStatus},
+    crd::{Dialect, Group0Upgrade, Group0UpgradeStatus, NodeStatus, Phase, UnresponsiveHostStatus},
 };
 use k8s_openapi::jiff::Timestamp;
 use serde::Serialize;
@@ -38,6 +38,17 @@ pub fn of(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
         .filter(|(request, ..)| makes_sense(request))
         .map(|(_, verb, text)| offer(text, command(object, verb)))
         .collect();
+    let due = status.recovery.iter().flat_map(|it| &it.due);
+    advice.splice(0..0, due.map(|it| offer(&it.text(), it.command.clone())));
+    if object.spec.cluster_ref.dialect == Dialect::ScyllaDb
+        && change::lacks_quorum(&status)
+        && status.phase != Phase::Recovering
+    {
+        advice.push(offer(
+            "start the nodes that are down. Only if they are lost for good, recover",
+            command(object, "recover"),
+        ));
+    }
     let reason = status.blocked_by.as_str();
     advice.extend(losses(object, now));
     let guard = change::refusing(reason).filter(|guard| change::guards().contains(guard));

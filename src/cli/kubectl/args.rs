@@ -74,6 +74,8 @@ pub enum PluginCommand {
     Cancel(ChangeArguments),
     /// Begin again after a run was cancelled, or after its first restarted pod has failed.
     Retry(ChangeArguments),
+    /// Recover a ScyllaDB cluster that has permanently lost its majority.
+    Recover(RecoverArguments),
     /// Declare that a host is permanently lost. It can then never return.
     ConfirmDead(ConfirmDeadArguments),
     /// Withdraw the declaration that a host is permanently lost.
@@ -138,6 +140,37 @@ pub struct ChangeArguments {
     /// Only show what would be changed and what would follow.
     #[arg(long)]
     pub dry_run: bool,
+}
+
+/// Arguments of `recover`.
+#[derive(Args, Debug)]
+#[command(after_help = "Exit code:
+  0  the cluster is recovered, or has its majority
+  1  a request or a step has failed
+  2  the arguments are wrong
+  3  the recovery is refused, was not confirmed, or waits for a command of yours")]
+pub struct RecoverArguments {
+    /// The Group0Upgrade. If there is none: the ScyllaCluster or the StatefulSet. It may be left out
+    /// if the namespace has only one.
+    pub(super) name: Option<String>,
+    /// The lost pods, or their host ids. The default is all that the survivors see down.
+    #[arg(long, value_name = "POD", value_delimiter = ',')]
+    pub(super) lost: Vec<String>,
+    /// Approve without a question.
+    #[arg(short, long, requires = "lost")]
+    pub(super) yes: bool,
+    /// A Secret with the keys username and password of a superuser.
+    #[arg(long, value_name = "NAME")]
+    pub(super) credentials_secret: Option<String>,
+    /// A Secret for TLS, as in spec.clusterRef.tlsSecretRef.
+    #[arg(long, value_name = "NAME")]
+    pub(super) tls_secret: Option<String>,
+    /// A ConfigMap with the certificate authority of the nodes.
+    #[arg(long, value_name = "NAME")]
+    pub(super) ca_config_map: Option<String>,
+    /// The port of CQL, if it is not 9042.
+    #[arg(long, value_name = "PORT")]
+    pub(super) cql_port: Option<u16>,
 }
 
 /// Arguments of `approve`.

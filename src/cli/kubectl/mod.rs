@@ -13,6 +13,7 @@ pub mod complete;
 pub mod explain;
 mod health;
 mod place;
+mod recover;
 pub mod report;
 pub mod screen;
 mod status;
@@ -105,6 +106,9 @@ pub async fn run(plugin: &Plugin) -> Result<u8, Error> {
         PluginCommand::Plan(target) => return plan(cluster, target).await,
         PluginCommand::Check(arguments) => {
             return Box::pin(check::run(cluster, &arguments.target)).await;
+        }
+        PluginCommand::Recover(arguments) => {
+            return Box::pin(recover::run(cluster, arguments)).await;
         }
         PluginCommand::Report(arguments) => return report::run(cluster, arguments).await,
         PluginCommand::Approve(arguments) => {

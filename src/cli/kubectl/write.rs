@@ -90,7 +90,11 @@ pub fn announcement(object: &Group0Upgrade, change: &Change, width: usize) -> St
 
 /// Asks for confirmation if the change needs it. Returns why the change is not confirmed, or `None`
 /// if it is. Prompts only if standard input is a terminal.
-fn objection(object: &Group0Upgrade, change: &Change, consent: &Consent) -> Option<String> {
+pub(super) fn objection(
+    object: &Group0Upgrade,
+    change: &Change,
+    consent: &Consent,
+) -> Option<String> {
     let name = object.name_any();
     let is_name = |answer: &str| answer.trim() == name;
     if !change.asks || consent.yes {
@@ -176,7 +180,7 @@ async fn follow_up(cluster: &Cluster, object: &Group0Upgrade, spec: &Value) -> R
     )))
 }
 
-async fn patch(
+pub(super) async fn patch(
     cluster: &Cluster,
     object: &Group0Upgrade,
     version: Option<String>,

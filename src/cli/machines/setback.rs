@@ -92,6 +92,7 @@ impl Watch {
                 (format!("--lost {host}"), platform.last_error(node, begun.began_at).await)
             }
             Setback::ReplacementFailed { .. } => (retry, None),
+            Setback::SettingIgnored { .. } => (String::new(), None),
             Setback::NoRoom { host, .. } => (format!("--replace-host {host}"), None),
         };
         let error = error.map(|it| format!(" Its log says: {it}.")).unwrap_or_default();

@@ -24,6 +24,8 @@ pub(crate) const PROFILE: Profile = Profile {
     after_cancel: |_| "The run ends. No node was changed, and none is restarted.".into(),
     awaits_approval: |spec, _| spec.recovery.carry_out,
     before_recovery: Some(
-        "Cut the lost nodes off from the network before you approve: see the first step of the plan.",
+        "Cut the lost nodes off from the network before you approve: see the first step of \
+         the plan. Rows that only they had are lost, and so are the claims that the plan \
+         names.",
     ),
 };

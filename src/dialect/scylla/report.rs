@@ -127,6 +127,8 @@ fn recovery(plan: &Plan) -> Option<RecoveryReport> {
             hash: it.hash,
             started_at: it.since,
             ended,
+            due: it.due,
+            to_restore: it.to_restore,
         });
     }
     // There is no plan now: it is refused, or a survivor is restarting.

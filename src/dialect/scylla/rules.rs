@@ -4,7 +4,7 @@ use super::{
     audit,
     node::{Observation, PlanInput, ScyllaNode},
     plan::{
-        answers,
+        answers, hosts,
         recovery::{self, Outcome},
         spec, stall, topology,
     },
@@ -41,7 +41,9 @@ impl Rules for ScyllaNode {
         BTreeSet::new()
     }
 
-    fn record(_: &Observation, _: &BTreeSet<HostId>, _: &mut Journal) {}
+    fn record(observed: &Observation, _: &BTreeSet<HostId>, journal: &mut Journal) {
+        hosts::record(observed, journal);
+    }
 
     fn decide(input: &PlanInput<'_>) -> Plan {
         let health = answers::health(input);

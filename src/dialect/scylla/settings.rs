@@ -2,6 +2,7 @@
 //! comments.
 
 use serde_json::{Map, Value};
+use std::net::IpAddr;
 
 const NOT_PLAIN: &str = "it is not plain YAML with one key a line; write it in that form";
 
@@ -41,6 +42,24 @@ pub(crate) fn edited(text: &str, key: &str, value: Option<&str>) -> Result<Strin
     has_only_changed(text, &result, key, value.is_some()).then_some(result).ok_or(NOT_PLAIN)
 }
 
+/// Returns YAML with this only seed, or with the former seeds, which a comment keeps meanwhile. A replacement
+/// needs a living seed, and refuses to be one itself.
+pub(crate) fn with_seed(text: &str, seed: Option<IpAddr>) -> String {
+    const KEPT: &str = " # before the recovery:";
+    let changed = |line: &str| {
+        let (start, value) =
+            line.split_once("seeds:").filter(|it| it.0.trim_matches([' ', '-']).is_empty())?;
+        let former = value.split_once(KEPT).map_or(value, |it| it.1);
+        let new = seed.map(|seed| format!(" \"{seed}\"{KEPT}")).unwrap_or_default();
+        Some(format!("{start}seeds:{new}{former}"))
+    };
+    let result: String = text
+        .split_inclusive('\n')
+        .map(|line| changed(line).unwrap_or_else(|| line.into()))
+        .collect();
+    if has_only_changed(text, &result, "seed_provider", true) { result } else { text.into() }
+}
+
 /// The same for the bytes of a file. ScyllaDB also accepts comments that are not UTF-8.
 pub(crate) fn edited_bytes(
     bytes: &[u8],
@@ -71,6 +90,17 @@ fn has_only_changed(before: &str, after: &str, key: &str, is_set: bool) -> bool 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_seeds_return_after_the_replacements() {
+        let text = "# seeds: x\r\nseed_provider:\r\n- parameters:\r\n  - seeds: db-0.db # ours\r\n";
+        let twice = with_seed(&with_seed(text, "::1".parse().ok()), "10.0.0.2".parse().ok());
+        let parsed: Value = serde_saphyr::from_str(&twice).unwrap();
+        assert_eq!(parsed["seed_provider"][0]["parameters"][0]["seeds"], "10.0.0.2");
+        assert_eq!(with_seed(&twice, None), text);
+        let folded = "seed_provider:\n- parameters:\n  - seeds: >\n      db-0.db\n";
+        assert_eq!(with_seed(folded, "::1".parse().ok()), folded);
+    }
 
     #[test]
     fn a_key_is_set_and_removed_and_the_rest_stays() {

@@ -1,5 +1,5 @@
 //! The conditions of the `Group0Upgrade`. Every condition is always present, except
-//! `Healthy`, `RecoveryPossible` and `FieldsWithoutEffect`, which only ScyllaDB clusters have.
+//! `Healthy`, `RecoveryPossible`, `RestoreNeeded` and `FieldsWithoutEffect`, which only ScyllaDB clusters have.
 //! `Ready`, `Reconciling` and `Stalled` follow the kstatus conventions.
 
 use super::bounded;
@@ -61,6 +61,11 @@ pub(super) fn all(
         let condition = condition(("Healthy", value));
         conditions.push(Condition { reason: reason.into(), message: bounded(text), ..condition });
     }
+    conditions.extend(plan.report.restore_needed().map(|text| Condition {
+        reason: "RowsLost".into(),
+        message: bounded(&text),
+        ..condition(("RestoreNeeded", Some(true)))
+    }));
     if !plan.report.without_effect.is_empty() {
         let fields = plan.report.without_effect.join(", ");
         conditions.push(Condition {

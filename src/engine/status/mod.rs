@@ -173,6 +173,9 @@ pub fn waiting_for(reason: &str) -> String {
 }
 
 fn message(plan: &Plan) -> String {
+    if let Some(text) = plan.report.restore_needed() {
+        return bounded(&text);
+    }
     match plan.report.phase {
         Phase::Cancelled => "no node has the setting consistent_cluster_management any more".into(),
         Phase::Complete => "every node has completed the upgrade and belongs to the same group 0: \

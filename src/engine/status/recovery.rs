@@ -13,6 +13,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 /// The limits of the CRD.
 const MAX_LINES: usize = 256;
 const MAX_LINE_CHARS: usize = 512;
+const MAX_DUE: usize = 100;
+const MAX_TABLES: usize = 1000;
 const MAX_BLOCKED: usize = 32;
 
 /// The status of the present or the last recovery, or of one that is refused. `None` if there was
@@ -36,6 +38,13 @@ pub(super) fn shown(plan: &Plan, cluster: &ClusterReport) -> Option<RecoveryStat
         blocked_by: refusals.map(text).take(MAX_BLOCKED).collect(),
         started_at: recovery.started_at.map(Time),
         frozen: None,
+        due: recovery.due.iter().take(MAX_DUE).cloned().collect(),
+        to_restore: recovery
+            .to_restore
+            .iter()
+            .take(MAX_TABLES)
+            .map(|it| cut(it, MAX_LINE_CHARS))
+            .collect(),
     })
 }
 

@@ -20,9 +20,9 @@ pub use spec_parts::{
 };
 pub use status::Group0UpgradeStatus;
 pub use status_parts::{
-    ExcludedStatus, FailedActionStatus, FindingStatus, FrozenStatus, HaltStatus, HealthFinding,
-    HealthStatus, IntentStatus, KnownCommit, NodeRaft, NodeStatus, Phase, RecoveryStatus, Run,
-    SetVersion, Stall, UnresponsiveHostStatus,
+    DueCommand, DueKind, ExcludedStatus, FailedActionStatus, FindingStatus, FrozenStatus,
+    HaltStatus, HealthFinding, HealthStatus, IntentStatus, KnownCommit, NodeRaft, NodeStatus,
+    Phase, RecoveryStatus, Run, SetVersion, Stall, UnresponsiveHostStatus,
 };
 
 /// `apiVersion` of the object.

@@ -189,6 +189,72 @@ pub struct RecoveryStatus {
     /// of the recovery plan, and the time of each step.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub frozen: Option<FrozenStatus>,
+    /// The commands that a person must run now. Each leaves the list once it has taken effect.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 100))]
+    pub due: Vec<DueCommand>,
+    /// The tables that have lost rows, until spec.recovery.confirmDead is emptied.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 1000), inner(length(max = 512)))]
+    pub to_restore: Vec<String>,
+}
+
+/// A command that the operator leaves to a person.
+#[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq, Eq)]
+#[serde(rename_all = "camelCase")]
+pub struct DueCommand {
+    /// Its purpose.
+    pub kind: DueKind,
+    /// The pod that it is about.
+    #[schemars(length(max = 253))]
+    pub pod: String,
+    /// One line for bash.
+    #[schemars(length(max = 8192))]
+    pub command: String,
+}
+
+/// The purpose of a command that is due.
+#[derive(schemars::JsonSchema, Serialize, Deserialize, Clone, Copy, Debug, PartialEq, Eq)]
+#[expect(missing_docs, reason = "the method `text` explains each")]
+pub enum DueKind {
+    DeleteNode,
+    IsolatePod,
+    HideJob,
+    RestartWithLeader,
+    RestartWithoutLeader,
+    DeleteClaims,
+    RetryReplacement,
+    DeclareLost,
+}
+
+impl DueCommand {
+    /// Says what the command does, and what must come before it.
+    pub(crate) fn text(&self) -> String {
+        let pod = &self.pod;
+        match self.kind {
+            DueKind::DeleteNode => {
+                format!("switch the machine of {pod} off for good, and then delete its Node")
+            }
+            DueKind::IsolatePod => {
+                format!("isolate {pod}, and check that your network plugin enforces the policy")
+            }
+            DueKind::RestartWithLeader => format!(
+                "restart the container in {pod} with recovery_leader; the command can take minutes"
+            ),
+            DueKind::RestartWithoutLeader => format!(
+                "restart the container in {pod} without recovery_leader; the command can \
+                 take minutes"
+            ),
+            DueKind::HideJob => format!(
+                "take a label from {pod}, or scylla-operator chooses it as the seed of the survivor"
+            ),
+            DueKind::DeleteClaims => format!("delete the data of the lost node in {pod}, once"),
+            DueKind::RetryReplacement => {
+                format!("remove the cause, and then give {pod} an empty disk, once")
+            }
+            DueKind::DeclareLost => format!("if the new node in {pod} has ended, declare it lost"),
+        }
+    }
 }
 
 /// A recovery plan whose choices no longer change, and its progress.

@@ -112,6 +112,26 @@ impl DatabaseRecovery {
         if let DatabaseTask::Replace { host, .. } = last.task { Some((host, last)) } else { None }
     }
 
+    /// Returns the hosts whose recovery is over.
+    pub(crate) fn settled_hosts(&self) -> BTreeSet<HostId> {
+        self.lost
+            .iter()
+            .filter(|_| self.ended_at.is_some())
+            .chain(&self.earlier_hosts)
+            .copied()
+            .collect()
+    }
+
+    /// Returns the tables that have lost rows in the recoveries that are over.
+    pub(crate) fn to_restore(&self) -> BTreeSet<String> {
+        let lost =
+            self.loss.iter().flatten().filter(|it| {
+                self.ended_at.is_some() && it.billionths.contains_key(&Exposure::Lost)
+            });
+        let tables = lost.flat_map(|it| it.tables.iter().filter(|name| !it.views.contains(name)));
+        tables.chain(&self.earlier_tables).cloned().collect()
+    }
+
     /// Lets the last replacement begin once more.
     pub(crate) fn retry(&mut self) {
         if let Some(mark) = self.replacing().and_then(|(_, last)| last.task.mark("")) {
@@ -232,7 +252,7 @@ pub struct DatabaseRecovery {
     #[serde(default)]
     pub is_irreversible: bool,
     /// The UIDs of the pods that the operator has restarted so that their nodes join the new group
-    /// 0.
+    /// 0, and of those that began before they were told which host to replace.
     #[serde(default)]
     pub restarted: BTreeMap<PodName, String>,
     /// The last task that was begun, and when.
@@ -259,6 +279,12 @@ pub struct DatabaseRecovery {
     /// How often a person has had a replacement begun again.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub retries: u32,
+    /// The hosts that former recoveries have removed. Their declarations have no effect any more.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub earlier_hosts: BTreeSet<HostId>,
+    /// The tables that former recoveries have left to restore, unless a person has dismissed them.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub earlier_tables: BTreeSet<String>,
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes references")]

@@ -3,8 +3,9 @@
 use super::PodName;
 use crate::model::workplace::Workplace;
 use group0_types::HostId;
+use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, net::IpAddr};
 
 /// The places of all nodes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -13,6 +14,8 @@ pub struct Hosting {
     pub is_on_machines: bool,
     /// The place of each node.
     pub homes: BTreeMap<PodName, Home>,
+    /// The pods of jobs that scylla-operator up to 1.21 takes for nodes when it chooses a seed.
+    pub job_pods: Vec<String>,
     /// Where a person runs printed commands. `None` if the spec says all that is known of it.
     pub workplace: Option<Box<Workplace>>,
 }
@@ -22,7 +25,7 @@ pub struct Hosting {
 pub struct Home {
     /// The host that belongs here, if the platform knows that without an answer.
     pub host: Option<HostId>,
-    /// The volume claims of the pod.
+    /// The volume claims of the pod, without those that are being deleted.
     pub claims: Vec<Claim>,
     /// Whether scylla-operator manages the pod. Its StatefulSet then starts pods only in their order.
     pub is_managed: bool,
@@ -34,6 +37,41 @@ pub struct Home {
     pub is_assumed_down: bool,
     /// Whether the user wants a new node here, even if the cluster could do without one.
     pub wants_replacement: bool,
+    /// The signs of which host belongs here.
+    pub traces: Traces,
+    /// When the newest of its claims was created.
+    pub emptied_at: Option<Timestamp>,
+    /// What a person must still do to keep a lost node in this pod out.
+    pub fence: Option<Fence>,
+    /// How the choice of seeds depends on this pod.
+    pub seeding: Option<Seeding>,
+}
+
+/// What Kubernetes remembers of the node in a pod.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Traces {
+    /// The host id that scylla-operator has noted on the pod's Service.
+    pub noted: Option<HostId>,
+    /// The addresses of that Service, and of the pod.
+    pub addresses: Vec<IpAddr>,
+}
+
+/// The way to keep a lost node out.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Fence {
+    /// Its Kubernetes node, which has this name, does not answer. The pod cannot end while that exists.
+    Machine(String),
+    /// Its Kubernetes node works, so the pod needs a NetworkPolicy.
+    Policy,
+}
+
+/// Why nodes may not start once this pod's node is lost.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Seeding {
+    /// The template of the StatefulSet names the pod as a seed.
+    InTemplate,
+    /// scylla-operator takes the addresses of pods as seeds, and this pod has none.
+    NoAddress,
 }
 
 /// A PersistentVolumeClaim. A later one with the same name has another UID.

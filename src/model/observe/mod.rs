@@ -15,7 +15,7 @@ pub use group0_types::{
     Evidence, GroupId, HostId, Incarnation, Micros, PlanState, Position, Procedure, StoredPlan,
     UpgradeState, UpgradeStep, Wait, WaitKind,
 };
-pub use hosting::{Claim, Home, Hosting};
+pub use hosting::{Claim, Fence, Home, Hosting, Seeding, Traces};
 pub use pod::{KubernetesNode, Pod, PodState};
 pub use set::{Owner, Set};
 

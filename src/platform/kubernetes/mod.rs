@@ -25,6 +25,7 @@ pub(crate) mod observed;
 mod platform;
 mod pod;
 
+pub(crate) mod homes;
 pub mod requests;
 mod scylla;
 pub(crate) mod scylla_operator;

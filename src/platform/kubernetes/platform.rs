@@ -4,12 +4,16 @@
 use super::{
     backup,
     caches::{Caches, ClusterCaches},
-    event, group0,
+    event, group0, homes,
     observed::{Cached, Reader},
     pod, requests, scylla, scylla_operator, set, settings,
 };
 use crate::{
     dialect::Observed,
+    dialect::scylla::{
+        recovery::writes::REPLACE_KEY,
+        settings::{edited, with_seed},
+    },
     engine::act::Platform,
     model::{
         act::{Event, Failure, Order, Stored},
@@ -201,7 +205,29 @@ impl KubernetesPlatform {
         let set = set.map_err(Failure::Refused)?;
         let place = settings::place(&set, cluster).map_err(|why| Failure::Refused(why.into()))?;
         let maps = Api::namespaced(self.client.clone(), &self.reader.namespace);
-        settings::configure(&maps, &place, scylla_operator::manages(&set), key, value).await
+        let is_managed = scylla_operator::manages(&set);
+        if key != REPLACE_KEY {
+            return settings::configure(&maps, &place, is_managed, |text| edited(text, key, value))
+                .await;
+        } else if is_managed {
+            // Release 0.2 has put the key into the ConfigMap.
+            settings::configure(&maps, &place, true, |text| edited(text, key, None)).await?;
+            let services = Api::namespaced(self.client.clone(), &self.reader.namespace);
+            return scylla_operator::set_replaced(&services, &node.name, value).await;
+        }
+        let journal = self.object.as_ref().and_then(|it| it.status.as_ref()?.journal.as_ref());
+        let seed = journal.and_then(|it| {
+            self.scylla.address_of(it.database_recovery.as_ref()?.led.as_ref()?.leader)
+        });
+        let seed = value
+            .map(|_| {
+                seed.ok_or_else(|| {
+                    Failure::Refused("the leader of the recovery does not answer".into())
+                })
+            })
+            .transpose()?;
+        settings::configure(&maps, &place, false, |text| edited(&with_seed(text, seed), key, value))
+            .await
     }
 
     /// Gives the pod of a lost ScyllaDB node an empty disk. Once the pod has other claims than these, it
@@ -335,8 +361,16 @@ impl Platform for KubernetesPlatform {
             }
             Dialect::ScyllaDb => {
                 let nodes = self.scylla.observe(&cached, upgrade, &self.client, &namespace).await;
-                self.scylla.add_replacement(&self.client, &self.reader, &mut cached.sets).await;
-                let hosting = settings::hosting(&self.reader, &cached, &spec.cluster_ref);
+                let is_any_silent = nodes.values().any(|it| it.node.known().is_none());
+                self.scylla
+                    .add_replacement(&self.client, &self.reader, &mut cached.sets, is_any_silent)
+                    .await;
+                let hosting = homes::hosting(
+                    &self.reader,
+                    &cached,
+                    self.scylla.network.as_ref().unwrap_or(&homes::Network::default()),
+                    upgrade,
+                );
                 let (sets, reach) = (cached.sets.clone(), self.scylla.reach(&cached, hosting));
                 Observed::Scylla(Observation { object, sets, budgets, nodes, reach })
             }

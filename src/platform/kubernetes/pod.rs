@@ -11,7 +11,7 @@ use k8s_openapi::{
 /// The taint that marks a Kubernetes node as shut down. A person or the cloud's controller sets
 /// this taint. Kubernetes then deletes the pods of that node, and their volumes can be used on
 /// other Kubernetes nodes.
-const OUT_OF_SERVICE: &str = "node.kubernetes.io/out-of-service";
+pub(super) const OUT_OF_SERVICE: &str = "node.kubernetes.io/out-of-service";
 /// How long a deleted pod may still exist after its grace period. After this time the pod counts as
 /// hanging: its Kubernetes node has failed to confirm that the pod has ended.
 const DELETED_WITHIN: SignedDuration = SignedDuration::from_secs(60);

@@ -4,6 +4,7 @@
 use super::{
     credentials::Stored,
     followed::Followed,
+    homes::Network,
     observed::{Cached, Member, Reader},
     scylla_operator::replacement,
 };
@@ -55,6 +56,8 @@ pub struct Nodes {
     /// for turning this off. The second element is the time when scylla-operator's setting was last
     /// read.
     remedies: (BTreeMap<String, String>, Option<Instant>),
+    /// Read together with `remedies`. `None` while every pod answers.
+    pub(super) network: Option<Network>,
     /// The node of each pod.
     followed: Followed<ScyllaNode, (Route, Refuses)>,
     /// Each member without a pod, with the addresses at which it is sought.
@@ -74,6 +77,7 @@ impl Nodes {
             remedies: (BTreeMap::new(), None),
             followed: Followed::default(),
             remote: BTreeMap::new(),
+            network: None,
             changed,
             focus: Focus::default(),
             job: Job::default(),
@@ -174,13 +178,23 @@ impl Nodes {
         client: &Client,
         reader: &Reader,
         sets: &mut [Part<Set>],
+        is_any_silent: bool,
     ) {
         let (known, read_at) = &mut self.remedies;
-        if read_at.is_none_or(|at| at.elapsed() >= READ_OWNER_EVERY) {
+        if read_at.is_none_or(|at| at.elapsed() >= READ_OWNER_EVERY)
+            || (is_any_silent && self.network.is_none())
+        {
+            self.network = if is_any_silent {
+                Some(Network::read(client, &reader.namespace).await)
+            } else {
+                None
+            };
             known.clear();
             for set in sets.iter().filter_map(Part::known) {
                 let Ok(object) = reader.set(&set.name) else { continue };
-                if let Some(remedy) = replacement(client, &reader.namespace, &object).await {
+                let remedy = replacement(client, &reader.namespace, &object).await;
+                if let Some(remedy) = remedy.or_else(|| self.network.as_ref()?.replacement(&object))
+                {
                     known.insert(set.name.clone(), remedy);
                 }
             }
@@ -209,6 +223,15 @@ impl Nodes {
             remote: self.remote.iter().map(remote).collect(),
             hosting,
         }
+    }
+
+    /// Returns the address that a host announces to the others, if it answers in a pod.
+    pub(super) fn address_of(&self, host: HostId) -> Option<IpAddr> {
+        self.followed.all().find_map(|polled| {
+            let last = polled.follow.last();
+            let facts = &last.known().filter(|it| it.facts.host_id == host.0)?.facts;
+            Some(facts.members.iter().find(|it| it.host_id == Some(host.0))?.peer)
+        })
     }
 
     /// Carries out an action that is a request to this node.

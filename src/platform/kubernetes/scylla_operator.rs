@@ -1,12 +1,27 @@
 //! Describes scylla-operator and the objects that it creates.
 
-use crate::model::error::api_error_text;
-use k8s_openapi::{api::apps::v1::StatefulSet, apimachinery::pkg::apis::meta::v1::OwnerReference};
+use super::{FIELD_MANAGER, requests::failure};
+use crate::{
+    dialect::scylla::recovery::pods::REPLACING_LABEL,
+    model::{act::Failure, error::api_error_text},
+};
+use k8s_openapi::{
+    api::{
+        apps::v1::StatefulSet,
+        core::v1::{Pod, Service},
+    },
+    apimachinery::pkg::apis::meta::v1::OwnerReference,
+};
 use kube::{
     Api, Client, Error, ResourceExt as _,
-    api::{ApiResource, DynamicObject, GroupVersionKind},
+    api::{ApiResource, DynamicObject, GroupVersionKind, Patch, PatchParams},
 };
+use std::sync::Arc;
 
+/// The annotation of a pod's Service with the host that has last run in the pod.
+pub(super) const HOST_ANNOTATION: &str = "internal.scylla-operator.scylladb.com/host-id";
+/// While a pod's Service has this label, scylla-operator deletes the pod's claim again and again.
+const REPLACE_LABEL: &str = "scylla/replace";
 /// The label that marks the StatefulSets of one cluster.
 pub const CLUSTER_LABEL: &str = "scylla/cluster";
 /// The API group of scylla-operator.
@@ -58,7 +73,10 @@ pub async fn replacement(client: &Client, namespace: &str, set: &StatefulSet) ->
             let source = owner(object.owner_references());
             let source = source.and_then(|(source, _)| Some((source, switch(&source.kind)?)));
             let (source, (field, on)) = source.unwrap_or((reference, (field, on)));
-            Some(format!("set {field}: {} in {} {}", !on, source.kind, source.name))
+            let (kind, name, off) = (&source.kind, &source.name, !on);
+            Some(format!(
+                r#"set {field}: {off} in {kind} {name}: kubectl patch -n {namespace} {kind}/{name} --type merge -p '{{"spec": {{"{field}": {off}}}}}'"#
+            ))
         }
         Err(Error::Api(status)) if status.is_not_found() => None,
         Err(error) => Some(format!(
@@ -69,5 +87,72 @@ pub async fn replacement(client: &Client, namespace: &str, set: &StatefulSet) ->
             reference.name,
             api_error_text(&error)
         )),
+    }
+}
+
+/// Returns the command that takes back the requests to replace pods of this StatefulSet, if it has any.
+pub(super) fn leftover_label<'a>(
+    set: &StatefulSet,
+    services: impl Iterator<Item = &'a Service>,
+) -> Option<String> {
+    let labelled =
+        services.filter(|it| it.labels().contains_key(REPLACE_LABEL)).map(Service::name_any);
+    let own: Vec<_> = labelled
+        .filter(|name| name.rsplit_once('-').is_some_and(|it| it.0 == set.name_any()))
+        .collect();
+    let (namespace, names) = (set.namespace()?, own.join(" "));
+    (!own.is_empty()).then(|| {
+        format!(
+            "a Service has the label {REPLACE_LABEL}. Without a majority that replacement \
+         cannot end, so remove it then: kubectl label -n {namespace} service {names} \
+         {REPLACE_LABEL}- {REPLACING_LABEL}-"
+        )
+    })
+}
+
+/// Names the host that the next node in this pod replaces, or none.
+pub(super) async fn set_replaced(
+    services: &Api<Service>,
+    pod: &str,
+    host: Option<&str>,
+) -> Result<(), Failure> {
+    let patch = Patch::Merge(serde_json::json!({"metadata": {"labels": {REPLACING_LABEL: host}}}));
+    let parameters =
+        PatchParams { field_manager: Some(FIELD_MANAGER.into()), ..PatchParams::default() };
+    services.patch(pod, &parameters, &patch).await.map(drop).map_err(|error| failure(&error))
+}
+
+/// Returns the pods of this StatefulSet's cluster that belong to a job, such as a cleanup.
+pub(super) fn job_pods(set: &StatefulSet, pods: &[Arc<Pod>]) -> Vec<String> {
+    let Some(cluster) = set.labels().get(CLUSTER_LABEL).filter(|_| manages(set)) else {
+        return Vec::new();
+    };
+    let own = pods.iter().filter(|it| it.labels().get(CLUSTER_LABEL) == Some(cluster));
+    let mut names: Vec<_> =
+        own.filter(|it| it.labels().contains_key("job-name")).map(|it| it.name_any()).collect();
+    names.sort();
+    names
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::{from_value, json};
+
+    #[test]
+    fn a_leftover_label_is_named_only_for_the_own_rack() {
+        let set = from_value(json!({"metadata": {"name": "db-a", "namespace": "shop"}})).unwrap();
+        let service = |(name, label): (&str, &str)| {
+            from_value(json!({"metadata": {"name": name, "labels": {label: ""}}})).unwrap()
+        };
+        let all =
+            [("db-a-0", REPLACING_LABEL), ("db-a-b-0", REPLACE_LABEL), ("db-a-1", REPLACE_LABEL)]
+                .map(service);
+        assert_eq!(leftover_label(&set, all[..2].iter()), None);
+        let remedy = leftover_label(&set, all.iter()).unwrap();
+        assert!(
+            remedy.contains("kubectl label -n shop service db-a-1 scylla/replace- "),
+            "{remedy}"
+        );
     }
 }

@@ -317,6 +317,7 @@ impl Platform for Machines {
             self.all.iter().filter(|(_, it)| it.refuses.get()).map(|(name, _)| name.clone());
         let hosting = Hosting {
             is_on_machines: true,
+            job_pods: Vec::new(),
             workplace: Some(self.commands.0.clone().into()),
             homes: self.all.iter().map(home).collect(),
         };

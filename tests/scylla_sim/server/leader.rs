@@ -77,7 +77,11 @@ impl Cluster {
     }
 
     fn follow_leader(&mut self, of: usize, now: Millis) {
-        let Some(leader) = self.settings.get(KEY).copied() else { return };
+        let Some(leader) = self.hosts[of].key_in_file else {
+            return self
+                .harm
+                .push(format!("node {of} has neither a group nor the key, and never starts"));
+        };
         let (id, applied) = (self.hosts[of].id, self.hosts[of].log.applied);
         if leader == id {
             if self.founded.is_some_and(|it| self.new_groups[&it.id].contains(&id)) {

@@ -124,6 +124,8 @@ pub struct Host {
     pub log: leader::Log,
     /// `recovery_leader` in its process.
     pub key: Option<Uuid>,
+    /// `recovery_leader` in the file that its container has written at its start.
+    pub key_in_file: Option<Uuid>,
     /// The host whose tablets it rebuilds.
     pub replaces: Option<Uuid>,
 }
@@ -214,6 +216,7 @@ impl Host {
             role: Role::Member(FORMER),
             log: leader::Log::default(),
             key: None,
+            key_in_file: None,
             replaces: None,
         }
     }
@@ -269,7 +272,7 @@ impl Cluster {
         let host = &mut self.hosts[of];
         host.is_cut_off = false;
         let Some(ended) = host.ended.take_if(|_| !self.excluded.contains(&host.id)) else { return };
-        host.key = self.settings.get(leader::KEY).copied();
+        host.key = host.key_in_file;
         host.log.applied_at = now + takes;
         host.former = (host.process, ended);
         host.process = Process { since: now, normal_at: now + takes };
@@ -293,6 +296,12 @@ impl Cluster {
     pub fn restart(&mut self, of: usize, announced: bool, takes: Millis, now: Millis) {
         self.stop(of, announced, now);
         self.start(of, takes, now);
+    }
+
+    /// Starts a new container, which reads the ConfigMap. A crashed server does not.
+    pub fn renew(&mut self, of: usize, announced: bool, takes: Millis, now: Millis) {
+        self.hosts[of].key_in_file = self.settings.get(leader::KEY).copied();
+        self.restart(of, announced, takes, now);
     }
 
     /// Returns the hosts that were not removed, by their numbers.

@@ -1,7 +1,9 @@
 //! Declares that a host is permanently lost, or withdraws that declaration.
 
 use super::{Change, ChangeRefusal, Upgrade, command};
-use crate::model::crd::{ConfirmedDead, Group0Upgrade, NodeStatus, Phase, UnresponsiveHostStatus};
+use crate::model::crd::{
+    ConfirmedDead, Dialect, Group0Upgrade, NodeStatus, Phase, UnresponsiveHostStatus,
+};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde_json::json;
 use std::time::Duration;
@@ -48,7 +50,8 @@ pub(super) fn confirm_dead(
             lost.pod_name
         )));
     }
-    let counts = if counts_at <= now {
+    let counts = if counts_at <= now || upgrade.object.spec.cluster_ref.dialect == Dialect::ScyllaDb
+    {
         "It counts as permanently lost now.".to_owned()
     } else {
         format!(

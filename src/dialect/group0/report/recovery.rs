@@ -25,6 +25,7 @@ pub(super) fn report(plan: &Plan, observed: &Observation) -> Option<RecoveryRepo
         hash: recovery.map_or_else(String::new, |recovery| plan_hash(&recovery.plan)),
         started_at: recovery.map(|recovery| recovery.frozen_at),
         ended: recovery.and_then(|recovery| ended(&plan.journal.run_id, recovery)),
+        ..RecoveryReport::default()
     })
 }
 

@@ -29,6 +29,8 @@ pub(super) fn is_harmless(
     let are_clear = have_joined && observed.answers().all(|it| it.facts.recovery_leader.is_none());
     let own = observed.nodes.get(node).and_then(|view| view.node.known());
     let leads = own.is_some_and(|own| own.host() == led.leader);
+    let is_in_pods = !observed.reach.hosting.is_on_machines;
+    let has_key = |it: &ScyllaNode| it.facts.recovery_leader == Some(led.leader.0);
     let is_doomed = |host, is_replaced| {
         let fate = led.fates.get(host).filter(|fate| fate.is_replaced == is_replaced);
         fate.filter(|_| are_clear && leader.facts.excluded.contains(&host.0))
@@ -47,8 +49,18 @@ pub(super) fn is_harmless(
         (DatabaseTask::Replace { host, claims }, None) => {
             is_doomed(host, true).is_some_and(|fate| {
                 let may_delete = claims.is_empty() || spec.recovery.delete_lost_claims;
-                fate.node == node.name && fate.claims == *claims && may_delete
+                fate.node == node.name
+                    && (claims.is_empty() || fate.claims == *claims)
+                    && may_delete
             })
+        }
+        (DatabaseTask::RestartPod { uid }, None) => {
+            recovery.restarted.get(node) == Some(uid)
+                && led
+                    .fates
+                    .keys()
+                    .filter_map(|host| is_doomed(host, true))
+                    .any(|it| it.node == node.name)
         }
         (_, None) | (DatabaseTask::Replace { .. } | DatabaseTask::RemoveHost { .. }, _) => false,
         (DatabaseTask::Write { write, group }, Some(own)) => {
@@ -63,15 +75,18 @@ pub(super) fn is_harmless(
             group.0 == former
                 && match write {
                     Write::ForgetMembership if own.facts.group != Some(former) => false,
+                    Write::ForgetMembership if is_in_pods && !has_key(own) => false,
                     Write::ForgetMembership if leads => is_furthest && recovery.loss.is_some(),
                     Write::ForgetMembership => is_new(leader) && agree(),
                     Write::ClearLeader | Write::DeleteLog => have_joined,
                     Write::OrderRecovery | Write::ForgetGroup | Write::LeaveRecovery => false,
                 }
         }
-        (DatabaseTask::RestartPod { .. }, Some(own)) => {
-            own.facts.group.is_none() && (leads || is_new(leader))
-        }
+        (DatabaseTask::RestartPod { .. }, Some(own)) => match own.facts.group {
+            None => leads || is_new(leader),
+            Some(group) if group == former => is_in_pods && !has_key(own),
+            Some(_) => is_in_pods && have_joined && own.facts.recovery_leader.is_some(),
+        },
         (DatabaseTask::Exclude { hosts }, Some(own)) => {
             is_new(own) && hosts.iter().all(|it| recovery.lost.contains(it))
         }

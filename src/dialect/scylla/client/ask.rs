@@ -128,7 +128,9 @@ impl Access {
             let CqlFailure::Broken(why) = failure else { return unanswered(failure) };
             let cause = Tls::cause_of_close(self.tls.as_ref());
             if is_forwarded {
-                ReadFailure::Other(format!("port {port}: {why} ({cause})"))
+                ReadFailure::Other(format!(
+                    "port {port} is closed in the pod, or hangs up (only then: {cause})"
+                ))
             } else {
                 ReadFailure::Refused(format!("port {port} is open, but {why}; {cause}"))
             }

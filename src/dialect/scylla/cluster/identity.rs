@@ -5,7 +5,8 @@ use super::{
     answer::{Api, Node, ReadFailure},
     facts::Facts,
 };
-use std::collections::BTreeSet;
+use crate::model::observe::{HostId, Traces};
+use std::{collections::BTreeSet, net::IpAddr};
 use uuid::Uuid;
 
 /// Returns the ids that tie a node to its cluster: of the hosts that it knows, and of its group 0.
@@ -68,4 +69,59 @@ pub(crate) fn add_remote(pods: &mut Vec<Node>, remote: Vec<Node>) {
         remote.into_iter().partition(|node| node.answer.is_ok());
     pods.extend(answering);
     pods.extend(silent.into_iter().skip(anonymous));
+}
+
+/// Returns the member that belongs to each of these silent pods, where their traces show it. The host that
+/// a Service names wins over an address, which may have gone to another pod.
+pub(crate) fn traced<'a, P: Copy>(
+    answers: &[&Facts],
+    pods: impl Iterator<Item = (P, &'a Traces)>,
+) -> Vec<(P, Uuid)> {
+    let members = answers.iter().flat_map(|facts| &facts.members);
+    let mut silent: BTreeSet<_> = members.filter_map(|it| Some((it.host_id?, it.peer))).collect();
+    silent.retain(|(host, _)| answers.iter().all(|it| it.host_id != *host));
+    let is_noted: fn(&Traces, &(Uuid, IpAddr)) -> bool =
+        |it, (host, _)| it.noted == Some(HostId(*host));
+    let (mut open, mut found) = (pods.collect::<Vec<_>>(), Vec::new());
+    for fits in [is_noted, |it, (_, address)| it.addresses.contains(address)] {
+        let hosts = |traces| -> BTreeSet<_> {
+            silent.iter().filter(|it| fits(traces, it)).map(|it| it.0).collect()
+        };
+        let all: Vec<_> = open.iter().map(|(_, traces)| hosts(traces)).collect();
+        let is_unique = |host: &&Uuid| all.iter().filter(|it| it.contains(host)).count() == 1;
+        let mut matches =
+            all.iter().map(|it| it.first().filter(|_| it.len() == 1).filter(is_unique));
+        open.retain(|(pod, _)| {
+            let host = matches.next().flatten();
+            found.extend(host.map(|host| (*pod, *host)));
+            host.is_none()
+        });
+        silent.retain(|(host, _)| found.iter().all(|it| it.1 != *host));
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::dialect::scylla::cluster::recorded::recorded;
+
+    #[test]
+    fn only_unambiguous_traces_match_a_pod() {
+        let nodes = recorded("r0-majority-lost");
+        let answers: Vec<_> = nodes.iter().flat_map(|it| &it.answer).collect();
+        let down: Vec<_> = answers[0].members.iter().filter(|it| !it.up).collect();
+        let (first, second) = (down[0].host_id.unwrap(), down[1].host_id.unwrap());
+        let pod = |noted: Option<Uuid>, of: usize| Traces {
+            noted: noted.map(HostId),
+            addresses: vec![down[of].peer],
+        };
+        let found = |pods: [Traces; 2]| traced(&answers, pods.iter().enumerate());
+        assert_eq!(found([pod(None, 1), pod(None, 0)]), [(0, second), (1, first)]);
+        assert_eq!(found([pod(None, 0), pod(Some(first), 1)]), [(1, first)]);
+        assert_eq!(found([pod(None, 0), pod(None, 0)]), []);
+        for no_silent_member in [Uuid::max(), answers[0].host_id] {
+            assert_eq!(found([pod(Some(no_silent_member), 1), Traces::default()]), [(0, second)]);
+        }
+    }
 }

@@ -1,6 +1,9 @@
 //! Chooses the operator's next action in a ScyllaDB cluster, and says why it stalls.
 
 pub(super) mod answers;
+mod due;
+pub(super) mod hosts;
+mod obstacles;
 pub(super) mod recovery;
 pub(super) mod spec;
 pub(super) mod stall;

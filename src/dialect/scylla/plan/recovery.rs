@@ -5,27 +5,28 @@
 //! The operator carries a plan out only if `spec.recovery.carryOut` is set and a person has approved
 //! it. Otherwise it shows the plan, and people carry it out by hand. [`task`] chooses each task.
 
-use super::{answers, task};
+use super::{answers, due, obstacles, task};
 use crate::{
     dialect::scylla::{
-        CONTAINER,
         cluster::{facts::Migration, release::Behavior, states::Work},
+        findings::finding::Remedy,
         node::PlanInput,
         placement::{AUDIT, keyspace_of},
         procedure::commands::Commands,
         recovery::{
             self, RecoveryInput, exposure,
-            refusal::{self, Refusal, RestartedPod},
-            steps::{RecoveryStep, StepKind},
+            refusal::Refusal,
+            steps::{NodeRequest, RecoveryStep, Request, StepKind},
             text,
+            writes::LEADER_KEY,
         },
     },
     model::{
         blocker::{Approval, Blocker},
         crd::{Phase, RecoveryMode},
         finding::RefusalCode,
-        journal::{DatabaseRecovery, DatabaseTask, Journal, TableLoss, approval_hash},
-        observe::{GroupId, HostId, Part, Pod, PodName, PodState},
+        journal::{DatabaseRecovery, DatabaseTask, Journal, LastTask, TableLoss, approval_hash},
+        observe::{GroupId, HostId, PodState},
         outline,
         plan::{DatabaseRecoveryReport, Plan},
         text::shell_word,
@@ -75,6 +76,17 @@ pub(in crate::dialect::scylla) enum Outcome {
 pub(in crate::dialect::scylla) fn decide(input: &PlanInput<'_>) -> Outcome {
     let mut lost: BTreeSet<Uuid> = input.spec.recovery.declared_dead().map(|host| host.0).collect();
     let active = input.journal.active_database_recovery();
+    let settled = input
+        .journal
+        .database_recovery
+        .as_ref()
+        .map(DatabaseRecovery::settled_hosts)
+        .unwrap_or_default();
+    let is_settled = |host: &Uuid| settled.contains(&HostId(*host));
+    if active.is_none() && !lost.is_empty() && lost.iter().all(is_settled) {
+        return end(input, &situation(input, lost));
+    }
+    lost.retain(|host| !is_settled(host));
     if let Some(begun) = active.filter(|recovery| recovery.is_irreversible) {
         lost.extend(begun.lost.iter().map(|host| host.0));
     }
@@ -171,6 +183,8 @@ fn end(input: &PlanInput<'_>, situation: &RecoveryInput) -> Outcome {
             lines,
             hash: String::new(),
             since: Some(recovery.began_at),
+            due: Vec::new(),
+            to_restore: recovery.to_restore().into_iter().collect(),
         }
     });
     proceed_without(&input.with(&journal), Vec::new(), report)
@@ -199,16 +213,10 @@ fn situation(input: &PlanInput<'_>, lost: BTreeSet<Uuid>) -> RecoveryInput {
     // A node without details sees every member up, for example because it has recovered.
     let databases = databases.map(|it| (it.facts.host_id, it.details.clone().unwrap_or_default()));
     let hosting = &input.observed.reach.hosting;
-    let of_lost = hosting.homes.iter().filter_map(|(name, home)| {
-        Some((
-            input.journal.node(name).host.or(home.host).filter(|host| lost.contains(&host.0))?.0,
-            home,
-        ))
-    });
-    RecoveryInput {
+    let mut situation = RecoveryInput {
         begun: input.journal.active_database_recovery().cloned(),
         is_in_pods: !hosting.is_on_machines,
-        claims: of_lost.map(|(host, home)| (host, home.claims.clone())).collect(),
+        claims: BTreeMap::new(),
         has_impatient_probes: hosting.homes.values().any(|home| home.has_impatient_probe),
         is_assumed_down: hosting.homes.values().any(|home| home.is_assumed_down),
         to_replace: hosting
@@ -219,12 +227,17 @@ fn situation(input: &PlanInput<'_>, lost: BTreeSet<Uuid>) -> RecoveryInput {
             .collect(),
         nodes: answers::nodes(input),
         details: databases.collect(),
-        obstacles: obstacles(input, &lost),
+        obstacles: obstacles::of(input, &lost),
         lost,
         none_lost: false,
         skips_repair: input.spec.recovery.skip_repair,
         rolled_back: rolled_back(input),
-    }
+    };
+    let pods = situation.lost.iter().zip(recovery::names_of_the_lost(&situation));
+    situation.claims = pods
+        .filter_map(|(host, pod)| Some((*host, due::home(input, &pod)?.claims.clone())))
+        .collect();
+    situation
 }
 
 /// Returns ScyllaDB's error, if its newest replacement has failed since the last one was begun.
@@ -234,69 +247,15 @@ fn rolled_back(input: &PlanInput<'_>) -> Option<String> {
         input.observed.answers().flat_map(|it| &it.samples.activity).flat_map(|it| &it.requests);
     let newest =
         requests.filter(|it| Work::read(&it.kind) == Work::Replace).max_by_key(|it| it.began)?;
-    newest.error.clone().filter(|_| newest.began >= last.at)
-}
-
-/// Returns the reasons why the operator must not restart the survivors' pods. For example, a pod's
-/// template may have changed after the pod was created.
-fn obstacles(input: &PlanInput<'_>, lost: &BTreeSet<Uuid>) -> Vec<Refusal> {
-    let answers = |name: &PodName| {
-        let view = input.observed.nodes.get(name);
-        let node = view.and_then(|view| fresh(input.spec, &view.node).ok());
-        node.is_some_and(|node| !lost.contains(&node.facts.host_id))
-    };
-    // With a leader, a person may restart the container in a pod of scylla-operator.
-    let is_led = input
-        .observed
-        .answers()
-        .all(|it| it.facts.has(Behavior::RecoveryLeader) && it.facts.topology == Migration::Raft);
-    let stays = |name| {
-        is_led && input.observed.reach.hosting.homes.get(name).is_some_and(|it| it.is_managed)
-    };
-    let (mut unknown, mut pods) = (Vec::new(), Vec::new());
-    for (name, view) in &input.observed.nodes {
-        let known = input.set_of(name.rack).ok().zip(view.pod.known());
-        unknown.extend((answers(name) && known.is_none()).then(|| name.name.clone()));
-        pods.push(RestartedPod {
-            name: name.name.clone(),
-            place: (name.rack.to_string(), name.ordinal.into()),
-            answers: answers(name),
-            is_outdated: known
-                .is_some_and(|(set, pod)| !set.settled || pod.template_hash != set.template_hash),
-            is_ordered: known.is_some_and(|(set, _)| !set.parallel) && !stays(name),
-        });
-    }
-    let mut found = refusal::against_restarts(&pods);
-    if !unknown.is_empty() {
-        let message = "This pod or its StatefulSet cannot be read now, so the operator cannot \
-                       tell whether a restart would change the pod's ScyllaDB release. Wait, or \
-                       check that both exist.";
-        found.push(Refusal::new(RefusalCode::TemplatePending, unknown, message));
-    }
-    found.extend(
-        input
-            .observed
-            .sets
-            .iter()
-            .filter_map(Part::known)
-            .filter_map(|set| Some(refusal::replaced(&set.name, set.replaces_nodes.as_ref()?))),
-    );
-    let denied = input.observed.answers().find_map(|node| node.rehearsal.as_ref()?.denial());
-    found.extend(denied.map(|why| {
-        Refusal::new(
-            RefusalCode::MissingRights,
-            vec![],
-            format!("The plan could not be carried out: {why}."),
-        )
-    }));
-    found
+    let emptied_at = due::home(input, &last.node.name).and_then(|home| home.emptied_at);
+    newest.error.clone().filter(|_| Some(newest.began) >= emptied_at.max(Some(last.at)))
 }
 
 /// Reports why no recovery plan can be made now. Normally the report lists the `refusals`.
 ///
 /// Exception: if the operator has just restarted a survivor during a recovery, the report names
 /// that restart instead, because it is the likely cause of the refusals. The exception ends when
-/// the survivor answers, when its pod cannot run, or after [`RESTART_PATIENCE`].
+/// the survivor answers, or after [`RESTART_PATIENCE`].
 fn refused(input: &PlanInput<'_>, refusals: Vec<Refusal>) -> Outcome {
     let active = input.journal.active_database_recovery();
     let restarting = active
@@ -304,14 +263,14 @@ fn refused(input: &PlanInput<'_>, refusals: Vec<Refusal>) -> Outcome {
         .filter(|last| matches!(last.task, DatabaseTask::RestartPod { .. }))
         .filter(|last| input.now.duration_since(last.at) < RESTART_PATIENCE)
         .filter(|last| {
-            let Some(view) = input.observed.nodes.get(&last.node) else { return true };
-            let cannot_run = |pod: &Pod| matches!(pod.state, PodState::Broken(_));
-            fresh(input.spec, &view.node).is_err() && !view.pod.known().is_some_and(cannot_run)
+            input
+                .observed
+                .nodes
+                .get(&last.node)
+                .is_none_or(|it| fresh(input.spec, &it.node).is_err())
         });
     if let Some(last) = restarting {
-        let step = task::action(&last.node, &last.task).to_string();
-        let waits = Blocker::RecoveryStepRunning { step };
-        return Outcome::Recover(input.wait(Phase::Recovering, vec![waits]));
+        return Outcome::Recover(await_start(input, last));
     }
     let is_needless = refusals.iter().all(|refusal| refusal.code == RefusalCode::NotNeeded);
     let blockers = refusals
@@ -327,6 +286,51 @@ fn refused(input: &PlanInput<'_>, refusals: Vec<Refusal>) -> Outcome {
         None if is_needless => proceed_without(input, Vec::new(), None),
         None => proceed_without(input, blockers, None),
     }
+}
+
+/// Says why a restarted survivor is silent, with the command that lets it start, if one is known.
+fn await_start(input: &PlanInput<'_>, last: &LastTask) -> Plan {
+    let (pod, recovery) = (input.pod(&last.node), input.journal.active_database_recovery());
+    // Release 0.2 let a node forget its group before its container had the key. After a crash, such a node
+    // is silent until the container restarts, so that command stays due.
+    let removal =
+        DatabaseTask::Configure { key: LEADER_KEY.into(), value: None }.mark(&last.node.name);
+    let is_still_due = task::would_stay_away(input, &last.node, &last.task)
+        && recovery.zip(removal).is_some_and(|(it, removal)| !it.done.contains(&removal))
+        && pod.is_some_and(|it| it.state == PodState::Running && it.since < last.at);
+    let (blocker, due) = match (due::hiding(input), pod.map(|it| &it.state)) {
+        (Some(due), _) => (Blocker::RecoveryNeedsCommand { why: task::NO_SEED }, Some(due)),
+        _ if is_still_due => (
+            Blocker::RecoveryNeedsCommand { why: task::IN_ITS_POD },
+            due::restart(input, &NodeRequest::new(&last.node.name, Request::Restart)),
+        ),
+        (_, Some(PodState::Broken(why))) => {
+            let log = due::commands(input).remedy(&last.node.name, &Remedy::Log).concat();
+            let why = format!(
+                "The restarted pod does not run yet ({why}). If that lasts, read its log: {log}"
+            );
+            (
+                Blocker::RecoveryRefused {
+                    code: RefusalCode::SurvivorStarting,
+                    nodes: vec![last.node.name.clone()],
+                    why,
+                },
+                None,
+            )
+        }
+        _ => (
+            Blocker::RecoveryStepRunning { step: task::action(&last.node, &last.task).to_string() },
+            None,
+        ),
+    };
+    let mut plan = input.wait(Phase::Recovering, vec![blocker]);
+    plan.report.database_recovery = due.map(|due| DatabaseRecoveryReport {
+        step: StepKind::AwaitSurvivors.name(),
+        since: recovery.map(|it| it.began_at),
+        due: vec![due],
+        ..DatabaseRecoveryReport::default()
+    });
+    plan
 }
 
 /// Follows the plan, as far as `spec` and the approval of a person permit.
@@ -352,7 +356,10 @@ fn follow(
         !step.is_done() && (active.is_none() || step.kind != StepKind::Isolate)
     };
     let step = plan.steps.iter().find(is_open);
-    let report = DatabaseRecoveryReport {
+    let fates = plan.led.iter().flat_map(|led| led.fates.values()).filter(|_| active.is_none());
+    let mut report = DatabaseRecoveryReport {
+        due: fates.filter_map(|fate| due::fence(input, &fate.node)).collect(),
+        to_restore: Vec::new(),
         step: step.map_or(StepKind::AwaitSurvivors, |step| step.kind).name(),
         lines: text::status_lines(plan, &commands(input, plan)),
         hash: hash.clone(),
@@ -404,26 +411,13 @@ fn follow(
         return Outcome::Recover(waits);
     }
     let mut planned = if spec.approved_plan_hash.as_ref() == Some(&hash) || must_finish {
-        let begun = active.cloned().filter(|_| is_begun).unwrap_or_else(|| DatabaseRecovery {
-            plan_hash: hash,
-            group,
-            lost,
-            began_at: input.now,
-            is_irreversible: (plan.led.is_none() && recovery::is_irreversible(situation))
-                || active.is_some_and(|former| former.is_irreversible),
-            restarted: active.map(|former| former.restarted.clone()).unwrap_or_default(),
-            last: None,
-            ended_at: None,
-            contradiction: None,
-            repaired: BTreeMap::new(),
-            advance: None,
-            served: active.map(|it| it.served.clone()).unwrap_or_default(),
-            retries: active.map_or(0, |it| it.retries),
-            led: plan.led.clone(),
-            loss: plan.data.as_deref().map(exposure::bounded),
-            done: active.map(DatabaseRecovery::replacements).unwrap_or_default(),
-        });
-        task::plan(input, plan, begun)
+        let begun = active
+            .cloned()
+            .filter(|_| is_begun)
+            .unwrap_or_else(|| begin(input, situation, plan, hash, group));
+        let (planned, due) = task::plan(input, plan, begun);
+        report.due = Vec::from_iter(due);
+        planned
     } else {
         let approved = spec.approved_plan_hash.clone();
         let of = Approval::DatabaseRecovery { hash, approved };
@@ -433,12 +427,47 @@ fn follow(
     Outcome::Recover(planned)
 }
 
+/// Returns the record of a plan that was just approved.
+fn begin(
+    input: &PlanInput<'_>,
+    situation: &RecoveryInput,
+    plan: &recovery::RecoveryPlan,
+    hash: String,
+    group: GroupId,
+) -> DatabaseRecovery {
+    let (active, former) =
+        (input.journal.active_database_recovery(), input.journal.database_recovery.as_ref());
+    let earlier_hosts = former.map(DatabaseRecovery::settled_hosts).unwrap_or_default();
+    let is_dismissed = input.spec.recovery.declared_dead().all(|it| !earlier_hosts.contains(&it));
+    DatabaseRecovery {
+        plan_hash: hash,
+        group,
+        lost: situation.lost.iter().copied().map(HostId).collect(),
+        began_at: input.now,
+        is_irreversible: (plan.led.is_none() && recovery::is_irreversible(situation))
+            || active.is_some_and(|former| former.is_irreversible),
+        restarted: active.map(|former| former.restarted.clone()).unwrap_or_default(),
+        last: None,
+        ended_at: None,
+        contradiction: None,
+        repaired: BTreeMap::new(),
+        advance: None,
+        served: active.map(|it| it.served.clone()).unwrap_or_default(),
+        retries: active.map_or(0, |it| it.retries),
+        led: plan.led.clone(),
+        loss: plan.data.as_deref().map(exposure::bounded),
+        done: active.map(DatabaseRecovery::replacements).unwrap_or_default(),
+        earlier_hosts,
+        earlier_tables: former
+            .filter(|_| !is_dismissed)
+            .map(DatabaseRecovery::to_restore)
+            .unwrap_or_default(),
+    }
+}
+
 /// Returns the writer of the plan's commands. It names only the claims that the approval covers.
 fn commands(input: &PlanInput<'_>, plan: &recovery::RecoveryPlan) -> Commands {
-    let by_spec =
-        || Commands::in_pods(&input.observed.object.namespace, CONTAINER, &input.spec.cluster_ref);
-    let mut commands =
-        input.observed.reach.hosting.workplace.clone().map_or_else(by_spec, |it| Commands(*it));
+    let mut commands = due::commands(input);
     let fates = plan.led.iter().flat_map(|led| led.fates.values());
     commands.0.claims = fates
         .map(|it| (it.node.clone(), it.claims.iter().map(|it| it.name.clone()).collect()))

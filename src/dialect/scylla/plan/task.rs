@@ -1,6 +1,6 @@
 //! Gives the steps of an approved recovery their gates and tasks, and records each task that begins.
 
-use super::answers;
+use super::{answers, due};
 use crate::{
     dialect::scylla::{
         cluster::view::View,
@@ -15,8 +15,8 @@ use crate::{
     },
     model::{
         blocker::Blocker,
-        crd::Phase,
-        journal::{Action, Advance, DatabaseRecovery, DatabaseTask, LastTask},
+        crd::{DueCommand, DueKind, Phase},
+        journal::{Action, Advance, DatabaseRecovery, DatabaseTask, LastTask, Write},
         observe::{Claim, HostId, NodeFacts, PodName},
         plan::Plan,
         setback::Setback,
@@ -37,12 +37,18 @@ const ASK_AGAIN_AFTER: SignedDuration = SignedDuration::from_secs(3);
 
 /// The leader collects the figures of the disks once a minute.
 const DISKS_MAX: SignedDuration = SignedDuration::from_mins(5);
-const IN_ITS_POD: &str = "it restarts a container, because scylla-operator would not recreate the \
-                          pod while one with a lower ordinal is lost";
-const NO_POD: &str = "it replaces a lost host whose pod the operator has never seen";
-const BY_A_PERSON: &str = "it gives a lost pod an empty disk. The operator deletes only the \
-                           claims that the approved plan names, and only with \
-                           spec.recovery.deleteLostClaims";
+/// So many pods of one name are deleted in one step. A kubelet may give the first an outdated ConfigMap.
+const RESTARTS_MAX: usize = 3;
+pub(super) const IN_ITS_POD: &str = "run the command in status.recovery.due, or kubectl group0 recover. scylla-operator \
+     would not recreate the pod while one with a lower ordinal is lost";
+pub(super) const NO_SEED: &str = "the survivor would not start beside the pod of a job. Run the command in \
+     status.recovery.due, or kubectl group0 recover";
+const NO_POD: &str =
+    "nothing shows the pod of the next lost host, so replace it as status.recovery.plan says";
+const ON_A_DEAD_MACHINE: &str = "a lost pod ends only with its Node. Switch that machine off for good, and run the \
+     command in status.recovery.due";
+const BY_A_PERSON: &str = "a lost pod needs an empty disk. Run the command in status.recovery.due, or set \
+     spec.recovery.deleteLostClaims";
 
 /// Returns the action for a task.
 pub(super) fn action(node: &PodName, task: &DatabaseTask) -> Action {
@@ -54,11 +60,12 @@ pub(super) fn has_founded(plan: &recovery::RecoveryPlan) -> bool {
     plan.steps.iter().any(|step| step.kind == StepKind::RestartLeader && step.is_done())
 }
 
+/// Returns the plan, and the command for which it waits.
 pub(super) fn plan(
     input: &PlanInput<'_>,
     plan: &recovery::RecoveryPlan,
     mut recovery: DatabaseRecovery,
-) -> Plan {
+) -> (Plan, Option<DueCommand>) {
     recovery.is_irreversible |= has_founded(plan);
     recovery
         .served
@@ -66,12 +73,16 @@ pub(super) fn plan(
     let mut after = recovery.clone();
     let steps = plan.steps.iter().map(|step| Observed { input, recovery: &recovery, step });
     let turn = match runner::next(steps, &mut after.advance, input.now) {
+        Some((Observed { step: RecoveryStep { setback: Some(it), .. }, .. }, Err(wait))) => {
+            Err(wait.until(due::after(input, it)))
+        }
         Some((step, turn)) => turn.and_then(|action| step.begin(action, &mut after)),
         None => Err(running("check that every survivor is in the new group 0")),
     };
+    let due = turn.as_ref().err().and_then(|wait| wait.due.clone());
     let mut planned = runner::plan(input, Phase::Recovering, turn);
     planned.journal.database_recovery = Some(after);
-    planned
+    (planned, due)
 }
 
 fn running(step: impl Into<String>) -> Wait {
@@ -126,10 +137,46 @@ impl Step for Observed<'_> {
         if recovery.led.is_some() && !is_whole(input, recovery) {
             return Err(pending());
         }
+        if matches!(
+            task,
+            DatabaseTask::RestartPod { .. }
+                | DatabaseTask::Write { write: Write::ForgetMembership, .. }
+        ) && let Some(due) = due::hiding(input)
+        {
+            return Err(by_a_person(NO_SEED).until(Some(due)));
+        }
         match &task {
             DatabaseTask::Repair { .. } if placement(input).is_none() => return Err(pending()),
             DatabaseTask::RemoveExcluded { host } => has_room(input, recovery, *host, advance)?,
-            DatabaseTask::Replace { claims, .. } => may_empty(input, name, claims)?,
+            DatabaseTask::Replace { host, .. } if !input.observed.reach.hosting.is_on_machines => {
+                let claims = self.to_delete(name)?;
+                // Without a claim to delete, nothing else ends a pod that began without the lost host's id.
+                let is_stale =
+                    claims.is_empty() && recovery.restarted.get(name).is_some_and(|it| it == uid);
+                let task = if is_stale {
+                    DatabaseTask::RestartPod { uid: uid.into() }
+                } else {
+                    DatabaseTask::Replace { host: *host, claims }
+                };
+                return Ok(self.task(name, &task, advance));
+            }
+            // A pod with an empty disk could start the replacement at once. No person may delete it then.
+            DatabaseTask::Configure { value: Some(_), .. }
+                if step.kind == StepKind::ReplaceHosts =>
+            {
+                self.to_delete(name)?;
+            }
+            DatabaseTask::RestartPod { .. }
+                if recovery
+                    .done
+                    .iter()
+                    .filter(|it| it.starts_with(&self.restart_mark(name, "")))
+                    .count()
+                    >= RESTARTS_MAX
+                    && !recovery.done.contains(&self.restart_mark(name, uid)) =>
+            {
+                return Err(Wait::failed(Setback::SettingIgnored { pod: node.clone() }));
+            }
             _ => {}
         }
         Ok(self.task(name, &by_table(input, recovery, name, task), advance))
@@ -150,6 +197,35 @@ impl Observed<'_> {
         self.step.orders.iter().find(|order| !order.done && !is_joining(order))
     }
 
+    fn restart_mark(&self, pod: &PodName, uid: &str) -> String {
+        format!("{pod} {} {uid}", self.step.kind.name())
+    }
+
+    /// Returns the approved claims of a lost pod, unless they are gone. Fails if a person must act first.
+    fn to_delete(&self, pod: &PodName) -> Result<Vec<Claim>, Wait> {
+        let (input, pod) = (self.input, &pod.name);
+        if let Some(due) = due::fence(input, pod).filter(|it| it.kind == DueKind::DeleteNode) {
+            return Err(by_a_person(ON_A_DEAD_MACHINE).until(Some(due)));
+        }
+        let present = &due::home(input, pod)
+            .ok_or_else(|| running(format!("read the claims of {pod}")))?
+            .claims;
+        let mut fates = self.recovery.led.iter().flat_map(|led| led.fates.values());
+        let Some(fate) = fates.find(|it| it.claims.iter().any(|it| present.contains(it))) else {
+            return Ok(Vec::new());
+        };
+        if input.spec.recovery.delete_lost_claims {
+            return Ok(fate.claims.clone());
+        }
+        let left: Vec<_> = present.iter().filter(|it| fate.claims.contains(it)).cloned().collect();
+        Err(by_a_person(BY_A_PERSON).until(Some(due::deletion(input, pod, &left))))
+    }
+
+    /// Whether a person must carry this task out.
+    fn needs_exec(&self, node: &PodName, task: &DatabaseTask) -> bool {
+        self.step.kind != StepKind::ReplaceHosts && would_stay_away(self.input, node, task)
+    }
+
     fn pending(&self, advance: Option<&Advance>) -> Wait {
         let RecoveryStep { title, note, .. } = self.step;
         running(match (away(self.input, self.recovery), advance) {
@@ -168,7 +244,7 @@ impl Observed<'_> {
             input.journal.failed_action.as_ref().filter(|it| it.action == action.request());
         let is_running = failure.is_some_and(|failed| failed.is_running);
         let repeat_after = match task {
-            _ if would_stay_away(input, node, task) => SignedDuration::ZERO,
+            _ if self.needs_exec(node, task) => SignedDuration::ZERO,
             DatabaseTask::RemoveHost { .. } if !is_idle(input, node) => REPEAT_REMOVAL_AFTER,
             DatabaseTask::Exclude { .. } if failure.is_some() => ASK_AGAIN_AFTER,
             _ if is_running => ASK_AGAIN_AFTER,
@@ -189,39 +265,40 @@ impl Observed<'_> {
     fn begin(&self, action: Action, recovery: &mut DatabaseRecovery) -> Result<Action, Wait> {
         let Action::RecoverDatabase { node, task } = &action else { return Ok(action) };
         let begun = LastTask { node: node.clone(), task: task.clone(), at: self.input.now };
-        if would_stay_away(self.input, node, task) {
-            // The status then explains the silence of the node. The same task is recorded only once.
-            recovery.last = recovery.last.take().filter(|last| last.task == *task).or(Some(begun));
-            return Err(by_a_person(IN_ITS_POD));
+        if self.needs_exec(node, task) {
+            // The status then explains the silence of the node. The task is recorded once for each container.
+            let since = self.input.pod(node).map(|pod| pod.since);
+            recovery.last = recovery
+                .last
+                .take()
+                .filter(|last| last.task == *task && Some(last.at) > since)
+                .or(Some(begun));
+            return Err(by_a_person(IN_ITS_POD)
+                .until(self.order().and_then(|it| due::restart(self.input, it))));
         }
         // Until the leader restarts, its group id can be written back.
         let can_be_undone = recovery.led.is_some() && self.step.kind == StepKind::ForgetGroup;
         recovery.is_irreversible |= !self.step.reversible && !can_be_undone;
-        match (self.order().map(|it| &it.request), task) {
-            (Some(Request::Rejoin), DatabaseTask::RestartPod { uid }) => {
-                recovery.restarted.insert(node.clone(), uid.clone())
+        match (self.step.kind, task) {
+            (StepKind::ReplaceHosts, DatabaseTask::Configure { value: Some(_), .. }) => {
+                recovery
+                    .restarted
+                    .extend(self.input.pod(node).map(|pod| (node.clone(), pod.uid.clone())));
             }
-            _ => recovery.restarted.remove(node),
-        };
+            (StepKind::ReplaceHosts, _) => {}
+            (StepKind::NameLeader | StepKind::ClearLeader, DatabaseTask::RestartPod { uid }) => {
+                recovery.done.insert(self.restart_mark(node, uid));
+            }
+            (_, DatabaseTask::RestartPod { uid })
+                if self.order().is_some_and(|it| it.request == Request::Rejoin) =>
+            {
+                recovery.restarted.insert(node.clone(), uid.clone());
+            }
+            _ => drop(recovery.restarted.remove(node)),
+        }
         recovery.last = Some(begun);
         Ok(action)
     }
-}
-
-/// Fails unless the operator may delete these claims of a pod. On machines it deletes nothing.
-fn may_empty(input: &PlanInput<'_>, pod: &PodName, claims: &[Claim]) -> Result<(), Wait> {
-    let is_allowed = input.spec.recovery.delete_lost_claims && !claims.is_empty();
-    if is_allowed || input.observed.reach.hosting.is_on_machines {
-        return Ok(());
-    }
-    // A person who repeats the command would wipe the new node.
-    if are_renewed(input, pod, claims) {
-        return Err(running(format!(
-            "{pod} has an empty disk, and its new node must join. Do not delete it again. If a \
-             NetworkPolicy still isolates the pod, delete that"
-        )));
-    }
-    Err(by_a_person(BY_A_PERSON))
 }
 
 /// Returns a member that has served, and is silent now for another reason than its restart.
@@ -304,7 +381,7 @@ fn has_room(
 
 /// Whether scylla-operator's StatefulSet would not recreate the pod after this task. The operator has
 /// no right to run a command in a pod, so a person restarts its container.
-fn would_stay_away(input: &PlanInput<'_>, pod: &PodName, task: &DatabaseTask) -> bool {
+pub(super) fn would_stay_away(input: &PlanInput<'_>, pod: &PodName, task: &DatabaseTask) -> bool {
     let is_managed =
         input.observed.reach.hosting.homes.get(pod).is_some_and(|home| home.is_managed);
     let mut before = input
@@ -314,15 +391,8 @@ fn would_stay_away(input: &PlanInput<'_>, pod: &PodName, task: &DatabaseTask) ->
         .filter(|(it, _)| it.rack == pod.rack && it.ordinal < pod.ordinal);
     matches!(task, DatabaseTask::RestartPod { .. })
         && is_managed
+        && !input.set_of(pod.rack).is_ok_and(|set| set.parallel)
         && before.any(|(_, view)| fresh(input.spec, &view.node).is_err())
-}
-
-/// Whether new claims of the pod have taken the place of all these.
-fn are_renewed(input: &PlanInput<'_>, pod: &PodName, former: &[Claim]) -> bool {
-    let present = input.observed.reach.hosting.homes.get(pod).map_or(&[][..], |home| &home.claims);
-    let is_renewed =
-        |old: &Claim| present.iter().any(|it| it.name == old.name && it.uid != old.uid);
-    !former.is_empty() && former.iter().all(is_renewed)
 }
 
 /// Whether every member that is not lost answers. One that does not may be a replacement that

@@ -8,7 +8,7 @@ use crate::{
         cluster::answer::Node,
         findings::finding::Remedy,
         recovery::{
-            pods::{self, MANAGED_FILE},
+            pods::{self, REPLACING_LABEL},
             steps::{NodeRequest, Request, repair_arguments},
             writes::{LEADER_KEY, REPLACE_KEY, exclusion_path, removal_path},
         },
@@ -116,7 +116,13 @@ impl Commands {
     pub fn remedy(&self, node: &str, remedy: &Remedy) -> Vec<String> {
         let (target, pod) = (self.target(node), shell_word(node));
         let line = match (remedy, &target.pod) {
-            (Remedy::Restart, _) => return self.restart(&target, false),
+            (Remedy::Restart | Remedy::Log | Remedy::Start | Remedy::Stop | Remedy::Kill, None)
+                if let Shell::Pod { namespace, options, .. } = &self.0.shell =>
+            {
+                // Its pod is unknown.
+                format!("kubectl{options} get pods -n {} -o wide", shell_word(namespace))
+            }
+            (Remedy::Restart, _) => return self.restart(&target, None),
             (Remedy::Nodetool(arguments), _) => target.inside("", &target.nodetool(arguments)),
             (Remedy::Remove(host), _) => {
                 target.inside("", &target.nodetool(&format!("removenode {host}")))
@@ -140,7 +146,7 @@ impl Commands {
                 format!("{kubectl} describe pod -n {namespace} {pod}")
             }
             (Remedy::Stop, Some((kubectl, namespace, _))) => {
-                pods::isolation_by(kubectl, namespace, node)
+                pods::isolation_by(kubectl, namespace, node, &[])
             }
             (Remedy::Kill, Some((kubectl, namespace, _))) => {
                 format!("{kubectl} delete pod -n {namespace} {pod} --grace-period=1")
@@ -158,15 +164,12 @@ impl Commands {
             |name| format!("scylla.yaml in the ConfigMap {name} (create it if it is missing)"),
         );
         let is_managed = config_map.is_some();
-        // A change of a ConfigMap takes a minute to reach a pod. A restart before that misses it.
-        // A replacement runs in a new pod, which has the change at once.
-        let edit = |comment: String, key: &str, word: &str, text: &str| {
-            let wait = await_file(word, text);
-            let wait = target.inside("", &format!("bash -c {}", shell_word(&wait)));
-            [comment]
-                .into_iter()
-                .chain((is_managed && key != REPLACE_KEY).then_some(wait))
-                .collect()
+        let label = |key: &str, change: &str| {
+            let (kubectl, namespace, _) =
+                target.pod.as_ref().filter(|_| is_managed && key == REPLACE_KEY)?;
+            let (service, change) =
+                (shell_word(&order.node), shell_word(&format!("{REPLACING_LABEL}{change}")));
+            Some(format!("{kubectl} label -n {namespace} service/{service} --overwrite {change}"))
         };
         match (&order.request, &target.pod) {
             (Request::Cql(statements) | Request::Write { statements, .. }, _) => {
@@ -188,9 +191,15 @@ impl Commands {
             (Request::Nodetool(arguments), _) => {
                 vec![target.inside("", &target.nodetool(arguments))]
             }
-            (Request::Restart | Request::Rejoin, _) => self.restart(&target, is_led),
+            (Request::Restart | Request::Rejoin, _) => {
+                self.restart(&target, is_led.then_some(true))
+            }
+            (Request::RestartWithoutLeader, _) => self.restart(&target, Some(false)),
+            (Request::Isolate, Some(_)) if self.0.upgrade.is_some() && is_led => {
+                vec!["# status.recovery.due has the command, as long as one is needed".into()]
+            }
             (Request::Isolate, Some((kubectl, namespace, _))) => vec![
-                pods::isolation_by(kubectl, namespace, &order.node),
+                pods::isolation_by(kubectl, namespace, &order.node, &[]),
                 "# then check that the policy is enforced, or that the pod's machine is off".into(),
             ],
             (Request::Isolate, None) => vec![
@@ -200,10 +209,13 @@ impl Commands {
             ],
             (Request::AddSetting(line), _) => {
                 let (key, value) = line.split_once(": ").unwrap_or((line, line));
-                edit(format!("# add to {file}: {line}"), key, "until", value)
+                vec![
+                    label(key, &format!("={value}"))
+                        .unwrap_or_else(|| format!("# add to {file}: {line}")),
+                ]
             }
             (Request::RemoveSetting(key), _) => {
-                edit(format!("# remove from {file}: {key}"), key, "while", key)
+                vec![label(key, "-").unwrap_or_else(|| format!("# remove from {file}: {key}"))]
             }
             (Request::Replace { host, ignore }, in_pod) => {
                 let ignore =
@@ -232,7 +244,7 @@ impl Commands {
         }
     }
 
-    fn restart(&self, target: &Target<'_>, is_led: bool) -> Vec<String> {
+    fn restart(&self, target: &Target<'_>, has_leader: Option<bool>) -> Vec<String> {
         let Some((kubectl, namespace, _)) = &target.pod else {
             return vec![format!("sudo {RESTART}")];
         };
@@ -245,15 +257,9 @@ impl Commands {
             return vec![format!("{kubectl} delete pod -n {namespace} {pod}"), wait(true)];
         }
         // scylla-operator's StatefulSet would not recreate a pod while an earlier one is lost.
-        let first = if is_led { await_file("until", LEADER_KEY) + "; " } else { String::new() };
-        let stop = shell_word(&format!("{first}{}; kill 1", target.nodetool("drain")));
+        let stop = shell_word(&pods::restart_script(has_leader, &target.nodetool("drain")));
         vec![target.inside("", &format!("bash -c {stop}")), wait(false), wait(true)]
     }
-}
-
-/// Returns a loop that waits `until` or `while` the settings in a pod of scylla-operator have this text.
-fn await_file(word: &str, text: &str) -> String {
-    format!("{word} grep -qsF {} {MANAGED_FILE}; do sleep 2; done", shell_word(text))
 }
 
 #[cfg(test)]
@@ -289,13 +295,13 @@ mod tests {
     fn commands_for_a_pod_keep_text_as_text() {
         let requests = [
             Request::Cql(vec!["SELECT '\"$(id)`id`!'".into()]),
-            Request::AddSetting("recovery_leader: 1a".into()),
+            Request::AddSetting("replace_node_first_boot: 1a".into()),
             Request::Restart,
         ];
         expect_test::expect![[r#"
             [exec][-it][-n][n $(s)][db-0][-c][scylla][--][cqlsh][127.0.0.1][9042][--username=-a $(b)][-e][SELECT '"$(id)`id`!';]
-            [exec][-n][n $(s)][db-0][-c][scylla][--][bash][-c][until grep -qsF 1a /mnt/scylla-config/scylla.yaml; do sleep 2; done]
-            [exec][-n][n $(s)][db-0][-c][scylla][--][bash][-c][until grep -qsF recovery_leader /mnt/scylla-config/scylla.yaml; do sleep 2; done; nodetool drain; kill 1]
+            [label][-n][n $(s)][service/db-0][--overwrite][internal.scylla-operator.scylladb.com/replacing-node-hostid=1a]
+            [exec][-n][n $(s)][db-0][-c][scylla][--][bash][-c][until grep -qs '^ *recovery_leader:' /mnt/scylla-config/scylla.yaml; do sleep 2; done; nodetool drain; kill 1]
             [wait][-n][n $(s)][--for=condition=Ready=false][pod/db-0][--timeout=24h]
             [wait][-n][n $(s)][--for=condition=Ready=true][pod/db-0][--timeout=24h]
         "#]]

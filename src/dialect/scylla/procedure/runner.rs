@@ -5,7 +5,7 @@ use crate::{
     dialect::scylla::node::PlanInput,
     model::{
         blocker::Blocker,
-        crd::Phase,
+        crd::{DueCommand, Phase},
         journal::{Action, Advance},
         plan::{Plan, RECONCILE_EVERY},
         setback::Setback,
@@ -59,15 +59,21 @@ pub(crate) struct Begun {
 pub(crate) struct Wait {
     blockers: Vec<Blocker>,
     pause: SignedDuration,
+    /// The command by which a person ends the wait.
+    pub due: Option<DueCommand>,
 }
 
 impl Wait {
     pub fn on(blockers: impl Into<Vec<Blocker>>) -> Self {
-        Self { blockers: blockers.into(), pause: RECONCILE_EVERY }
+        Self { blockers: blockers.into(), pause: RECONCILE_EVERY, due: None }
     }
 
     pub fn failed(setback: Setback) -> Self {
         Self::on([Blocker::RecoveryStepFailed { setback }])
+    }
+
+    pub fn until(self, due: Option<DueCommand>) -> Self {
+        Self { due, ..self }
     }
 
     pub fn lasting(self, pause: SignedDuration) -> Self {
@@ -120,7 +126,7 @@ pub(in crate::dialect::scylla) fn plan(
 ) -> Plan {
     match turn {
         Ok(action) => Plan { actions: vec![action], ..input.wait(phase, Vec::new()) },
-        Err(Wait { blockers, pause }) => {
+        Err(Wait { blockers, pause, .. }) => {
             Plan { reconcile_at: input.now + pause, ..input.wait(phase, blockers) }
         }
     }

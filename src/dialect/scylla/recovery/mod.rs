@@ -143,7 +143,7 @@ pub fn plan(situation: &RecoveryInput) -> Result<RecoveryPlan, Vec<Refusal>> {
             (*host, known.get(host).map_or_else(|| host.to_string(), |at| at.address.clone()))
         })
         .collect();
-    let lost_names = names_of_the_lost(situation, &lost);
+    let lost_names = names_of_the_lost(situation);
     let former = survivors.iter().filter(|node| node.reached != RecoveryStage::Joined);
     let group = former.filter_map(|node| node.facts.group).min();
     // A survivor that lags may lack keyspaces.
@@ -255,22 +255,37 @@ pub fn is_irreversible(situation: &RecoveryInput) -> bool {
     survivors::of(situation).iter().any(|node| node.reached >= RecoveryStage::Forgot)
 }
 
-/// Returns a display name for each lost host. Uses the name of the node with that host id, if there
-/// is one. Otherwise assumes that the host ran on an unresponsive node whose host id is unknown,
-/// and uses that node's name. The last resort is the host's address.
-fn names_of_the_lost(situation: &RecoveryInput, lost: &BTreeMap<Uuid, String>) -> Vec<String> {
+/// Returns the name of each lost host's node, or else the host's address. Hosts whose nodes are unknown get
+/// the nodes whose hosts are unknown only if every pairing has the same effect: they are equally many, and
+/// all these hosts were in one rack.
+pub(crate) fn names_of_the_lost(situation: &RecoveryInput) -> Vec<String> {
+    let known = survivors::members(&survivors::of(situation));
     let is_silent = |node: &&Node| !matches!(node.answer, Ok(_) | Err(ReadFailure::NoMember(_)));
     let silent = || situation.nodes.iter().filter(is_silent);
-    let mut unnamed = silent().filter(|node| node.host_id.is_none()).map(|node| node.name.clone());
-    let name = |(host, address): (&Uuid, &String)| {
-        let known =
-            silent().find(|node| node.host_id == Some(*host) && node.name != host.to_string());
-        known
-            .map(|node| node.name.clone())
-            .or_else(|| unnamed.next())
-            .unwrap_or_else(|| address.clone())
+    let address =
+        |host: &Uuid| known.get(host).map_or_else(|| host.to_string(), |at| at.address.clone());
+    let own = |host: &Uuid| {
+        let has_name =
+            |name: &str| name != host.to_string() && (!situation.is_in_pods || pods::is_pod(name));
+        silent().find(|node| node.host_id == Some(*host) && has_name(&node.name))
     };
-    lost.iter().map(name).collect()
+    let is_open = |host: &&Uuid| own(host).is_none() && known.contains_key(host);
+    let racks: Vec<_> = situation
+        .lost
+        .iter()
+        .filter(is_open)
+        .filter_map(|host| known.get(host))
+        .map(|at| (&at.data_center, &at.rack))
+        .collect();
+    let mut unnamed: Vec<_> = silent().filter(|node| node.host_id.is_none()).rev().collect();
+    if unnamed.len() != racks.len() || racks.iter().any(|it| Some(it) != racks.first()) {
+        unnamed.clear();
+    }
+    let name = |host| {
+        let node = if is_open(&host) { unnamed.pop() } else { own(host) };
+        node.map_or_else(|| address(host), |node| node.name.clone())
+    };
+    situation.lost.iter().map(name).collect()
 }
 
 /// Returns the names of these survivors.

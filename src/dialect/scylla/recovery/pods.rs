@@ -1,11 +1,34 @@
 //! The commands by which people isolate, restart and replace pods in a recovery.
 
-use crate::model::text::shell_word;
+use super::writes::LEADER_KEY;
+use crate::model::{observe::Claim, text::shell_word};
 use std::net::{IpAddr, SocketAddr};
 use uuid::Uuid;
 
 /// Where a container of scylla-operator sees the user's part of `scylla.yaml`.
-pub(crate) const MANAGED_FILE: &str = "/mnt/scylla-config/scylla.yaml";
+const MANAGED_FILE: &str = "/mnt/scylla-config/scylla.yaml";
+
+/// The label of a pod's Service with which scylla-operator starts the pod as the replacement of that host.
+/// It also opens the bootstrap barrier, and no other pod sees it.
+pub(crate) const REPLACING_LABEL: &str =
+    "internal.scylla-operator.scylladb.com/replacing-node-hostid";
+
+/// Returns the script that restarts a container of scylla-operator. A change of the ConfigMap takes a minute
+/// to reach the pod, so it first waits until `recovery_leader` is there, or is gone.
+pub(crate) fn restart_script(has_leader: Option<bool>, drain: &str) -> String {
+    let wait = has_leader.map(|has| {
+        format!(
+            "{} grep -qs '^ *{LEADER_KEY}:' {MANAGED_FILE}; do sleep 2; done; ",
+            if has { "until" } else { "while" }
+        )
+    });
+    format!("{}{drain}; kill 1", wait.unwrap_or_default())
+}
+
+/// Returns the name of the NetworkPolicy that isolates a pod.
+pub(crate) fn policy_of(pod: &str) -> String {
+    format!("lost-{pod}")
+}
 
 /// Whether this node name is a pod name. If a node's pod is unknown, the node is named by its IP
 /// address or its host id instead.
@@ -18,16 +41,22 @@ pub fn is_pod(name: &str) -> bool {
 /// Returns the command that creates a NetworkPolicy to block all traffic to and from a pod. The
 /// policy takes effect only if the network plugin enforces such policies.
 pub fn isolation(namespace: &str, pod: &str) -> String {
-    isolation_by("kubectl", &shell_word(namespace), pod)
+    isolation_by("kubectl", &shell_word(namespace), pod, &[])
 }
 
 /// The same with `kubectl` and its options, and the namespace as a word of the shell. Kubernetes
-/// allows no character in the name of a pod that JSON or the shell would act on.
-pub(crate) fn isolation_by(kubectl: &str, namespace: &str, pod: &str) -> String {
+/// allows no character in the name of a pod that JSON or the shell would act on. Kubernetes deletes
+/// the policy once these claims are gone, because the lost node can return only with them.
+pub(crate) fn isolation_by(kubectl: &str, namespace: &str, pod: &str, claims: &[Claim]) -> String {
+    let owner = |Claim { name, uid }: &Claim| serde_json::json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "name": name, "uid": uid});
+    let owners: serde_json::Value = claims.iter().map(owner).collect();
+    let owners =
+        if claims.is_empty() { String::new() } else { format!(r#", "ownerReferences": {owners}"#) };
+    let name = policy_of(pod);
     let kind = r#""apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy""#;
     let pods = format!(r#"{{"matchLabels": {{"statefulset.kubernetes.io/pod-name": "{pod}"}}}}"#);
     let spec = format!(r#"{{"podSelector": {pods}, "policyTypes": ["Ingress", "Egress"]}}"#);
-    let policy = format!(r#"{{{kind}, "metadata": {{"name": "lost-{pod}"}}, "spec": {spec}}}"#);
+    let policy = format!(r#"{{{kind}, "metadata": {{"name": "{name}"{owners}}}, "spec": {spec}}}"#);
     format!("{kubectl} apply -n {namespace} -f - <<<'{policy}'")
 }
 
@@ -51,7 +80,7 @@ pub(crate) fn emptying<'a>(
 
 /// Returns the command that deletes the NetworkPolicy of [`isolation`].
 pub(crate) fn end_of_isolation(kubectl: &str, namespace: &str, pod: &str) -> String {
-    format!("{kubectl} delete -n {namespace} networkpolicy/lost-{pod} --ignore-not-found")
+    format!("{kubectl} delete -n {namespace} networkpolicy/{} --ignore-not-found", policy_of(pod))
 }
 
 /// Returns the line of `scylla.yaml` by which a new node ignores these lost hosts, if there are any.

@@ -74,6 +74,9 @@ pub enum Request {
     Post(String),
     /// Restarts the node, and waits until it serves clients again.
     Restart,
+    /// Restarts the node's container, so that its `scylla.yaml` loses `recovery_leader`.
+    #[serde(rename = "restart")]
+    RestartWithoutLeader,
     /// Adds this line to `scylla.yaml`.
     AddSetting(String),
     /// Removes this key from `scylla.yaml`.
@@ -135,7 +138,9 @@ impl Request {
                 host: HostId(*host),
                 ignore: ignore.iter().copied().map(HostId).collect(),
             }),
-            Self::Restart | Self::Rejoin => Some(DatabaseTask::RestartPod { uid: pod_uid.into() }),
+            Self::Restart | Self::Rejoin | Self::RestartWithoutLeader => {
+                Some(DatabaseTask::RestartPod { uid: pod_uid.into() })
+            }
             Self::AddSetting(line) => {
                 let (key, value) = line.split_once(": ")?;
                 Some(DatabaseTask::Configure { key: key.into(), value: Some(value.into()) })

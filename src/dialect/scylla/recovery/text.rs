@@ -49,7 +49,12 @@ pub(crate) fn lines(
                         .claims
                         .iter()
                         .map(|claim| format!(", and loses the claim {}", claim.name));
-                    format!("  is replaced{}", claims.collect::<String>())
+                    let pod = if super::pods::is_pod(&fate.node) && !fate.claims.is_empty() {
+                        format!(" in {}", fate.node)
+                    } else {
+                        String::new()
+                    };
+                    format!("  is replaced{pod}{}", claims.collect::<String>())
                 }
                 Some(_) => "  is removed".into(),
                 None => String::new(),

@@ -113,3 +113,19 @@ fn a_field_that_would_slow_another_dialect_down_is_reported() {
         assert_eq!(is_named, (seconds > 0).then_some(true));
     }
 }
+
+#[test]
+fn the_only_survivor_is_not_restarted_beside_the_pod_of_a_job() {
+    let mut world = (0..50)
+        .map(|seed| world_at(seed, MOMENTS[1]))
+        .find(|it| it.survivors().count() == 1)
+        .unwrap();
+    world.story.job_pods.push("cleanup-db-0".into());
+    assert_eq!(world.go_on(), (0, "RecoveryNeedsCommand".into()));
+    let due = &world.api.object.status.as_ref().unwrap().recovery.as_ref().unwrap().due;
+    assert!(due[0].command.ends_with("pod/cleanup-db-0 scylla/cluster-"), "{due:?}");
+    world.story.job_pods.clear();
+    world.go_on();
+    world.follow_recovery(|_| false);
+    assert!(world.has_ended());
+}

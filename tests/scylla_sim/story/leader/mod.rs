@@ -16,11 +16,12 @@ use crate::{
 };
 use group0_operator::{
     dialect::Observed,
-    engine::reconcile::Reconciled,
+    engine::{act::Platform as _, reconcile::Reconciled},
     model::{
         act::{Failure, Stored},
+        crd::DueKind,
         journal::Action,
-        observe::{Home, HostId, Hosting, Part, Reach},
+        observe::{Home, HostId, Hosting, Part, Reach, Traces},
     },
 };
 use group0_testkit::{dice::Dice, observed::known};
@@ -72,8 +73,10 @@ pub enum Missing {
     Loss,
     /// A lost node never seems alive.
     SignOfLife,
-    /// No process seems to have the key.
+    /// No process in the new group seems to have the key.
     Key,
+    /// Every container seems to have the key as soon as the ConfigMap has it.
+    KeyInFile,
     /// The leader seems to have restarted as soon as it has forgotten its group.
     LeaderFirst,
     /// The delete of the group id has no condition.
@@ -98,6 +101,9 @@ pub struct Leader {
     tablets: Vec<Vec<Uuid>>,
     /// Whether a firewall keeps the observer from the nodes that are declared lost.
     is_cut_off: bool,
+    /// Whether scylla-operator manages the pods.
+    is_managed: bool,
+    job_pods: Vec<String>,
 }
 
 fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
@@ -106,18 +112,24 @@ fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
     let mut cluster = Cluster::new(count, Family::V2026_1, true);
     for Host { log, .. } in &mut cluster.hosts {
         log.committed = dice.pick(&[68, 75, 75]);
-        log.applied = log.committed - dice.pick(&[0, 4, 8]);
+        log.applied = log.committed - dice.pick(&[0, 4, 30]);
         log.pace = dice.pick(&[1, 5]) * SECOND;
     }
     let (copies, ids) = (dice.pick(&[1, 2, 3]), cluster.hosts.iter().map(|it| it.id).cycle());
     let tablet = |_| ids.clone().skip(dice.index(count)).take(copies).collect();
     cluster.tablets = (0..TABLETS).map(tablet).collect();
     let mut world = World::new(
-        Leader { tablets: cluster.tablets.clone(), is_cut_off: false },
+        Leader {
+            tablets: cluster.tablets.clone(),
+            is_cut_off: false,
+            job_pods: Vec::new(),
+            is_managed: seed % 3 == 2,
+        },
         cluster,
         dice,
         missing,
     );
+    world.api.is_ordered = world.story.is_managed;
     let recovery = &mut world.api.edit().recovery;
     (recovery.carry_out, recovery.delete_lost_claims) = (true, true);
     let (dead, survivors) = world.lose_all_but(survive);
@@ -153,7 +165,7 @@ impl Story for Leader {
         let is_member = |(_, it): (usize, &Host)| {
             it.is_normal(world.now)
                 && founded.is_some_and(|group| it.group() == Some(group.id))
-                && it.key.is_none()
+                && it.key.or(it.key_in_file).is_none()
                 && it.log.is_deleted
         };
         let is_whole = world.cluster.members().all(is_member)
@@ -171,7 +183,11 @@ impl Story for Leader {
             Happening::Crash(of) if !world.is_lost(of) => {
                 world.arm([(Trap::CrashWithoutId, group(world, of).is_none())]);
                 let takes = world.start_takes();
-                world.cluster.restart(of, false, takes, now);
+                if world.dice.coin() {
+                    world.cluster.restart(of, false, takes, now);
+                } else {
+                    world.cluster.renew(of, false, takes, now);
+                }
             }
             Happening::Lose(_) if world.api.recovery().is_none() => {
                 let at = now + world.up_to(&[20]);
@@ -219,9 +235,17 @@ impl Story for Leader {
         });
         let home = |(of, host): (usize, &Host)| {
             let claims = vec![tasks::claim(of, host.id)];
-            (pod_name(of), Home { host: Some(HostId(host.id)), claims, ..Home::default() })
+            let traces = Traces { noted: Some(HostId(host.id)), ..Traces::default() };
+            (
+                pod_name(of),
+                Home { claims, traces, is_managed: world.story.is_managed, ..Home::default() },
+            )
         };
-        let hosting = Hosting { homes: hosts().map(home).collect(), ..Hosting::default() };
+        let hosting = Hosting {
+            job_pods: world.story.job_pods.clone(),
+            homes: hosts().map(home).collect(),
+            ..Hosting::default()
+        };
         world.api.observe(pods, Reach { hosting, ..Reach::default() }, "v1")
     }
 
@@ -246,8 +270,31 @@ impl World<Leader> {
                 }
                 _ => SECOND / 2,
             };
+            if !stops(&self.cluster) && self.run_due_restart() {
+                pause = SECOND;
+            }
             self.pass(pause);
         }
+    }
+
+    /// A person restarts the container that the status names. Returns whether there was one.
+    fn run_due_restart(&mut self) -> bool {
+        let status = self.api.object.status.as_ref();
+        let Some(due) = status.and_then(|it| it.recovery.as_ref()?.due.first().cloned()) else {
+            return false;
+        };
+        let (of, takes) = (due.pod["db-".len()..].parse().unwrap(), self.start_takes());
+        let has_key = self.cluster.settings.contains_key(KEY);
+        assert_eq!(
+            due.kind,
+            if has_key { DueKind::RestartWithLeader } else { DueKind::RestartWithoutLeader }
+        );
+        self.pass(SECOND);
+        if !self.is_lost(of) {
+            self.api.started.insert(of, self.now());
+            self.cluster.renew(of, true, takes, self.now);
+        }
+        true
     }
 
     fn has_ended(&self) -> bool {
@@ -308,7 +355,10 @@ fn lost_majorities_become_whole_clusters_without_harm() {
 fn without_any_one_guard_harm_is_done_within_100_seeds() {
     use Missing::{Condition, Exclusion, Key, LeaderFirst, Loss, Rebuild, Rest, SignOfLife};
     assert_needed::<Leader>(&[Rebuild, Missing::Leader, Rest, Loss, SignOfLife], &(0..100));
-    assert_needed::<Leader>(&[Key, LeaderFirst, Condition, Exclusion], &(0..100));
+    assert_needed::<Leader>(
+        &[Key, Missing::KeyInFile, LeaderFirst, Condition, Exclusion],
+        &(0..100),
+    );
 }
 
 #[test]
@@ -321,4 +371,23 @@ fn a_split_schema_stops_the_recovery_and_is_explained() {
     let message = &world.api.object.status.as_ref().unwrap().message;
     assert!(message.contains("differs from the leader's"), "{message}");
     assert!(world.cluster.removed.is_empty());
+}
+
+#[test]
+fn lost_rows_stay_in_the_status_until_they_are_dismissed() {
+    let mut world = (0..20)
+        .map(|seed| Leader::run(seed, None).0)
+        .find(|it| !it.lost_tablets().is_empty())
+        .unwrap();
+    for tables in [&["shop.rows"][..], &[]] {
+        while world.reconcile().is_none() {}
+        let status = world.api.object.status.as_ref().unwrap();
+        assert_eq!(status.recovery.as_ref().unwrap().to_restore, tables);
+        assert_eq!(
+            status.conditions.iter().filter(|it| it.type_ == "RestoreNeeded").count(),
+            tables.len()
+        );
+        assert_eq!(status.silent, [], "a replaced host is not offered as lost");
+        world.api.edit().recovery.confirm_dead.clear();
+    }
 }

@@ -68,7 +68,10 @@ impl World<Leader> {
             }
             DatabaseTask::RestartPod { uid } if *uid == self.api.pod(of).uid => {
                 self.api.delete_pod(of);
-                self.cluster.restart(of, true, takes, self.now);
+                if self.story.is_managed && (0..of).any(|it| self.is_lost(it)) {
+                    self.cluster.harm.push(format!("pod {of} is deleted, and never recreated"));
+                }
+                self.cluster.renew(of, true, takes, self.now);
             }
             DatabaseTask::Replace { claims, .. } if *claims == [claim(of, node.id)] => {
                 if !self.lost.contains(&node.id) {

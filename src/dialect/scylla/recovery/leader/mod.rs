@@ -199,9 +199,16 @@ impl<'a> LeaderRecovery<'a> {
                            declare that.";
             refusals.push(Refusal::new(RefusalCode::SurvivorStarting, away, message));
         }
-        let restarts = !self.survivors.iter().all(|node| self.has_joined(node));
-        let is_of_restarts =
-            |code| matches!(code, RefusalCode::TemplatePending | RefusalCode::OrderedPods);
+        let restarts = self
+            .survivors
+            .iter()
+            .any(|node| !self.has_joined(node) || node.facts.recovery_leader.is_some());
+        let is_of_restarts = |code| {
+            matches!(
+                code,
+                RefusalCode::TemplatePending | RefusalCode::OrderedPods | RefusalCode::NoSeed
+            )
+        };
         refusals.extend(
             self.input.obstacles.iter().filter(|it| restarts || !is_of_restarts(it.code)).cloned(),
         );
@@ -292,7 +299,7 @@ impl<'a> LeaderRecovery<'a> {
                 },
             )
         };
-        let fates = lost.keys().zip(names_of_the_lost(input, lost)).map(fate).collect();
+        let fates = lost.keys().zip(names_of_the_lost(input)).map(fate).collect();
         LeaderPlan { leader: HostId(self.leader.facts.host_id), fates }
     }
 }

@@ -41,7 +41,8 @@ impl LeaderRecovery<'_> {
         // Without the exclusion, each operation must be told of the lost hosts that are still members.
         let mut left = &self.input.lost & &self.leader.facts.in_topology;
         left.retain(|_| !self.leader.facts.has(Behavior::ExcludeNode));
-        let (mut replacements, mut removals, mut last_pod) = (Vec::new(), Vec::new(), None);
+        let (mut replacements, mut removals, mut in_pods) =
+            (Vec::new(), Vec::new(), BTreeSet::new());
         for (&HostId(host), fate) in hosts {
             left.remove(&host);
             let (ignore, has_left) =
@@ -55,7 +56,7 @@ impl LeaderRecovery<'_> {
                 ));
                 continue;
             }
-            // Pods share their settings, so the key names one lost host after the other.
+            // Pods may share their settings, so the key names one lost host after the other.
             if self.input.is_in_pods && pods::is_pod(&fate.node) {
                 replacements.push(self.order(
                     &fate.node,
@@ -63,7 +64,7 @@ impl LeaderRecovery<'_> {
                     has_left,
                     led,
                 ));
-                last_pod = Some(&fate.node);
+                in_pods.insert(&fate.node);
             }
             replacements.push(self.order(
                 &fate.node,
@@ -73,10 +74,11 @@ impl LeaderRecovery<'_> {
             ));
             replacements.push(self.rebuilt(host, led));
         }
-        replacements
-            .extend(last_pod.map(|pod| {
-                self.order(pod, Request::RemoveSetting(REPLACE_KEY.into()), false, led)
-            }));
+        replacements.extend(
+            in_pods
+                .iter()
+                .map(|pod| self.order(pod, Request::RemoveSetting(REPLACE_KEY.into()), false, led)),
+        );
         replacements.splice(0..0, self.refills(led));
         let left = |is_replaced| {
             let hosts = led.fates.iter().filter(|it| it.1.is_replaced == is_replaced);
@@ -198,10 +200,6 @@ impl LeaderRecovery<'_> {
         if self.can_come_up_empty() {
             note += " It can come up without the rows of keyspaces that another data centre \
                      lacks, so it needs a repair at once. Until then, reads can miss rows.";
-        }
-        if self.input.is_in_pods {
-            note += " A pod on a dead machine ends only when you delete its Node. Delete the \
-                     pod's NetworkPolicy once its former claim is gone.";
         }
         if self.input.has_impatient_probes {
             note += " Its pod has a liveness or startup probe that may end it meanwhile: remove \

@@ -5,6 +5,9 @@
 //!   starts without a group id before the leader finds the former group, and crashes.
 //! - The setting is cleared before nodes are replaced, because a new node refuses to start with it.
 //! - It is cleared through CQL, too, because a reload of the file ignores a key that is gone.
+//!
+//! A container may get its `scylla.yaml` only once, and start a crashed server again with that file. So in
+//! pods, each change of the key is followed by a restart, and counts only when the server shows it.
 
 use super::LeaderRecovery;
 use crate::{
@@ -41,14 +44,28 @@ impl LeaderRecovery<'_> {
             let is_seen = node.facts.recovery_leader == Some(led.leader.0) || self.has_joined(node);
             self.order(node.name, setting.clone(), is_seen, led)
         };
+        let load = |node: &Survivor<'_>| NodeRequest {
+            done: node.facts.recovery_leader == Some(led.leader.0)
+                || node.facts.group != Some(self.former),
+            ..NodeRequest::new(node.name, Request::Restart)
+        };
+        let note = if self.input.is_in_pods {
+            "This is harmless as long as a node has its group id. Each restarts now, so \
+             that it has the key after a later crash, too."
+        } else {
+            "This is harmless as long as a node has its group id."
+        };
         let before = [
             isolate(&names, self.input.is_in_pods, has_left, self.survivors),
             self.confirm(has_left),
             RecoveryStep::new(
                 StepKind::NameLeader,
                 "Name the leader in scylla.yaml on every survivor",
-                "This is harmless as long as a node has its group id.",
-                self.all().map(name).collect(),
+                note,
+                self.all()
+                    .map(name)
+                    .chain(self.all().filter(|_| self.input.is_in_pods).map(load))
+                    .collect(),
             ),
         ];
         let after = self.regroup(led).into_iter().chain(self.refill(led)).chain(self.finish(led));
@@ -153,7 +170,17 @@ impl LeaderRecovery<'_> {
             let is_clear = self.has_joined(node) && node.facts.recovery_leader.is_none();
             let remove =
                 self.order(node.name, Request::RemoveSetting(LEADER_KEY.into()), is_clear, led);
-            [remove, self.write(node, Write::ClearLeader, is_clear)]
+            if self.input.is_in_pods {
+                [
+                    remove,
+                    NodeRequest {
+                        done: is_clear,
+                        ..NodeRequest::new(node.name, Request::RestartWithoutLeader)
+                    },
+                ]
+            } else {
+                [remove, self.write(node, Write::ClearLeader, is_clear)]
+            }
         };
         [
             RecoveryStep::new(

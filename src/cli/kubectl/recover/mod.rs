@@ -1,0 +1,253 @@
+//! `kubectl group0 recover`: leads from a lost majority to a whole cluster. The operator plans and keeps the
+//! journal. This command declares the loss, asks, and does what the operator has no right to do.
+
+mod next;
+mod object;
+mod restart;
+
+use super::{
+    args::{FAILED, REFUSED, RecoverArguments},
+    change::{Change, Request, command, decide},
+    place::Cluster,
+    write::{self, Consent},
+};
+use crate::{
+    cli::terminal::{self, text_width},
+    model::{
+        blocker::STEP_RUNS,
+        crd::{DueCommand, Group0Upgrade},
+        error::Error,
+        outline,
+        text::printable,
+    },
+};
+use k8s_openapi::jiff::Timestamp;
+use kube::ResourceExt as _;
+use next::Next;
+use serde_json::{Value, json};
+use std::{
+    io::{self, IsTerminal as _},
+    time::{Duration, Instant},
+};
+
+const READ_EVERY: Duration = Duration::from_secs(1);
+/// The survivors need up to 30 s to see a node down, and a new operator 15 s for its lease.
+const PATIENCE: Duration = Duration::from_secs(45);
+const NO_OPERATOR: &str = "no operator answers. Check that its pod runs on a living machine, and that its chart \
+     has scylla.portForward=true and this namespace in watchNamespaces";
+
+/// Returns the exit code.
+pub(super) async fn run(cluster: &Cluster, arguments: &RecoverArguments) -> Result<u8, Error> {
+    let (object, is_new) = object::find(cluster, arguments).await?;
+    let mut run = Run { cluster, arguments, object, said: String::new(), undo: None };
+    if is_new {
+        run.say(&format!("created the Group0Upgrade {}", run.object.name_any()));
+    }
+    let outcome = run.follow().await;
+    if let Some(undo) = run.undo.take() {
+        run.edit(&undo).await?;
+    }
+    outcome
+}
+
+struct Run<'a> {
+    cluster: &'a Cluster,
+    arguments: &'a RecoverArguments,
+    object: Group0Upgrade,
+    /// The last message, which is not repeated.
+    said: String,
+    /// Takes back the declarations that no approval has followed.
+    undo: Option<Value>,
+}
+
+impl Run<'_> {
+    async fn follow(&mut self) -> Result<u8, Error> {
+        let (mut patient_since, mut has_asked, mut has_followed) = (Instant::now(), false, false);
+        loop {
+            let status = self.object.status.clone().unwrap_or_default();
+            let recovery = status.recovery.unwrap_or_default();
+            let next = next::of(&self.object, &self.arguments.lost);
+            let is_degraded =
+                status.conditions.iter().any(|it| it.type_ == "Degraded" && it.status == "True");
+            if !matches!(next, Next::Unseen | Next::Refused(_) | Next::Done | Next::NotNeeded) {
+                (patient_since, has_followed) = (Instant::now(), true);
+            }
+            let is_late = patient_since.elapsed() > PATIENCE;
+            match next {
+                Next::Unseen if is_late => return Err(Error::failure(NO_OPERATOR)),
+                Next::Unseen => {}
+                Next::Done | Next::NotNeeded if is_degraded && !has_followed && !is_late => {
+                    self.say("a pod does not answer: waiting whether the others see it down")
+                }
+                Next::Refused(why) => {
+                    self.say(&why);
+                    if is_late {
+                        return Ok(
+                            self.end("Remove that cause, and run this command again.", REFUSED)
+                        );
+                    }
+                }
+                Next::Declare(patch) => self.declare(&patch).await?,
+                Next::Approve if has_asked => {
+                    return Ok(self
+                        .end("The plan has changed. Run this command again to read it.", REFUSED));
+                }
+                Next::Approve => {
+                    if let Some(why) = self.approve().await? {
+                        return Ok(self.end(&format!("{why}; the plan is not approved."), REFUSED));
+                    }
+                    (patient_since, has_asked) = (Instant::now(), true);
+                }
+                Next::Restart(due) => {
+                    self.say(&format!("{}: {}", recovery.step, due.text()));
+                    restart::run(self.cluster, &self.object, &due).await?;
+                }
+                Next::Leave(due) if io::stdin().is_terminal() => self.say(&format!(
+                    "Do this in another terminal, and this command goes on:{}",
+                    self.listed(&due)
+                )),
+                Next::Leave(due) => {
+                    return Ok(self.end(
+                        &format!("Do this, and run this command again:{}", self.listed(&due)),
+                        REFUSED,
+                    ));
+                }
+                Next::Follow => self.say(&format!(
+                    "{}: {}",
+                    recovery.step,
+                    status
+                        .message
+                        .trim_start_matches(STEP_RUNS)
+                        .split("; see ")
+                        .next()
+                        .unwrap_or_default()
+                )),
+                Next::Failed => {
+                    return Ok(self.end(
+                        &format!(
+                            "{}{}\nThen run this command again.",
+                            status.message,
+                            self.listed(&recovery.due)
+                        ),
+                        FAILED,
+                    ));
+                }
+                Next::Done => {
+                    self.say(&format!(
+                        "The recovery is complete. `{}` shows the cluster. Left to do:",
+                        command(&self.object, "health")
+                    ));
+                    terminal::write(&terminal::plan(&recovery.plan, "", text_width()));
+                    return Ok(0);
+                }
+                Next::NotNeeded => {
+                    return Ok(self.end(
+                        &format!(
+                            "Group 0 has its majority, so it needs no recovery. `{}` says more.",
+                            command(&self.object, "health")
+                        ),
+                        0,
+                    ));
+                }
+            }
+            tokio::time::sleep(READ_EVERY).await;
+            self.object = self.cluster.reread(&self.object).await?;
+        }
+    }
+
+    async fn declare(&mut self, patch: &Value) -> Result<(), Error> {
+        let spec = &self.object.spec;
+        let undo = json!({"dryRun": spec.dry_run, "recovery": {
+            "carryOut": spec.recovery.carry_out,
+            "confirmDead": spec.recovery.confirm_dead,
+            "approvedPlanHash": spec.recovery.approved_plan_hash,
+        }});
+        self.edit(patch).await?;
+        self.undo.get_or_insert(undo);
+        Ok(())
+    }
+
+    /// Shows the plan, and asks. Returns why it is not approved.
+    async fn approve(&mut self) -> Result<Option<String>, Error> {
+        let change = match decide(&self.object, &Request::Approve, Timestamp::now()) {
+            Ok(change) => change,
+            Err(refusal) => return Ok(Some(refusal.text().into())),
+        };
+        let mut follows = vec![
+            "You vouch that the lost nodes are off or isolated, and stay so.".to_owned(),
+            "The operator deletes the claims that the plan names, with their data.".into(),
+            "This command may restart containers, and take a label from the pods of cleanup jobs."
+                .into(),
+            "The survivors restart several times, and serve no clients meanwhile.".into(),
+        ];
+        if restart::is_forbidden(self.cluster).await {
+            follows.push(
+                "You lack the right to pods/exec. If a container must restart in its pod, \
+                 somebody with that right has to continue."
+                    .into(),
+            );
+        }
+        // `kubectl group0 plan` has the commands.
+        let shown = change
+            .shown
+            .iter()
+            .filter(|it| !matches!(outline::Line::read(it), outline::Line::Command(_)))
+            .cloned()
+            .collect();
+        let change = Change { shown, follows, ..change };
+        terminal::write(&write::announcement(&self.object, &change, text_width()));
+        if !self.arguments.yes && !io::stdin().is_terminal() {
+            return Ok(Some("Standard input is no terminal, so add --yes and --lost".into()));
+        }
+        let objection = write::objection(
+            &self.object,
+            &change,
+            &Consent { yes: self.arguments.yes, name: None },
+        );
+        if objection.is_none() {
+            // The hash is the precondition: it approves no other plan.
+            self.edit(&json!({"recovery": {"approvedPlanHash": change.subject, "deleteLostClaims": true}})).await?;
+            self.undo = None;
+        }
+        Ok(objection)
+    }
+
+    async fn edit(&mut self, spec: &Value) -> Result<(), Error> {
+        self.object = write::patch(self.cluster, &self.object, None, spec)
+            .await
+            .map_err(|error| self.cluster.failure(&error))?;
+        Ok(())
+    }
+
+    /// Each command reaches the same API server as this one.
+    fn listed(&self, due: &[DueCommand]) -> String {
+        let kubectl = format!("kubectl{}", self.cluster.choice.words());
+        due.iter()
+            .flat_map(|it| {
+                [
+                    "\n- ".into(),
+                    it.text(),
+                    ":\n    ".into(),
+                    it.command.replacen("kubectl", &kubectl, 1),
+                ]
+            })
+            .collect()
+    }
+
+    fn say(&mut self, text: &str) {
+        if self.said != text {
+            let lines: Vec<_> = text.lines().map(printable).collect();
+            terminal::write(&format!(
+                "{}  {}\n",
+                Timestamp::now().strftime("%T"),
+                lines.join("\n")
+            ));
+            text.clone_into(&mut self.said);
+        }
+    }
+
+    fn end(&mut self, text: &str, code: u8) -> u8 {
+        self.say(text);
+        code
+    }
+}

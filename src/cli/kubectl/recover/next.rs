@@ -1,0 +1,166 @@
+//! Decides from the object alone what `recover` does next, so that any run continues another.
+
+use crate::{
+    cli::kubectl::change::lacks_quorum,
+    model::crd::{
+        ConfirmedDead, DueCommand, DueKind, Group0Upgrade, Group0UpgradeStatus, Phase,
+        UnresponsiveHostStatus,
+    },
+};
+use serde_json::{Value, json};
+
+#[derive(Debug, PartialEq)]
+pub(super) enum Next {
+    /// The operator has not seen the last change of the spec.
+    Unseen,
+    /// Changes `spec`, so that the operator makes a plan. No node is changed before the approval.
+    Declare(Value),
+    Approve,
+    /// Restarts a container, or prepares that, with the user's rights.
+    Restart(DueCommand),
+    /// Only the user may run these commands.
+    Leave(Vec<DueCommand>),
+    /// The approved recovery is under way.
+    Follow,
+    /// Nothing goes on, for this reason. That may pass, as when a node has just stopped.
+    Refused(String),
+    Failed,
+    Done,
+    NotNeeded,
+}
+
+/// `named` has the pods and hosts of `--lost`.
+pub(super) fn of(object: &Group0Upgrade, named: &[String]) -> Next {
+    let seen = object
+        .status
+        .as_ref()
+        .filter(|it| Some(it.observed_generation) >= object.metadata.generation);
+    let Some(status) = seen else { return Next::Unseen };
+    if object.spec.paused || status.phase == Phase::Failed {
+        return Next::Refused(if object.spec.paused {
+            "the Group0Upgrade is paused: run kubectl group0 resume".into()
+        } else {
+            status.message.clone()
+        });
+    }
+    let recovery = status.recovery.clone().unwrap_or_default();
+    let is_active =
+        status.journal.as_ref().is_some_and(|it| it.active_database_recovery().is_some());
+    if !is_active && !lacks_quorum(status) && recovery.plan_hash.is_empty() {
+        return match status
+            .conditions
+            .iter()
+            .any(|it| it.type_ == "QuorumHealthy" && it.status == "True")
+        {
+            true if recovery.step == "Done" => Next::Done,
+            true => Next::NotNeeded,
+            false => Next::Refused(status.message.clone()),
+        };
+    }
+    if let Some(next) = declaration(object, status, named, is_active) {
+        return next;
+    }
+    match (recovery.due.first(), status.blocked_by.as_str()) {
+        (_, "RecoveryStepFailed") => Next::Failed,
+        (
+            Some(
+                it @ DueCommand {
+                    kind:
+                        DueKind::HideJob | DueKind::RestartWithLeader | DueKind::RestartWithoutLeader,
+                    ..
+                },
+            ),
+            _,
+        ) if is_active => Next::Restart(it.clone()),
+        (Some(_), "AwaitingApproval" | "RecoveryNeedsCommand") => Next::Leave(recovery.due),
+        (_, "AwaitingApproval") if !recovery.plan_hash.is_empty() => Next::Approve,
+        (_, "RecoveryByHand" | "RecoveryDisabled" | "RecoveryNeedsCommand") => {
+            Next::Refused(status.message.clone())
+        }
+        (_, reason) if is_active || reason == "RecoveryStepRunning" => Next::Follow,
+        _ if recovery.blocked_by.is_empty() => Next::Refused(status.message.clone()),
+        _ => Next::Refused(recovery.blocked_by.join("\n")),
+    }
+}
+
+/// During a recovery, survivors and new nodes are silent, too. So only a host id declares a further loss.
+fn declaration(
+    object: &Group0Upgrade,
+    status: &Group0UpgradeStatus,
+    named: &[String],
+    is_active: bool,
+) -> Option<Next> {
+    let down = || status.silent.iter().filter(|it| it.since.is_some());
+    let means = |name: &String, host: &UnresponsiveHostStatus| {
+        host.host_id.eq_ignore_ascii_case(name) || (!is_active && host.pod_name == *name)
+    };
+    if let Some(name) = named.iter().find(|name| !is_active && !down().any(|it| means(name, it))) {
+        let hosts: Vec<_> = down().map(|it| format!("{} {}", it.pod_name, it.host_id)).collect();
+        return Some(Next::Refused(format!(
+            "--lost {name}: the survivors see no such node down. They see these down: {}",
+            hosts.join(", ")
+        )));
+    }
+    let spec = &object.spec.recovery;
+    let is_lost = |host: &&UnresponsiveHostStatus| {
+        (named.is_empty() && !is_active) || named.iter().any(|name| means(name, host))
+    };
+    let new = down()
+        .filter(is_lost)
+        .filter(|host| spec.confirm_dead.iter().all(|it| it.host_id != host.host_id));
+    let new = new.map(|it| ConfirmedDead {
+        host_id: it.host_id.clone(),
+        reason: "kubectl group0 recover".into(),
+    });
+    let all: Vec<_> = spec.confirm_dead.iter().cloned().chain(new).collect();
+    // A former approval could fit the new plan.
+    (all.len() > spec.confirm_dead.len() || (!is_active && (object.spec.dry_run || !spec.carry_out))).then(|| {
+        Next::Declare(json!({"dryRun": false, "recovery": {"carryOut": true, "confirmDead": all, "approvedPlanHash": null}}))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::{crd::RecoveryStatus, journal::Journal};
+    use k8s_openapi::{apimachinery::pkg::apis::meta::v1::Time, jiff::Timestamp};
+
+    /// Returns a recovery under way, in which host `a` in `db-0` is silent.
+    fn under_way() -> Group0Upgrade {
+        let recovery = json!({"planHash": "", "group": uuid::Uuid::nil(), "lost": [], "beganAt": Timestamp::UNIX_EPOCH});
+        let journal = Journal {
+            database_recovery: serde_json::from_value(recovery).unwrap(),
+            ..Journal::default()
+        };
+        let silent =
+            json!([{"hostID": "a", "podName": "db-0", "since": Time(Timestamp::UNIX_EPOCH)}]);
+        let status = Group0UpgradeStatus {
+            journal: Some(journal.into()),
+            silent: serde_json::from_value(silent).unwrap(),
+            ..Group0UpgradeStatus::default()
+        };
+        let spec = serde_json::from_value(json!({"clusterRef": {"statefulSets": ["db"]}})).unwrap();
+        Group0Upgrade { status: Some(status), ..Group0Upgrade::new("db", spec) }
+    }
+
+    #[test]
+    fn a_repeated_command_does_not_take_the_new_node_of_a_lost_pod_for_lost() {
+        assert_eq!(of(&under_way(), &[]), Next::Follow);
+        assert_eq!(of(&under_way(), &["db-0".into()]), Next::Follow);
+        assert!(matches!(of(&under_way(), &["a".into()]), Next::Declare(_)));
+    }
+
+    #[test]
+    fn a_node_is_deleted_only_by_the_user() {
+        let mut object = under_way();
+        let due = vec![DueCommand {
+            kind: DueKind::DeleteNode,
+            pod: "db-0".into(),
+            command: String::new(),
+        }];
+        let status = object.status.as_mut().unwrap();
+        status.blocked_by = "RecoveryNeedsCommand".into();
+        status.recovery = Some(RecoveryStatus { due: due.clone(), ..RecoveryStatus::default() });
+        assert_eq!(of(&object, &[]), Next::Leave(due));
+    }
+}

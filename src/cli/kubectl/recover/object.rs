@@ -1,0 +1,120 @@
+//! Finds the `Group0Upgrade` of the cluster, or creates it.
+
+use crate::{
+    cli::kubectl::{args::RecoverArguments, place::Cluster, write},
+    dialect::scylla::CONTAINER,
+    model::{
+        crd::{Dialect, Group0Upgrade, ScyllaAccess},
+        error::Error,
+        text::listed,
+    },
+    platform::kubernetes::scylla_operator::CLUSTER_LABEL,
+};
+use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Container};
+use kube::{
+    Api, ResourceExt as _,
+    api::{ListParams, PostParams},
+};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+/// Returns the object, with the login and the certificates of the arguments, and whether it is new.
+pub(super) async fn find(
+    cluster: &Cluster,
+    arguments: &RecoverArguments,
+) -> Result<(Group0Upgrade, bool), Error> {
+    let failed = |error| cluster.failure(&error);
+    let found = match &arguments.name {
+        Some(name) => cluster.upgrades().get_opt(name).await.map_err(failed)?,
+        None => cluster.only_if_known().await?,
+    };
+    let mut reference = access(arguments);
+    let object = if let Some(object) = found {
+        object
+    } else {
+        let sets = Api::<StatefulSet>::namespaced(cluster.client.clone(), &cluster.namespace);
+        let sets = sets.list(&ListParams::default()).await.map_err(failed)?.items;
+        let (name, (container, racks)) = choose(&sets, arguments, &cluster.namespace)?;
+        let all = cluster.upgrades().list(&ListParams::default()).await.map_err(failed)?;
+        let Some(object) = all
+            .into_iter()
+            .find(|it| it.spec.cluster_ref.stateful_sets.iter().any(|it| racks.contains(it)))
+        else {
+            reference["dialect"] = json!(Dialect::ScyllaDb);
+            (reference["container"], reference["statefulSets"]) = (json!(container), json!(racks));
+            let spec = serde_json::from_value(json!({"clusterRef": reference}))
+                .map_err(|error| Error::mistake(error.to_string()))?;
+            let created = cluster
+                .upgrades()
+                .create(&PostParams::default(), &Group0Upgrade::new(&name, spec))
+                .await;
+            return Ok((created.map_err(failed)?, true));
+        };
+        object
+    };
+    if object.spec.cluster_ref.dialect != Dialect::ScyllaDb {
+        return Err(Error::mistake(format!(
+            "{} is no ScyllaDB cluster. `kubectl group0 status` leads through its recovery",
+            object.name_any()
+        )));
+    }
+    Ok((
+        write::patch(cluster, &object, None, &json!({"clusterRef": reference}))
+            .await
+            .map_err(failed)?,
+        false,
+    ))
+}
+
+/// Returns those fields of `clusterRef` that the arguments give.
+fn access(arguments: &RecoverArguments) -> Value {
+    let mut reference = json!({});
+    if let Some(name) = &arguments.tls_secret {
+        reference["tlsSecretRef"] = json!(name);
+    }
+    let fields = [
+        ("credentialsSecretRef", json!(arguments.credentials_secret)),
+        ("caConfigMapRef", json!(arguments.ca_config_map)),
+        ("cqlPort", json!(arguments.cql_port)),
+    ];
+    for (field, value) in fields.into_iter().filter(|it| !it.1.is_null()) {
+        reference["scylla"][field] = value;
+    }
+    reference
+}
+
+/// Returns the name of the cluster, the container of its servers, and its StatefulSets.
+fn choose(
+    sets: &[StatefulSet],
+    arguments: &RecoverArguments,
+    namespace: &str,
+) -> Result<(String, (String, Vec<String>)), Error> {
+    let port = i32::from(arguments.cql_port.unwrap_or(ScyllaAccess::default().cql_port));
+    let is_server = |it: &&Container| {
+        it.name == CONTAINER || it.ports.iter().flatten().any(|it| it.container_port == port)
+    };
+    let mut all = BTreeMap::new();
+    for set in sets {
+        let mut containers =
+            set.spec.iter().flat_map(|it| &it.template.spec).flat_map(|it| &it.containers);
+        let Some(server) = containers.find(is_server) else { continue };
+        let name = set.labels().get(CLUSTER_LABEL).cloned().unwrap_or_else(|| set.name_any());
+        all.entry(name).or_insert_with(|| (server.name.clone(), Vec::new())).1.push(set.name_any());
+    }
+    let names: Vec<_> = all.keys().cloned().collect();
+    let name = arguments.name.as_ref().or(names.first().filter(|_| names.len() == 1));
+    name.and_then(|name| all.remove_entry(name)).ok_or_else(|| {
+        Error::mistake(if names.is_empty() {
+            format!(
+                "the namespace {namespace} has no StatefulSet of ScyllaDB. Choose another one \
+             with -n"
+            )
+        } else {
+            format!(
+                "name a cluster of the namespace {namespace}: {}. If several plain \
+             StatefulSets form one cluster, create its Group0Upgrade first",
+                listed(&names)
+            )
+        })
+    })
+}

@@ -1,0 +1,110 @@
+//! Restarts a container of scylla-operator with the user's rights. The script is this program's own: no
+//! text of a status is ever run.
+
+use crate::{
+    cli::kubectl::place::Cluster,
+    dialect::scylla::{CONTAINER, recovery::pods::restart_script},
+    model::{
+        crd::{DueCommand, DueKind, Group0Upgrade},
+        error::Error,
+    },
+    platform::kubernetes::scylla_operator::CLUSTER_LABEL,
+};
+use k8s_openapi::api::{
+    authorization::v1::{ResourceAttributes, SelfSubjectAccessReview},
+    core::v1::Pod,
+};
+use kube::{
+    Api, ResourceExt as _,
+    api::{AttachParams, Patch, PatchParams, PostParams},
+};
+use std::time::Duration;
+use tokio::time::{sleep, timeout};
+
+/// The grace period that scylla-operator gives a node, and five minutes for the ConfigMap.
+const RESTART_MAX: Duration = Duration::from_mins(20);
+/// After this time, the status shows that the container has ended.
+const NOTICED_WITHIN: Duration = Duration::from_secs(10);
+
+/// Whether the API server says that the user may not run commands in pods.
+pub(super) async fn is_forbidden(cluster: &Cluster) -> bool {
+    let mut review = SelfSubjectAccessReview::default();
+    review.spec.resource_attributes = Some(ResourceAttributes {
+        namespace: Some(cluster.namespace.clone()),
+        resource: Some("pods".into()),
+        subresource: Some("exec".into()),
+        verb: Some("get".into()),
+        ..ResourceAttributes::default()
+    });
+    let answer = Api::all(cluster.client.clone()).create(&PostParams::default(), &review).await;
+    answer.is_ok_and(|it| it.status.is_some_and(|it| !it.allowed))
+}
+
+/// Returns the id of the server's container while it runs.
+fn running(pod: &Pod) -> Option<&String> {
+    let mut all = pod.status.as_ref()?.container_statuses.iter().flatten();
+    all.find(|it| it.name == CONTAINER && it.state.as_ref().is_some_and(|it| it.running.is_some()))?
+        .container_id
+        .as_ref()
+}
+
+/// Takes the label of its cluster from the pod of a job.
+async fn hide(pods: &Api<Pod>, name: &str) -> Result<(), kube::Error> {
+    if pods.get_opt(name).await?.is_some_and(|it| it.labels().contains_key("job-name")) {
+        let patch =
+            Patch::Merge(serde_json::json!({"metadata": {"labels": {CLUSTER_LABEL: null}}}));
+        pods.patch(name, &PatchParams::default(), &patch).await?;
+    }
+    Ok(())
+}
+
+/// Returns once the container has ended.
+pub(super) async fn run(
+    cluster: &Cluster,
+    object: &Group0Upgrade,
+    due: &DueCommand,
+) -> Result<(), Error> {
+    let (name, failed) = (&due.pod, |error| cluster.failure(&error));
+    let pods = Api::<Pod>::namespaced(cluster.client.clone(), &cluster.namespace);
+    if due.kind == DueKind::HideJob {
+        return hide(&pods, name).await.map_err(failed);
+    }
+    let Some(pod) = pods.get_opt(name).await.map_err(failed)?.filter(|it| running(it).is_some())
+    else {
+        return Ok(());
+    };
+    if !pod
+        .owner_references()
+        .iter()
+        .any(|it| object.spec.cluster_ref.stateful_sets.contains(&it.name))
+    {
+        return Err(Error::failure(format!(
+            "{name} is not restarted, because it is no pod of this cluster. Check who \
+             writes the status"
+        )));
+    }
+    let script =
+        restart_script(Some(due.kind == DueKind::RestartWithLeader), "nodetool drain >/dev/null");
+    let restart = async {
+        // The connection can outlive the container, so only the pod shows the end.
+        let _connection = pods
+            .exec(
+                name,
+                ["bash", "-c", &script],
+                &AttachParams::default().container(CONTAINER).stderr(false),
+            )
+            .await?;
+        while pods.get_opt(name).await?.as_ref().and_then(running) == running(&pod) {
+            sleep(Duration::from_secs(1)).await;
+        }
+        sleep(NOTICED_WITHIN).await;
+        Ok(())
+    };
+    let late = |_| {
+        Error::failure(format!(
+            "the container in {name} has not ended within 20 minutes. Read its log, check \
+             recovery_leader in its ConfigMap, and run this command again"
+        ))
+    };
+    timeout(RESTART_MAX, restart).await.map_err(late)?.map_err(failed)
+}

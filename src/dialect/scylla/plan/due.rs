@@ -1,0 +1,107 @@
+//! Writes the commands that the operator leaves to a person in Kubernetes.
+
+use crate::{
+    dialect::scylla::{
+        CONTAINER,
+        node::PlanInput,
+        procedure::commands::Commands,
+        recovery::{
+            pods,
+            steps::{NodeRequest, Request},
+        },
+    },
+    model::{
+        crd::{DueCommand, DueKind},
+        observe::{Claim, Fence, Home},
+        setback::Setback,
+        text::shell_word,
+    },
+};
+
+/// Returns the writer of commands for this cluster.
+pub(super) fn commands(input: &PlanInput<'_>) -> Commands {
+    let by_spec =
+        || Commands::in_pods(&input.observed.object.namespace, CONTAINER, &input.spec.cluster_ref);
+    input.observed.reach.hosting.workplace.clone().map_or_else(by_spec, |it| Commands(*it))
+}
+
+pub(super) fn home<'a>(input: &'a PlanInput<'_>, pod: &str) -> Option<&'a Home> {
+    input.observed.reach.hosting.homes.iter().find(|(name, _)| name.name == pod).map(|it| it.1)
+}
+
+fn namespace(input: &PlanInput<'_>) -> String {
+    shell_word(&input.observed.object.namespace)
+}
+
+/// Returns what is left to do to keep the lost node of this pod out.
+pub(super) fn fence(input: &PlanInput<'_>, pod: &str) -> Option<DueCommand> {
+    let home = home(input, pod)?;
+    let (kind, command) = match home.fence.as_ref()? {
+        Fence::Machine(name) => {
+            (DueKind::DeleteNode, format!("kubectl delete node {}", shell_word(name)))
+        }
+        Fence::Policy => (
+            DueKind::IsolatePod,
+            pods::isolation_by("kubectl", &namespace(input), pod, &home.claims),
+        ),
+    };
+    Some(DueCommand { kind, pod: pod.into(), command })
+}
+
+/// With no other ready node, scylla-operator 1.21 takes the pod of a job for a seed, and the container fails at
+/// each start. Without its label, that pod is no candidate, and its job goes on.
+pub(super) fn hiding(input: &PlanInput<'_>) -> Option<DueCommand> {
+    let pods = &input.observed.reach.hosting.job_pods;
+    let pod = pods.first().filter(|_| input.observed.answers().count() < 2)?.clone();
+    let command = format!("kubectl label -n {} pod/{pod} scylla/cluster-", namespace(input));
+    Some(DueCommand { kind: DueKind::HideJob, pod, command })
+}
+
+pub(super) fn restart(input: &PlanInput<'_>, order: &NodeRequest) -> Option<DueCommand> {
+    let kind = match order.request {
+        Request::RestartWithoutLeader => DueKind::RestartWithoutLeader,
+        _ => DueKind::RestartWithLeader,
+    };
+    // The other lines only wait.
+    let command = commands(input).of(order, true).into_iter().next()?;
+    Some(DueCommand { kind, pod: order.node.clone(), command })
+}
+
+/// The operator deletes the pod afterwards, which frees the claims.
+pub(super) fn deletion(input: &PlanInput<'_>, pod: &str, claims: &[Claim]) -> DueCommand {
+    let names: Vec<_> = claims.iter().map(|it| shell_word(&format!("pvc/{}", it.name))).collect();
+    let command =
+        format!("kubectl delete -n {} --wait=false {}", namespace(input), names.join(" "));
+    DueCommand { kind: DueKind::DeleteClaims, pod: pod.into(), command }
+}
+
+/// Returns the way on after a step has failed.
+pub(super) fn after(input: &PlanInput<'_>, setback: &Setback) -> Option<DueCommand> {
+    match setback {
+        Setback::ReplacementEnded { host, node } => {
+            let entry = serde_json::json!({"hostID": host, "reason": "the replacement has ended"});
+            let patch = serde_json::json!([{"op": "add", "path": "/spec/recovery/confirmDead/-", "value": entry}]);
+            let name = shell_word(&commands(input).0.upgrade?);
+            Some(DueCommand {
+                kind: DueKind::DeclareLost,
+                pod: input.journal.pod_of(*host).map_or(node, |it| &it.name).clone(),
+                command: format!(
+                    "kubectl patch -n {} g0u/{name} --type json -p {}",
+                    namespace(input),
+                    shell_word(&patch.to_string())
+                ),
+            })
+        }
+        Setback::ReplacementFailed { .. } => {
+            let pod = &input.journal.active_database_recovery()?.replacing()?.1.node.name;
+            let due =
+                deletion(input, pod, &home(input, pod).filter(|it| !it.claims.is_empty())?.claims);
+            Some(DueCommand {
+                kind: DueKind::RetryReplacement,
+                command: format!("{} pod/{pod}", due.command),
+                ..due
+            })
+        }
+        Setback::NoRoom { .. } | Setback::SettingIgnored { .. } => None,
+    }
+}

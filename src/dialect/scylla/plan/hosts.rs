@@ -1,0 +1,35 @@
+//! Keeps the journal's record of which host belongs to which pod, also for pods that have never answered.
+
+use crate::{
+    dialect::scylla::{
+        cluster::identity::{belongs, main_cluster, traced},
+        node::Observation,
+    },
+    model::{
+        journal::{DatabaseRecovery, Journal},
+        observe::HostId,
+    },
+};
+use std::collections::BTreeSet;
+
+pub(in crate::dialect::scylla) fn record(observed: &Observation, journal: &mut Journal) {
+    let mut answers: Vec<_> = observed.all_answers().map(|it| &it.facts).collect();
+    let cluster = main_cluster(answers.iter().copied());
+    answers.retain(|it| belongs(it, &cluster));
+    let members: BTreeSet<_> = answers.iter().flat_map(|it| it.member_ids()).map(HostId).collect();
+    let open = observed.reach.hosting.homes.iter().filter(|(name, _)| {
+        observed.nodes.get(name).is_some_and(|it| it.node.known().is_none())
+            && journal.node(name).host.is_none_or(|host| !members.contains(&host))
+    });
+    for (name, host) in traced(&answers, open.map(|(name, home)| (name, &home.traces))) {
+        if journal.pod_of(HostId(host)).is_none() {
+            journal.nodes.entry(name.clone()).or_default().host = Some(HostId(host));
+            journal.unresponsive.entry(HostId(host)).and_modify(|it| it.pod = Some(name.clone()));
+        }
+    }
+    // A host that has left is not silent. Its pod has another one, which a person could take for it.
+    let mut gone =
+        journal.database_recovery.as_ref().map(DatabaseRecovery::settled_hosts).unwrap_or_default();
+    gone.extend(answers.iter().flat_map(|it| &it.removed).copied().map(HostId));
+    journal.unresponsive.retain(|host, _| !gone.contains(host) || members.contains(host));
+}

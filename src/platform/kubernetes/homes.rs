@@ -1,0 +1,214 @@
+//! Describes the place of each ScyllaDB pod for a recovery: its claims, its Service and its machine.
+
+use super::{
+    observed::{Cached, Reader},
+    pod::OUT_OF_SERVICE,
+    scylla_operator,
+    settings::{container, place},
+};
+use crate::{
+    dialect::scylla::{CONTAINER, procedure::commands::Commands, recovery::pods::policy_of},
+    model::{
+        crd::{ClusterRef, Group0Upgrade},
+        error::api_error_text,
+        observe::{Claim, Fence, Home, HostId, Hosting, PodName, Seeding, Traces},
+    },
+};
+use k8s_openapi::{
+    api::{
+        apps::v1::StatefulSet,
+        core::v1::{Container, Pod, Probe, Service},
+        networking::v1::NetworkPolicy,
+    },
+    apimachinery::pkg::util::intstr::IntOrString,
+};
+use kube::{Api, Client, ResourceExt as _, api::ListParams};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The objects of a namespace that are not watched, because they matter only while a pod is silent.
+#[derive(Default)]
+pub(crate) struct Network {
+    services: BTreeMap<String, Service>,
+    policies: BTreeSet<String>,
+    /// Why the Services cannot be read, if they cannot.
+    failure: Option<String>,
+}
+
+impl Network {
+    /// A NetworkPolicy that cannot be read counts as missing.
+    pub async fn read(client: &Client, namespace: &str) -> Self {
+        let all = ListParams::default();
+        let services = Api::<Service>::namespaced(client.clone(), namespace).list(&all).await;
+        let policies =
+            Api::<NetworkPolicy>::namespaced(client.clone(), namespace).list_metadata(&all).await;
+        Self {
+            failure: services.as_ref().err().map(api_error_text),
+            services: services.into_iter().flatten().map(|it| (it.name_any(), it)).collect(),
+            policies: policies.into_iter().flatten().map(|it| it.name_any()).collect(),
+        }
+    }
+
+    /// Returns the traces in a pod, and in the Service of its name.
+    pub fn traces(&self, name: &str, pod: Option<&Pod>) -> Traces {
+        let service = self.services.get(name);
+        let noted = service
+            .and_then(|it| it.annotations().get(scylla_operator::HOST_ANNOTATION)?.parse().ok());
+        let addresses =
+            [service.and_then(|it| it.spec.as_ref()?.cluster_ip.as_ref()), pod.and_then(address)];
+        Traces {
+            noted: noted.map(HostId),
+            addresses: addresses.into_iter().filter_map(|it| it?.parse().ok()).collect(),
+        }
+    }
+
+    /// Returns what a person must do so that no label lets scylla-operator delete claims of this StatefulSet.
+    pub fn replacement(&self, set: &StatefulSet) -> Option<String> {
+        if !scylla_operator::manages(set) {
+            return None;
+        }
+        let unread = self.failure.as_ref().map(|why| {
+            format!(
+                "the Services cannot be read: {why}. The operator gets that right from its \
+             chart, with scylla.portForward=true"
+            )
+        });
+        unread.or_else(|| scylla_operator::leftover_label(set, self.services.values()))
+    }
+}
+
+fn address(pod: &Pod) -> Option<&String> {
+    pod.status.as_ref()?.pod_ip.as_ref()
+}
+
+/// Returns the place of each pod. A pod whose objects cannot be read has none.
+pub(super) fn hosting(
+    reader: &Reader,
+    cached: &Cached,
+    network: &Network,
+    object: &Group0Upgrade,
+) -> Hosting {
+    let (cluster, namespace) = (&object.spec.cluster_ref, Some(reader.namespace.as_str()));
+    let set_of = |rack: usize| reader.set(cluster.stateful_sets.get(rack)?).ok();
+    let home = |name: &PodName| {
+        let (set, pod) = (set_of(name.rack)?, reader.caches.pods.get(namespace, &name.name).ok()?);
+        let mut claims = Vec::new();
+        for template in set.spec.iter().flat_map(|spec| &spec.volume_claim_templates).flatten() {
+            claims.extend(
+                reader
+                    .caches
+                    .claims
+                    .get(namespace, &format!("{}-{name}", template.name_any()))
+                    .ok()?,
+            );
+        }
+        claims.retain(|it| it.metadata.deletion_timestamp.is_none());
+        let container = container(&set, cluster)?;
+        let probes = [&container.liveness_probe, &container.startup_probe];
+        let needs_policy = !claims.is_empty() && !network.policies.contains(&policy_of(&name.name));
+        let home = Home {
+            claims: claims
+                .iter()
+                .filter_map(|it| Some(Claim { name: it.name_any(), uid: it.uid()? }))
+                .collect(),
+            emptied_at: claims.iter().filter_map(|it| Some(it.creation_timestamp()?.0)).max(),
+            is_managed: scylla_operator::manages(&set),
+            fixed_settings: place(&set, cluster).err(),
+            has_impatient_probe: probes.into_iter().flatten().any(|it| needs_cql(it, cluster)),
+            traces: network.traces(&name.name, pod.as_deref()),
+            fence: pod.as_deref().and_then(|pod| fence(reader, pod, needs_policy)),
+            seeding: seeding(container, &name.name, pod.as_deref()),
+            ..Home::default()
+        };
+        Some((name.clone(), home))
+    };
+    let server = set_of(0).and_then(|set| Some(container(&set, cluster)?.name.clone()));
+    let Commands(mut place) =
+        Commands::in_pods(&reader.namespace, server.as_deref().unwrap_or(CONTAINER), cluster);
+    place.upgrade = Some(object.name_any());
+    place.config_maps.extend(cached.members.keys().filter_map(|pod| {
+        let set = set_of(pod.rack).filter(|set| scylla_operator::manages(set))?;
+        Some((pod.name.clone(), scylla_operator::config_map(&set)?))
+    }));
+    Hosting {
+        is_on_machines: false,
+        job_pods: set_of(0)
+            .map(|set| {
+                scylla_operator::job_pods(&set, &reader.caches.pods.all().unwrap_or_default())
+            })
+            .unwrap_or_default(),
+        workplace: Some(place.into()),
+        homes: cached.members.keys().filter_map(home).collect(),
+    }
+}
+
+/// A person who has deleted a Node, or has marked it as out of service, has vouched that it is off.
+fn fence(reader: &Reader, pod: &Pod, needs_policy: bool) -> Option<Fence> {
+    let name = pod.spec.as_ref()?.node_name.as_ref()?;
+    let policy = needs_policy.then_some(Fence::Policy);
+    let Ok(node) = reader.cluster_caches.kubernetes_nodes.get(None, name) else { return policy };
+    let node = node.filter(|node| {
+        node.spec.iter().flat_map(|it| &it.taints).flatten().all(|it| it.key != OUT_OF_SERVICE)
+    })?;
+    let mut conditions = node.status.iter().flat_map(|it| &it.conditions).flatten();
+    if conditions.any(|it| it.type_ == "Ready" && it.status == "Unknown") {
+        Some(Fence::Machine(name.clone()))
+    } else {
+        policy
+    }
+}
+
+fn seeding(container: &Container, name: &str, pod: Option<&Pod>) -> Option<Seeding> {
+    let variables = container
+        .env
+        .iter()
+        .flatten()
+        .filter_map(|it| Some(format!("{}={}", it.name, it.value.as_ref()?)));
+    let text: Vec<_> = container
+        .command
+        .iter()
+        .chain(&container.args)
+        .flatten()
+        .cloned()
+        .chain(variables)
+        .collect();
+    let text = text.join(" ").to_lowercase();
+    if text.contains("--nodes-broadcast-address-type=podip") {
+        return pod.filter(|pod| address(pod).is_none()).map(|_| Seeding::NoAddress);
+    }
+    let lists = text.split("seeds").skip(1).filter_map(|rest| {
+        rest.trim_start_matches(['=', ' ', '"', '\'']).split([' ', '\n', '"', '\'']).next()
+    });
+    lists
+        .flat_map(|it| it.split(','))
+        .any(|seed| seed.split('.').next() == Some(name))
+        .then_some(Seeding::InTemplate)
+}
+
+/// Whether a probe may fail while the CQL port is closed. A command or a named port could be anything.
+fn needs_cql(probe: &Probe, cluster: &ClusterRef) -> bool {
+    let api_port = IntOrString::Int(cluster.scylla.clone().unwrap_or_default().api_port.into());
+    probe.exec.is_some() || probe.tcp_socket.as_ref().is_some_and(|it| it.port != api_port)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::{Value, json};
+
+    #[test]
+    fn the_template_shows_which_pod_is_needed_as_a_seed() {
+        let of = |container: Value| {
+            seeding(&serde_json::from_value(container).unwrap(), "db-1", Some(&Pod::default()))
+        };
+        assert_eq!(of(json!({"args": ["--seeds", "db-0.db,db-1.db"]})), Some(Seeding::InTemplate));
+        assert_eq!(
+            of(json!({"env": [{"name": "SEEDS", "value": "db-1"}]})),
+            Some(Seeding::InTemplate)
+        );
+        assert_eq!(of(json!({"args": ["--seeds=db-10.db", "db-1"]})), None);
+        assert_eq!(
+            of(json!({"command": ["sidecar --nodes-broadcast-address-type=PodIP"]})),
+            Some(Seeding::NoAddress)
+        );
+    }
+}
