@@ -195,6 +195,13 @@ e2e-all: STORIES = all
 # The same with everything in between that tests/e2e/stories has.
 e2e-all: e2e
 
+.PHONY: e2e-scylla
+# Real ScyllaDB pods in kind are recovered. OPTIONS names the images: see tests/e2e/scylla/run --help.
+e2e-scylla: PROFILE = dist
+e2e-scylla: images
+	tests/cluster/up $(IMAGES)/group0-operator.tar $(ARCHIVES)
+	tests/cluster/engine run tests/e2e/scylla/run --program $(BUILT)/group0-operator $(OPTIONS) $(or $(STORIES),managed again plain)
+
 .PHONY: clean
 clean: ## remove build output and what the demo left
 	$(CARGO) clean

@@ -110,23 +110,23 @@ def one_of_two_dcs(user: User, program: str) -> Loss:
     return lose(user, program, tables, max(nodes[:2], nodes[2:], key=lambda half: sum(it in voting for it in half)))
 
 
+def exposure(predicted: list[dict[str, Any]], table: str, token: int) -> str | None:
+    names = {table, table.split(".")[0] + ".*"}
+    ranges = (it for each in predicted if names & set(each["tables"]) for it in each["ranges"])
+    inside = (it for it in ranges if (it["after"] < token <= it["last"] if it["after"] < it["last"]
+                                      else token > it["after"] or token <= it["last"]))
+    return min((it["exposure"] for it in inside), key=["LOST", "QUORUM", "LOCAL_QUORUM", "ONE"].index, default=None)
+
+
 def verify(user: User, loss: Loss, predicted: list[dict[str, Any]]) -> None:
     """Of the rows written at ALL, exactly the predicted ones are missing. Later ones are missing only where named."""
     healthy(user)
     node = [it for it in user.cluster.nodes if it.runs()][-1]
     for table, before in loss.tokens.items():
-        names = {table, table.split(".")[0] + ".*"}
-        ranges = [it for each in predicted if names & set(each["tables"]) for it in each["ranges"]]
-
-        def exposure(token: int) -> str | None:
-            inside = (it for it in ranges if (it["after"] < token <= it["last"] if it["after"] < it["last"]
-                                              else token > it["after"] or token <= it["last"]))
-            return min((it["exposure"] for it in inside), key=["LOST", "QUORUM", "LOCAL_QUORUM", "ONE"].index, default=None)
-
         missing = before.keys() - read(node, table).keys()
-        doomed = {key for key, token in before.items() if exposure(token) == "LOST"}
+        doomed = {key for key, token in before.items() if exposure(predicted, table, token) == "LOST"}
         assert doomed <= missing, f"{table}: {doomed - missing} were predicted to be lost"
-        assert all(key >= LATE and exposure(before[key]) == "QUORUM" for key in missing - doomed), f"{table}: {missing - doomed}"
+        assert all(key >= LATE and exposure(predicted, table, before[key]) == "QUORUM" for key in missing - doomed), f"{table}: {missing - doomed}"
         user.say(f"{table}: of {len(before)} rows, the {len(doomed)} predicted are missing, and {len(missing - doomed)} in doubt")
     node.cql(f"ALTER TABLE shop.rows ADD price{len(user.cluster.nodes)} int")
     assert len({it.cql("SELECT value FROM system.scylla_local WHERE key = 'raft_group0_id'")[0][0] for it in user.cluster.nodes if it.runs()}) == 1

@@ -4,7 +4,6 @@ import re
 import subprocess
 import threading
 import time
-from pathlib import Path
 from typing import Any
 
 from cluster import Node, until
@@ -13,7 +12,6 @@ from loss import Loss, verify
 from user import User
 
 MAP = "scylla-config"
-HOST_ID = "internal.scylla-operator.scylladb.com/host-id"
 
 
 class Kubelet:
@@ -25,7 +23,6 @@ class Kubelet:
         self.pods: dict[str, str] = {}
         self.claims: dict[str, str] = {}
         self.starts: list[str] = []
-        self.is_paused = False
 
     def uid(self, kind: str, name: str) -> str | None:
         found = self.api.get(self.user.name, kind, name)
@@ -50,7 +47,7 @@ class Kubelet:
     def run(self) -> None:
         while self.is_running:
             time.sleep(1)
-            for it in [] if self.is_paused else self.api.get(self.user.name, "pods")["items"]:
+            for it in self.api.get(self.user.name, "pods")["items"]:
                 pod, uid = it["metadata"]["name"], it["metadata"]["uid"]
                 if pod not in self.pods or self.pods[pod] == uid or not (claim := self.uid("pvc", f"data-{pod}")):
                     continue
@@ -76,26 +73,9 @@ def plain(user: User, api: Kubernetes) -> str:
     return "db"
 
 
-def managed(user: User, api: Kubernetes, source: Path) -> str:
-    """Lets the controller of scylla-operator create the StatefulSet. `source` is its checkout, with bin/scylla-operator."""
-    for path in sorted(source.glob("deploy/operator/00_*.yaml")):
-        api.kubectl("scylla-operator", "apply", "--server-side", "-f", str(path))
-    api.kubectl("default", "wait", "--for=condition=Established", "crd", "--all")
-    options = "--namespace scylla-operator --image scylla-operator:1 --crypto-key-size=2048 --crypto-key-buffer-size-min=2 --crypto-key-buffer-size-max=4"
-    with open(user.cluster.folder / "scylla-operator.log", "ab") as log:
-        command = [source / "bin/scylla-operator", "operator", "--kubeconfig", api.environment["KUBECONFIG"], *options.split()]
-        api.operators.append(subprocess.Popen(command, stderr=log))
-    rack = {"name": "a", "members": len(user.cluster.nodes), "storage": {"capacity": "1Gi"}, "resources": {"limits": {"cpu": 1, "memory": "1Gi"}}}
-    api.kubectl(user.name, "apply", "-f", "-", given={
-        "apiVersion": "scylla.scylladb.com/v1", "kind": "ScyllaCluster", "metadata": {"name": "db"},
-        "spec": {"version": "2026.1.11", "agentVersion": "3.9.0", "developerMode": True, "automaticOrphanedNodeCleanup": False,
-                 "datacenter": {"name": "dc", "racks": [rack]}}})
-    return "db-dc-a"
-
-
 class Story:
-    def __init__(self, user: User, api: Kubernetes, source: Path | None) -> None:
-        self.user, self.api, self.source, self.shown = user, api, source, ""
+    def __init__(self, user: User, api: Kubernetes) -> None:
+        self.user, self.api, self.shown = user, api, ""
 
     def status(self) -> dict[str, Any]:
         status = self.api.get(self.user.name, "g0u", "db").get("status", {})
@@ -115,12 +95,10 @@ class Story:
         """Puts the healthy cluster into pods, and lets the operator rehearse."""
         user, api = self.user, self.api
         api.prepare(user.name, user.cluster)
-        name = managed(user, api, self.source) if self.source else plain(user, api)
+        name = plain(user, api)
         self.kubelet = Kubelet(user, api, Loss("", [], {}, {}), name)
         for pod, node in self.kubelet.nodes.items():
             self.kubelet.adopt(pod, node)
-            if self.source:
-                api.kubectl(user.name, "annotate", "service", pod, f"{HOST_ID}={node.host_id()}")
         self.start_operator()
         reference = {"dialect": "ScyllaDB", "statefulSets": [name], "container": "scylla", "tlsSecretRef": "authority",
                      "scylla": {"credentialsSecretRef": "login", "skipNameCheck": True}}
@@ -129,15 +107,14 @@ class Story:
         until("the rehearsal", lambda: any((it["type"], it["status"]) == ("RecoveryPossible", "True") for it in self.status().get("conditions", [])))
 
     def recover(self, loss: Loss) -> None:
-        """With a plain StatefulSet, the operator is killed at each kind of task, and a person deletes the first claim."""
+        """The operator is killed at each kind of task, and a person deletes the first claim."""
         user, kubelet = self.user, self.kubelet
         kubelet.loss, claims = loss, dict(kubelet.claims)
         lost = [pod for pod, node in kubelet.nodes.items() if node in loss.lost.values()]
         for pod in lost:
             self.api.report_running(user.name, pod, kubelet.nodes[pod].address, is_ready=False)
         threading.Thread(target=kubelet.run, daemon=True).start()
-        self.edit(carryOut=True, deleteLostClaims=bool(self.source),
-                  confirmDead=[{"hostID": host, "reason": "killed"} for host in loss.lost])
+        self.edit(carryOut=True, confirmDead=[{"hostID": host, "reason": "killed"} for host in loss.lost])
         until("the plan", lambda: self.status().get("blockedBy") == "AwaitingApproval")
         shown = self.status()["recovery"]
         (user.cluster.folder / "plan.txt").write_text("\n".join(shown["plan"]))
@@ -149,31 +126,24 @@ class Story:
             status = self.status()
             journal = status["journal"].get("databaseRecovery", {})
             kind = re.sub(r"[0-9a-f-]{36}", "", json.dumps(journal.get("last", {}).get("task")))
-            if not self.source and kind not in seen:
+            if kind not in seen:
                 seen.add(kind)
                 self.operator.kill()
                 self.operator.wait()
                 self.start_operator()
             if status.get("blockedBy") == "RecoveryNeedsCommand":
-                command = next(it.strip() for it in status["recovery"]["plan"] if re.match(r" +kubectl (exec|delete)", it))
-                user.say(f"person: {command}")
-                if " exec " in command:
-                    kubelet.start(command.split()[4])
-                else:
-                    assert kubelet.claims == claims, "the operator deletes no claim unasked"
-                    kubelet.is_paused = True
-                    # kubectl can miss the end of a pod that is recreated at once, and then waits without end.
-                    subprocess.run([TOOLS / "kubectl", *command.split()[1:], "--wait=false"], env=self.api.environment, check=True)
-                    until("the operator to see the new claim", lambda: "Do not delete it again" in self.status()["message"], 90)
-                    kubelet.is_paused = False
+                due, = status["recovery"]["due"]
+                user.say(f"person: {due['command']}")
+                assert kubelet.claims == claims, "the operator deletes no claim unasked"
+                subprocess.run([TOOLS / "kubectl", *due["command"].split()[1:]], env=self.api.environment, check=True)
                 until("the operator to continue", lambda: self.status().get("blockedBy") != "RecoveryNeedsCommand")
                 self.edit(deleteLostClaims=True)
             return journal if status["recovery"]["step"] == "Done" else None
 
         journal = until("the recovery", is_done, 1800)
         kubelet.is_running = False
-        assert sorted(kubelet.starts) == sorted(kubelet.nodes), f"each pod starts once: {kubelet.starts}"
+        assert all(kubelet.starts.count(pod) == (1 if pod in lost else 3) for pod in kubelet.nodes), kubelet.starts
         assert [pod for pod in claims if claims[pod] != kubelet.claims[pod]] == lost
-        assert self.api.get(user.name, "configmap", MAP)["data"]["scylla.yaml"] == ("" if self.source else "# ours\ncluster_name: real\n")
+        assert self.api.get(user.name, "configmap", MAP)["data"]["scylla.yaml"] == "# ours\ncluster_name: real\n"
         verify(user, loss, journal["loss"])
         self.operator.terminate()

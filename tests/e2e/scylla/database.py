@@ -1,0 +1,135 @@
+"""A ScyllaDB cluster of three pods in its own namespace, with a login and some rows."""
+import contextlib
+import json
+import re
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[3]
+sys.path.append(str(ROOT / "tests/real"))
+from cluster import SALTED, SUPERUSER, record, until  # noqa: E402
+from loss import ROWS, exposure, read, write  # noqa: E402
+from settings import SMALL  # noqa: E402
+
+SETTINGS = SMALL | {"authenticator": "PasswordAuthenticator", "authorizer": "CassandraAuthorizer",
+                    "auth_superuser_name": SUPERUSER[0], "auth_superuser_salted_password": SALTED}
+# The sidecars hold up to 400 connections to the REST API.
+OPTIONS = "--memory=800M --max-networking-io-control-blocks=2000 --task-quota-ms=20 --unsafe-bypass-fsync=1 --kernel-page-cache=1"
+SPREAD = {"podAntiAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 100, "podAffinityTerm": {
+    "topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": "scylla"}}}}]}}
+
+
+def say(text):
+    print(time.strftime("%T"), text, flush=True)
+
+
+def run(*line, given=None):
+    result = subprocess.run(line, input=given, capture_output=True, text=True)
+    if result.returncode:
+        raise OSError(f"{line}: {result.stdout}{result.stderr}")
+    return result.stdout
+
+
+class Database:
+    def __init__(self, namespace, image, program):
+        self.namespace, self.image = namespace, image
+        self.plugin = [program, "kubectl", "-n", namespace]
+        self.set = "db" if namespace.endswith("plain") else "db-dc-a"
+        self.pods = [f"{self.set}-{ordinal}" for ordinal in range(3)]
+
+    def kubectl(self, *words, given=None):
+        return run("kubectl", "-n", self.namespace, *words, given=given and json.dumps(given))
+
+    def get(self, name):
+        return json.loads(self.kubectl("get", name, "-o", "json"))
+
+    def apply(self, version, kind, name, **fields):
+        self.kubectl("apply", "-f", "-", given={"apiVersion": version, "kind": kind, "metadata": {"name": name}, **fields})
+
+    def inside(self, pod, script):
+        return self.kubectl("exec", pod, "-c", "scylla", "--", "bash", "-c", script)
+
+    def configure(self, more=""):
+        self.settings = "".join(f"{key}: {json.dumps(value)}\n" for key, value in SETTINGS.items()) + more
+        self.apply("v1", "ConfigMap", "scylla-config", data={"scylla.yaml": self.settings})
+        self.apply("v1", "Secret", "login", stringData=dict(zip(["username", "password"], SUPERUSER, strict=True)))
+
+    def ready(self, count=3):
+        until(f"{count} ready pods", lambda: self.get(f"sts/{self.set}")["status"].get("readyReplicas", 0) >= count, 1200)
+
+    def managed(self, agent):
+        self.configure()
+        (repository, version), (agents, agent_version) = self.image.rsplit(":", 1), agent.rsplit(":", 1)
+        rack = {"name": "a", "members": 3, "storage": {"capacity": "1Gi"}, "placement": SPREAD,
+                "resources": {"limits": {"cpu": 1, "memory": "2Gi"}, "requests": {"cpu": "100m", "memory": "1Gi"}}}
+        self.apply("scylla.scylladb.com/v1", "ScyllaCluster", "db", spec={
+            "repository": repository, "version": version, "agentRepository": agents, "agentVersion": agent_version,
+            "developerMode": True, "scyllaArgs": OPTIONS, "datacenter": {"name": "dc", "racks": [rack]}})
+        self.ready()
+
+    def plain(self):
+        """Pod 0 is the only seed, and each container keeps the scylla.yaml of its start."""
+        self.configure("endpoint_snitch: GossipingPropertyFileSnitch\nseed_provider:\n"
+                       "- class_name: org.apache.cassandra.locator.SimpleSeedProvider\n  parameters:\n"
+                       f"  - seeds: db-0.db.{self.namespace}.svc.cluster.local\n")
+        labels = {"app": "scylla"}
+        self.apply("v1", "Service", "db", spec={"clusterIP": "None", "selector": labels, "publishNotReadyAddresses": True})
+        start = ("printf 'dc=dc\\nrack=a\\n' >/etc/scylla/cassandra-rackdc.properties; SCYLLA_CONF=/etc/scylla exec scylla --smp=1 "
+                 f"--overprovisioned --developer-mode=1 --listen-address=$IP --rpc-address=0.0.0.0 --broadcast-rpc-address=$IP {OPTIONS}")
+        container = {"name": "scylla", "image": self.image, "command": ["bash", "-c", start], "readinessProbe": {"tcpSocket": {"port": 9042}},
+                     "env": [{"name": "IP", "valueFrom": {"fieldRef": {"fieldPath": "status.podIP"}}}],
+                     "volumeMounts": [{"name": "data", "mountPath": "/var/lib/scylla"},
+                                      {"name": "settings", "mountPath": "/etc/scylla/scylla.yaml", "subPath": "scylla.yaml"}]}
+        pod = {"affinity": SPREAD, "containers": [container], "volumes": [{"name": "settings", "configMap": {"name": "scylla-config"}}]}
+        claim = {"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}
+        self.apply("apps/v1", "StatefulSet", "db", spec={
+            "replicas": 3, "serviceName": "db", "podManagementPolicy": "Parallel", "selector": {"matchLabels": labels},
+            "template": {"metadata": {"labels": labels}, "spec": pod}, "volumeClaimTemplates": [claim]})
+        self.ready()
+
+    @contextlib.contextmanager
+    def client(self):
+        with subprocess.Popen(["kubectl", "-n", self.namespace, "port-forward", self.pods[2], ":9042"], stdout=subprocess.PIPE, text=True) as forward:
+            try:
+                yield Client(int(re.search(r":(\d+)", forward.stdout.readline())[1]))
+            finally:
+                forward.kill()
+
+    def fill(self):
+        """Writes rows at ALL, and remembers their tokens."""
+        self.tokens = {}
+        with self.client() as client:
+            for name, copies, tablets in ("shop", 3, "'initial': 8"), ("single", 1, "'initial': 8"), ("ring", 2, "'enabled': false"):
+                client.cql(f"CREATE KEYSPACE IF NOT EXISTS {name} WITH replication = {{'class': 'NetworkTopologyStrategy', 'dc': {copies}}} "
+                           f"AND tablets = {{{tablets}}}")
+                client.cql(f"CREATE TABLE IF NOT EXISTS {name}.rows (id int PRIMARY KEY)")
+                write(client, f"{name}.rows", range(ROWS), "ALL")
+                self.tokens[f"{name}.rows"] = read(client, f"{name}.rows")
+
+    def verify(self, survivor):
+        """The cluster is healthy, exactly the predicted rows are missing, and nothing of the recovery is left."""
+        self.ready()
+        until("a healthy cluster", lambda: run(*self.plugin, "health"), 180)
+        status = self.get("g0u/db")["status"]
+        with self.client() as client:
+            for table, before in self.tokens.items():
+                doomed = {key for key, token in before.items() if exposure(status["journal"]["databaseRecovery"]["loss"], table, token) == "LOST"}
+                assert before.keys() - read(client, table).keys() == doomed, table
+                say(f"{table}: of {len(before)} rows, the {len(doomed)} predicted are missing")
+        assert "single.rows" in status["recovery"]["toRestore"] and "RestoreNeeded" in self.kubectl("get", "events")
+        assert not status.get("silent") and not status["recovery"].get("due"), status
+        assert not re.search("^(recovery_leader|replace_node)", self.inside(survivor, "cat /etc/scylla/scylla.yaml"), re.MULTILINE)
+        assert self.get("configmap/scylla-config")["data"]["scylla.yaml"] == self.settings
+        assert "replacing-node" not in self.kubectl("get", "services", "--show-labels") and not self.get("networkpolicies")["items"]
+
+
+class Client(record.Cql):
+    def __init__(self, port):
+        super().__init__("127.0.0.1", 120, SUPERUSER, port=port)
+
+    def cql(self, statement, level="ONE"):
+        answer = self.select(statement, level)
+        assert "rows" in answer, f"{statement}: {answer}"
+        return answer["rows"]
