@@ -44,7 +44,10 @@ pub(super) async fn run(cluster: &Cluster, arguments: &RecoverArguments) -> Resu
         run.say(&format!("created the Group0Upgrade {}", run.object.name_any()));
     }
     let outcome = run.follow().await;
-    if let Some(undo) = run.undo.take() {
+    // Another person may have approved meanwhile.
+    if let Some(undo) =
+        run.undo.take().filter(|_| run.object.spec.recovery.approved_plan_hash.is_none())
+    {
         run.edit(&undo).await?;
     }
     outcome
@@ -187,11 +190,14 @@ impl Run<'_> {
                     .into(),
             );
         }
-        // `kubectl group0 plan` has the commands.
+        // `kubectl group0 plan` has the other commands.
         let shown = change
             .shown
             .iter()
-            .filter(|it| !matches!(outline::Line::read(it), outline::Line::Command(_)))
+            .filter(|it| {
+                it.contains("NetworkPolicy")
+                    || !matches!(outline::Line::read(it), outline::Line::Command(_))
+            })
             .cloned()
             .collect();
         let change = Change { shown, follows, ..change };
@@ -207,7 +213,6 @@ impl Run<'_> {
         if objection.is_none() {
             // The hash is the precondition: it approves no other plan.
             self.edit(&json!({"recovery": {"approvedPlanHash": change.subject, "deleteLostClaims": true}})).await?;
-            self.undo = None;
         }
         Ok(objection)
     }

@@ -43,6 +43,8 @@ pub(super) const IN_ITS_POD: &str = "run the command in status.recovery.due, or 
      would not recreate the pod while one with a lower ordinal is lost";
 pub(super) const NO_SEED: &str = "the survivor would not start beside the pod of a job. Run the command in \
      status.recovery.due, or kubectl group0 recover";
+const UNAPPROVED: &str = "a lost pod has a claim that the approved plan does not name. If it is the disk of a \
+     lost node, run the command in status.recovery.due";
 const NO_POD: &str =
     "nothing shows the pod of the next lost host, so replace it as status.recovery.plan says";
 const ON_A_DEAD_MACHINE: &str = "a lost pod ends only with its Node. Switch that machine off for good, and run the \
@@ -207,12 +209,20 @@ impl Observed<'_> {
         if let Some(due) = due::fence(input, pod).filter(|it| it.kind == DueKind::DeleteNode) {
             return Err(by_a_person(ON_A_DEAD_MACHINE).until(Some(due)));
         }
-        let present = &due::home(input, pod)
-            .ok_or_else(|| running(format!("read the claims of {pod}")))?
-            .claims;
+        let home =
+            due::home(input, pod).ok_or_else(|| running(format!("read the claims of {pod}")))?;
+        let present = &home.claims;
         let mut fates = self.recovery.led.iter().flat_map(|led| led.fates.values());
         let Some(fate) = fates.find(|it| it.claims.iter().any(|it| present.contains(it))) else {
-            return Ok(Vec::new());
+            // Release 0.2 named no claims of a pod that it had never seen. Such a claim is older than the plan.
+            let is_unapproved = home
+                .emptied_at
+                .is_some_and(|it| it + SignedDuration::from_mins(1) < self.recovery.began_at);
+            return if is_unapproved {
+                Err(by_a_person(UNAPPROVED).until(Some(due::deletion(input, pod, present))))
+            } else {
+                Ok(Vec::new())
+            };
         };
         if input.spec.recovery.delete_lost_claims {
             return Ok(fate.claims.clone());
