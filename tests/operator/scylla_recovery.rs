@@ -82,7 +82,8 @@ async fn finish(scene: &Scene, mut operator: Operator, kills: Kills) -> Operator
 async fn recover(replicas: usize, topology: Topology, kills: Kills) {
     let scene = Scene::of_scylla_with_volumes(replicas).await;
     let keyspace = format!(
-        "CREATE KEYSPACE ks WITH replication = {{'class': 'SimpleStrategy', 'replication_factor': {replicas}}}"
+        "CREATE KEYSPACE ks WITH replication = {{'class': 'SimpleStrategy', \
+         'replication_factor': {replicas}}}"
     );
     execute(&scene, 0, &keyspace).await;
     let operator = scene.operator(0);
@@ -136,7 +137,8 @@ async fn one_command_recovers_a_cluster_that_had_no_object() {
     assert!(recovery.confirm_dead.is_empty() && !recovery.carry_out, "{recovery:?}");
     let said = person.does("recover --yes --lost db-1,db-2");
     assert!(said.contains("The recovery is complete"), "{said}");
-    let keyspace = "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}";
+    let keyspace = "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', \
+         'replication_factor': 1}";
     execute(&scene, 0, keyspace).await;
     operator.terminate().await;
 }

@@ -80,7 +80,7 @@ impl Run<'_> {
                 Next::Unseen if is_late => return Err(Error::failure(NO_OPERATOR)),
                 Next::Unseen => {}
                 Next::Done | Next::NotNeeded if is_degraded && !has_followed && !is_late => {
-                    self.say("a pod does not answer: waiting whether the others see it down")
+                    self.say("a pod does not answer: waiting whether the others see it down");
                 }
                 Next::Refused(why) => {
                     self.say(&why);

@@ -47,11 +47,11 @@ impl World<Leader> {
                     .for_each(|it| it.up &= !it.host_id.is_some_and(|it| self.lost.contains(&it)));
             }
             Some(Missing::Key) if facts.group.is_some_and(|it| it != FORMER) => {
-                facts.recovery_leader = None
+                facts.recovery_leader = None;
             }
             Some(Missing::KeyInFile) => {
                 facts.recovery_leader =
-                    self.cluster.settings.get(KEY).copied().or(facts.recovery_leader)
+                    self.cluster.settings.get(KEY).copied().or(facts.recovery_leader);
             }
             Some(Missing::LeaderFirst)
                 if facts.group.is_none()
