@@ -162,9 +162,11 @@ impl Step for Observed<'_> {
                 };
                 return Ok(self.task(name, &task, advance));
             }
-            // A pod with an empty disk could start the replacement at once. No person may delete it then.
+            // A pod at the bootstrap barrier starts the replacement at once, and no person may delete it
+            // then. A plain pod needs the key first: an empty seed would found a cluster of its own.
             DatabaseTask::Configure { value: Some(_), .. }
-                if step.kind == StepKind::ReplaceHosts =>
+                if step.kind == StepKind::ReplaceHosts
+                    && due::home(input, node).is_none_or(|it| it.is_managed) =>
             {
                 self.to_delete(name)?;
             }
