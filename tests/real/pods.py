@@ -64,7 +64,7 @@ def plain(user: User, api: Kubernetes) -> str:
     pod = {"containers": [{"name": "scylla", "image": "scylla", "volumeMounts": mounts}],
            "volumes": [{"name": "settings", "configMap": {"name": MAP}}]}
     claim = {"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}
-    api.kubectl(user.name, "create", "configmap", MAP, "--from-literal=scylla.yaml=# ours\ncluster_name: real\n")
+    api.kubectl(user.name, "create", "configmap", MAP, "--from-literal=scylla.yaml=# ours\ncluster_name: Test Cluster\n")
     api.kubectl(user.name, "apply", "-f", "-", given={
         "apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db"},
         "spec": {"replicas": len(user.cluster.nodes), "serviceName": "db", "podManagementPolicy": "Parallel",
@@ -144,6 +144,6 @@ class Story:
         kubelet.is_running = False
         assert all(kubelet.starts.count(pod) == (1 if pod in lost else 3) for pod in kubelet.nodes), kubelet.starts
         assert [pod for pod in claims if claims[pod] != kubelet.claims[pod]] == lost
-        assert self.api.get(user.name, "configmap", MAP)["data"]["scylla.yaml"] == "# ours\ncluster_name: real\n"
+        assert self.api.get(user.name, "configmap", MAP)["data"]["scylla.yaml"] == "# ours\ncluster_name: Test Cluster\n"
         verify(user, loss, journal["loss"])
         self.operator.terminate()
