@@ -13,7 +13,7 @@ use group0_operator::{
         },
         local,
         local::args::{LocalCommand, LocalOther},
-        machines,
+        machines, roll,
     },
     model::{crd, error::Error, manual},
     platform::kubernetes::{self, RunArguments},
@@ -61,6 +61,8 @@ fn main() -> ExitCode {
             wait_for(machines::move_topology(&arguments)).map(ExitCode::from)
         }
         Command::Recover(arguments) => wait_for(machines::recover(&arguments)).map(ExitCode::from),
+        Command::Roll(arguments) => wait_for(roll::run(&arguments)).map(ExitCode::from),
+        Command::Upgrade(arguments) => wait_for(roll::upgrade(&arguments)).map(ExitCode::from),
         Command::Kubectl(plugin) => run_plugin(&plugin),
         Command::Local(command) => run_local(command).map(done),
         Command::RecoveryPlan(arguments) => {

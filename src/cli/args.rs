@@ -6,6 +6,7 @@ use super::{
     kubectl::args::{ExplainArguments, Plugin},
     local::args::LocalCommand,
     machines::args::{MoveArguments, RecoverArguments},
+    roll::args::{RollArguments, UpgradeArguments},
     terminal::{WIDTH, wrapped},
 };
 use crate::{model::manual, platform::kubernetes::RunArguments};
@@ -15,7 +16,7 @@ use std::path::PathBuf;
 /// The headings of `--help`, each with its commands.
 const GROUPS: [(&str, &[&str]); 5] = [
     ("See the health of group 0", &["health", "ok-to-stop", "ok-to-remove", "explain"]),
-    ("Move to Raft", &["check", "move-topology"]),
+    ("Move to Raft, and to the next release", &["upgrade", "check", "roll", "move-topology"]),
     ("Recover a lost majority", &["recovery-plan", "recover"]),
     ("In Kubernetes", &["kubectl", "run", "crd"]),
     ("With group0-node", &["local"]),
@@ -76,8 +77,12 @@ pub enum Command {
     /// Print how to recover a ScyllaDB cluster that has permanently lost the majority of its
     /// voters. Changes nothing.
     RecoveryPlan(RecoveryPlanArguments),
+    /// Restart the nodes of a ScyllaDB cluster on machines, and keep every quorum.
+    Roll(RollArguments),
     /// Perform the Group0Upgrades of a Kubernetes cluster, from a pod or with KUBECONFIG.
     Run(RunArguments),
+    /// Take a ScyllaDB cluster on machines from gossip to Raft, and on to its next release.
+    Upgrade(UpgradeArguments),
 }
 
 /// Arguments of `crd`.

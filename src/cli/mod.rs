@@ -6,4 +6,5 @@ pub mod health;
 pub mod kubectl;
 pub mod local;
 pub mod machines;
+pub mod roll;
 pub mod terminal;

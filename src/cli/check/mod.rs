@@ -6,6 +6,7 @@
 //! judges these facts. [`recovery`] prints a plan with its [`commands`]. Nothing here changes a node.
 
 pub mod args;
+pub(crate) mod chosen;
 pub(crate) mod commands;
 mod cqlshrc;
 mod files;

@@ -4,7 +4,7 @@
 use super::{files::unreadable, pods::Found, shell::Shell};
 use crate::{
     dialect::scylla::{
-        cluster::survey::Survey,
+        cluster::{survey::Survey, view::View},
         placement::Placement,
         recovery::{refusal::Refusal, survivors::Details},
     },
@@ -46,6 +46,14 @@ impl Cluster {
             details: BTreeMap::new(),
             placement: Err("they were not read".into()),
         }
+    }
+
+    /// Returns its view with the replicas, if a node has answered.
+    pub fn view(&self) -> Option<View<'_>> {
+        Some(View {
+            placement: self.placement.as_ref().map_err(String::as_str),
+            ..View::of(&self.survey)?
+        })
     }
 
     /// Returns its name, if a node has answered.

@@ -51,6 +51,8 @@ pub(crate) enum Purpose {
     Health,
     /// `ok-to-stop` and `ok-to-remove`.
     Gate,
+    /// A roll that waits for a node: one sample, without the replicas.
+    Return,
     Recovery,
 }
 
@@ -143,6 +145,11 @@ impl Source {
         Ok(Self { save: path.map(Path::to_owned), ..self })
     }
 
+    /// Asks these addresses from now on.
+    pub fn ask_at(&mut self, hosts: Vec<Host>) {
+        self.place = Place::Hosts(hosts);
+    }
+
     /// Whether another reading can have another result.
     pub const fn is_live(&self) -> bool {
         !matches!(self.place, Place::File(_))
@@ -188,7 +195,9 @@ impl Source {
         let wants = |wanted: &[Purpose]| self.save.is_some() || wanted.contains(&purpose);
         let depth = match (&self.place, purpose) {
             (Place::Hosts(_), Purpose::Health) if self.save.is_none() => Depth::Views,
-            (Place::Hosts(_), Purpose::Gate) if self.save.is_none() => Depth::Down,
+            (Place::Hosts(_), Purpose::Gate | Purpose::Return) if self.save.is_none() => {
+                Depth::Down
+            }
             _ => Depth::AllViews,
         };
         let sampler = Sampler::new(&self.settings.access, depth);

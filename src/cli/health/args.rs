@@ -144,13 +144,13 @@ fn levels() -> impl TypedValueParser<Value = Consistency> {
     })
 }
 
-fn code(text: &str) -> Result<Code, String> {
+pub(crate) fn code(text: &str) -> Result<Code, String> {
     let known = Code::ALL.iter().find(|code| code.name().eq_ignore_ascii_case(text.trim()));
     let names = Code::ALL.iter().map(|code| code.name().to_owned());
     known.copied().ok_or_else(|| format!("no finding has this code.{}", meant(text, names)))
 }
 
 /// Reads a duration that may be zero.
-fn time(text: &str) -> Result<Duration, String> {
+pub(crate) fn time(text: &str) -> Result<Duration, String> {
     if matches!(text, "0" | "0s") { Ok(Duration::ZERO) } else { seconds(text) }
 }

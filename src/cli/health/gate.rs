@@ -3,11 +3,14 @@
 use super::args::{GateOptions, Remove, Stop};
 use crate::{
     cli::{
-        check::source::{Cluster, Purpose, Source},
+        check::{
+            chosen::{in_place, named},
+            source::{Cluster, Purpose, Source},
+        },
         terminal::{self, Output, text_width, wrapped},
     },
     dialect::scylla::{
-        cluster::{members::Member, view::View},
+        cluster::view::View,
         findings::{self, STUCK_AFTER},
         gate::{
             self, Gate,
@@ -20,11 +23,8 @@ use crate::{
     },
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use std::{collections::BTreeSet, net::IpAddr, time::Duration};
-use tokio::{
-    net::lookup_host,
-    time::{Instant, sleep, timeout},
-};
+use std::{collections::BTreeSet, time::Duration};
+use tokio::time::{Instant, sleep};
 use uuid::Uuid;
 
 /// The pause between two readings of `--wait`.
@@ -124,7 +124,7 @@ impl Question<'_> {
     async fn judge(self, clusters: &[Cluster], source: &Source) -> Result<Answer, Error> {
         let (mut answers, mut mistake) = (Vec::new(), None);
         for cluster in clusters {
-            let Some(view) = View::of(&cluster.survey) else {
+            let Some(view) = cluster.view() else {
                 let deed =
                     if matches!(self, Self::Stop(_)) { "stop any node" } else { "remove any node" };
                 let ruling = gate::doubts(&findings::of_unread(&cluster.survey));
@@ -136,8 +136,6 @@ impl Question<'_> {
                 });
                 continue;
             };
-            let view =
-                View { placement: cluster.placement.as_ref().map_err(String::as_str), ..view };
             match self.hosts(&view, source).await {
                 Ok(hosts) => answers.push(self.of(&view, hosts)),
                 Err(why) => mistake = Some(why),
@@ -183,66 +181,12 @@ impl Question<'_> {
     /// Returns the hosts that the question is about.
     async fn hosts(self, view: &View<'_>, source: &Source) -> Result<BTreeSet<Uuid>, String> {
         let list = match self {
-            Self::Stop(stop) if stop.nodes.is_empty() => return in_place(&view.members, stop),
+            Self::Stop(stop) if stop.nodes.is_empty() => {
+                return in_place(&view.members, stop.data_center.as_deref(), stop.rack.as_deref());
+            }
             Self::Stop(Stop { nodes, .. }) => nodes.as_slice(),
             Self::Remove(Remove { host, .. }) => std::slice::from_ref(host),
         };
-        let mut hosts = BTreeSet::new();
-        for name in list.iter().map(|name| name.trim()) {
-            let mut found = by_name(view, name);
-            if found.is_empty() && source.is_live() && name.parse::<Uuid>().is_err() {
-                let addresses = timeout(source.settings.access.limit, lookup_host((name, 0))).await;
-                for address in addresses.into_iter().flatten().flatten() {
-                    found.extend(by_name(view, &address.ip().to_string()));
-                }
-            }
-            if found.len() != 1 {
-                let all: Vec<_> = view.members.iter().map(|member| &member.node).collect();
-                let count = if found.is_empty() { "no member is" } else { "several members are" };
-                return Err(format!(
-                    "{count} named '{name}'; give a host id, or one of {}",
-                    listed(&all)
-                ));
-            }
-            hosts.append(&mut found);
-        }
-        Ok(hosts)
-    }
-}
-
-/// Returns the hosts with this name, address or id. Group 0 may have a host that is no member.
-fn by_name(view: &View<'_>, name: &str) -> BTreeSet<Uuid> {
-    let (id, address) =
-        (name.parse::<Uuid>().ok(), name.trim_matches(['[', ']']).parse::<IpAddr>().ok());
-    let is_meant = |member: &&Member| member.node == name || Some(member.host_id) == id;
-    let mut hosts: BTreeSet<_> =
-        view.members.iter().filter(is_meant).map(|it| it.host_id).collect();
-    for facts in view.facts().take(if hosts.is_empty() { usize::MAX } else { 0 }) {
-        let listed = facts.members.iter().filter(|member| Some(member.peer) == address);
-        hosts.extend(listed.filter_map(|member| member.host_id));
-        hosts.extend(facts.in_group().filter(|host| Some(**host) == id));
-    }
-    hosts
-}
-
-/// Returns the hosts of a rack or of a data centre.
-fn in_place(members: &[Member], stop: &Stop) -> Result<BTreeSet<Uuid>, String> {
-    let path = |member: &Member| format!("{}/{}", member.data_center, member.rack);
-    let is_there = |member: &&Member| {
-        stop.data_center.as_ref().is_none_or(|name| *name == member.data_center)
-            && stop.rack.as_ref().is_none_or(|name| *name == member.rack || *name == path(member))
-    };
-    let there: Vec<_> = members.iter().filter(is_there).collect();
-    let data_centers: BTreeSet<_> = there.iter().map(|member| &member.data_center).collect();
-    match data_centers.len() {
-        1 => Ok(there.iter().map(|member| member.host_id).collect()),
-        0 => {
-            let racks = Vec::from_iter(members.iter().map(path).collect::<BTreeSet<_>>());
-            Err(format!(
-                "no node is in that place; the data centres and racks are {}",
-                listed(&racks)
-            ))
-        }
-        _ => Err("several data centres have a rack of that name; add --data-center".into()),
+        named(view, source, list).await
     }
 }

@@ -69,7 +69,7 @@ pub struct MoveArguments {
 }
 
 /// Hides the options of `check` that mean nothing for a live cluster on machines.
-fn on_machines(option: Arg) -> Arg {
+pub(crate) fn on_machines(option: Arg) -> Arg {
     let others = [
         "namespace",
         "context",

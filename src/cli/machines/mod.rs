@@ -2,7 +2,7 @@
 //! person at the terminal in place of the `Group0Upgrade`.
 
 pub mod args;
-mod events;
+pub(super) mod events;
 mod routes;
 mod run;
 mod setback;
@@ -38,11 +38,15 @@ use args::{MoveArguments, RecoverArguments};
 use events::{say, show};
 use k8s_openapi::jiff::Timestamp;
 use run::Run;
-use std::{collections::BTreeSet, path::Path, time::Duration};
+use std::{
+    collections::BTreeSet,
+    path::Path,
+    time::{Duration, Instant},
+};
 use uuid::Uuid;
 
 /// Exit code: the person has not confirmed.
-const NOT_CONFIRMED: u8 = 3;
+pub(super) const NOT_CONFIRMED: u8 = 3;
 
 const ARE_OFF: &str = "Is every lost node off, so that it can never start again?";
 
@@ -58,7 +62,8 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
     let facts = begun
         .is_none()
         .then(|| beside(&arguments.journal, &format!("facts-{}", Timestamp::now().as_second())));
-    let (source, mut cluster) = read(&arguments.cluster, stored.as_ref(), facts.as_deref()).await?;
+    let (mut source, mut cluster) =
+        read(&arguments.cluster, stored.as_ref(), facts.as_deref()).await?;
     let (access, hooks) = (&source.settings.access, &arguments.hooks);
     routes::add_views(access, hooks, &mut cluster).await;
     source.write(std::slice::from_ref(&cluster))?;
@@ -125,7 +130,7 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
     }
     let mut hooks = arguments.hooks.clone();
     hooks.keeps_output_clean = arguments.cluster.output == Output::Json;
-    let mut run = Run::new((file, object), source, cluster, hooks, arguments.yes);
+    let mut run = Run::new((Some(file), object), &mut source, cluster, hooks, arguments.yes);
     run.platform.is_assumed_down = arguments.assume_down;
     run.platform.to_replace = situation.to_replace;
     if contradiction.is_some() && !run.confirms(ARE_OFF).await {
@@ -215,7 +220,7 @@ async fn carry_out(mut run: Run, ways: &[String], facts: Option<&Path>) -> Resul
 /// Moves the topology of a cluster to Raft. Returns the exit code.
 pub async fn move_topology(arguments: &MoveArguments) -> Result<u8, Error> {
     let (file, stored) = open(&arguments.cluster, &arguments.journal)?;
-    let (source, cluster) = read(&arguments.cluster, stored.as_ref(), None).await?;
+    let (mut source, cluster) = read(&arguments.cluster, stored.as_ref(), None).await?;
     let is_open = |it: &Group0Upgrade| {
         it.status
             .as_ref()
@@ -229,7 +234,8 @@ pub async fn move_topology(arguments: &MoveArguments) -> Result<u8, Error> {
         return Ok(1);
     }
     let object = stored.unwrap_or_else(machines::new_object);
-    let mut run = Run::new((file, object), source, cluster, Hooks::default(), arguments.yes);
+    let mut run =
+        Run::new((Some(file), object), &mut source, cluster, Hooks::default(), arguments.yes);
     loop {
         let plan = run.reconcile().await?;
         match plan.report.blockers.first() {
@@ -253,6 +259,28 @@ pub async fn move_topology(arguments: &MoveArguments) -> Result<u8, Error> {
             }
             _ => {}
         }
+    }
+}
+
+/// Requests the move as `move-topology` does, for a caller that has the approval and follows the move itself.
+/// Returns when a node shows it, or with the reason that has held it up for a while.
+pub(super) async fn request_move(
+    source: &mut Source,
+    cluster: Cluster,
+) -> Result<Option<String>, Error> {
+    let mut run = Run::new((None, machines::new_object()), source, cluster, Hooks::default(), true);
+    let began = Instant::now();
+    loop {
+        let plan = run.reconcile().await?;
+        run.platform.object.spec.approved_run_id = Some(plan.journal.run_id.clone());
+        let is_pending = !plan.actions.is_empty()
+            || matches!(plan.report.blockers.first(), Some(Blocker::TopologyRequested { .. }));
+        if plan.report.phase != Phase::Preflight && !is_pending {
+            return Ok(None);
+        } else if began.elapsed() >= GIVE_UP_AFTER {
+            return Ok(Some(plan.first_obstacle()));
+        }
+        run.wait(&plan).await;
     }
 }
 

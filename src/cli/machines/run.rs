@@ -10,11 +10,7 @@ use crate::{
     model::{
         blocker::Blocker, crd::Group0Upgrade, error::Error, journal::Advance, plan::Plan, unique,
     },
-    platform::machines::{
-        Machines,
-        file::JournalFile,
-        hooks::{Hooks, read_line},
-    },
+    platform::machines::{Machines, file::JournalFile, hooks::Hooks},
 };
 use k8s_openapi::jiff::Timestamp;
 use std::{
@@ -44,25 +40,26 @@ pub(super) struct Run {
 
 impl Run {
     pub fn new(
-        mut journal: (JournalFile, Group0Upgrade),
-        source: Source,
+        mut journal: (Option<JournalFile>, Group0Upgrade),
+        source: &mut Source,
         cluster: Cluster,
         hooks: Hooks,
         is_confirmed: bool,
     ) -> Self {
         let commands = source.commands(&cluster);
-        let (access, routes) = (source.settings.access, cluster.found.routes);
+        let (access, routes) = (source.settings.access.clone(), cluster.found.routes);
         journal.1.spec.deadlines.rpc = access.limit.into();
         let members = cluster.survey.nodes.into_iter().filter(|node| node.host_id.is_some());
         let nodes = members
             .filter_map(|it| Some((it.name.clone(), routes.get(&it.name)?.clone(), it.host_id)));
         let mut platform = Machines::new(journal, access, nodes.collect(), hooks);
-        (platform.announce, platform.instruct, platform.ssh) = (say, events::instruct, source.ssh);
+        (platform.announce, platform.instruct, platform.ssh) =
+            (say, events::instruct, source.ssh.clone());
         platform.commands = commands;
         Self {
             operator: Operator::default(),
             platform,
-            warnings: source.warnings,
+            warnings: std::mem::take(&mut source.warnings),
             is_confirmed,
             waiting: None,
             shown: BTreeSet::new(),
@@ -82,15 +79,7 @@ impl Run {
     /// Asks the person. `--yes` answers only the first question, because a second one is about a plan
     /// that has changed.
     pub async fn confirms(&mut self, question: &str) -> bool {
-        if std::mem::take(&mut self.is_confirmed) {
-            return true;
-        }
-        events::ask(question);
-        let is_yes = read_line().await.is_some_and(|line| line.trim() == "yes");
-        if !is_yes {
-            events::show(&["Not confirmed, so this plan was not begun.".into()]);
-        }
-        is_yes
+        std::mem::take(&mut self.is_confirmed) || events::confirms(question).await
     }
 
     /// Shows why the plan waits, and waits. Returns for how long that reason has held.

@@ -3,7 +3,8 @@
 //!
 //! [`cluster`] makes one view from the answers of the nodes, and [`findings`] says what is wrong in it.
 //! [`readiness`], [`health`], the [`gate`] and [`recovery`] each ask these two. [`procedure`] runs and words
-//! their steps. Only [`client`] does I/O.
+//! their steps. A [`roll`] restarts nodes through the gate, and an [`upgrade`] joins rolls and the move.
+//! Only [`client`] does I/O.
 
 mod audit;
 pub mod client;
@@ -19,11 +20,14 @@ mod profile;
 pub mod readiness;
 pub mod recovery;
 mod report;
+pub(crate) mod roll;
 mod rules;
 pub(crate) mod settings;
+pub(crate) mod upgrade;
 
 pub use cluster::{placement, survey::Samples};
 pub use heartbeats::{Heartbeat, HeartbeatLog, HeartbeatPair, Heartbeats, MIN_READING_DISTANCE};
 pub use node::{NodeView, Observation, ScyllaNode};
+pub(crate) use plan::topology::SETTLING;
 pub(crate) use profile::CONTAINER;
 pub(super) use profile::PROFILE;

@@ -72,7 +72,8 @@ pub(crate) fn edited_bytes(
         return edited(text, key, value).map(String::into_bytes);
     }
     let (mark, body) = bytes.split_at(if bytes.starts_with(b"\xEF\xBB\xBF") { 3 } else { 0 });
-    let text = edited(&body.iter().copied().map(char::from).collect::<String>(), key, value)?;
+    let by_bytes = |bytes: &[u8]| bytes.iter().copied().map(char::from).collect::<String>();
+    let text = edited(&by_bytes(body), key, value.map(|it| by_bytes(it.as_bytes())).as_deref())?;
     Ok(mark.iter().copied().chain(text.chars().filter_map(|it| it.try_into().ok())).collect())
 }
 

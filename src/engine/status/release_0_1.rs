@@ -33,6 +33,7 @@ pub(super) fn journal<'a>(
     let halt = status.halted.as_ref();
     let commit = status.known_commit.as_ref();
     Journal {
+        roll: None,
         run_id: status.run_id.clone(),
         epoch: u64::try_from(status.epoch).unwrap_or_default(),
         started_at: at(status.started_at.as_ref()),

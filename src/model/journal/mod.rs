@@ -9,6 +9,7 @@ mod action;
 mod database;
 mod hosts;
 mod recovery;
+mod roll;
 mod stall;
 
 pub use action::Action;
@@ -23,6 +24,8 @@ pub use recovery::{
     Donor, MAX_PLAN_BYTES, Recovery, ReplanEvent, ReplanReason, Step, approval_hash, frozen_plan,
     plan_hash,
 };
+pub use roll::Roll;
+pub(crate) use roll::{Turn, TurnStage};
 pub use stall::StallClass;
 
 use super::observe::{GroupId, HostId, PodName};
@@ -93,6 +96,8 @@ pub struct Journal {
     pub recovery: Option<Recovery>,
     /// The recovery of a ScyllaDB cluster that is under way, or the last one.
     pub database_recovery: Option<DatabaseRecovery>,
+    /// The restarts of ScyllaDB pods before the move.
+    pub roll: Option<Roll>,
 }
 
 /// A committed log index.

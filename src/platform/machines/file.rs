@@ -1,7 +1,8 @@
-//! Keeps the `Group0Upgrade` of a cluster on machines in a file, so that a run continues after a kill.
+//! Keeps the journal of a command in a file, so that its run continues after a kill.
 
-use crate::model::{crd::Group0Upgrade, error::Error};
+use crate::model::error::Error;
 use group0_types::text::decode;
+use serde::{Serialize, de::DeserializeOwned};
 use std::{
     fs::{self, File, TryLockError},
     io::{self, Write as _},
@@ -16,7 +17,7 @@ pub(crate) struct JournalFile {
 
 impl JournalFile {
     /// Locks the file. Also returns its object, if it exists.
-    pub fn open(path: &Path) -> Result<(Self, Option<Group0Upgrade>), Error> {
+    pub fn open<T: DeserializeOwned>(path: &Path) -> Result<(Self, Option<T>), Error> {
         let wrong = |why: String| Error::mistake(format!("{}: {why}", path.display()));
         let lock = File::create(beside(path, "lock"))
             .map_err(|it| wrong(format!("cannot be written: {it}")))?;
@@ -41,20 +42,21 @@ impl JournalFile {
         Ok((Self { path: path.to_owned(), _lock: lock }, object))
     }
 
-    /// Replaces the content, durably and all at once.
-    pub(super) fn write(&self, object: &Group0Upgrade) -> Result<(), String> {
-        let write = || {
-            let (new, text) = (beside(&self.path, "new"), serde_json::to_vec_pretty(object)?);
-            let mut file = File::create(&new)?;
-            file.write_all(&text).and_then(|()| file.sync_all())?;
-            fs::rename(&new, &self.path)?;
-            File::open(std::path::absolute(&self.path)?.parent().unwrap_or(Path::new("/")))?
-                .sync_all()
-        };
-        write().map_err(|error: io::Error| {
-            format!("{} cannot be written: {error}", self.path.display())
-        })
+    pub fn write(&self, object: &impl Serialize) -> Result<(), String> {
+        replace(&self.path, &serde_json::to_vec_pretty(object).map_err(|it| it.to_string())?)
     }
+}
+
+/// Replaces the content of a file, durably and all at once.
+pub(crate) fn replace(path: &Path, text: &[u8]) -> Result<(), String> {
+    let write = || {
+        let new = beside(path, "new");
+        let mut file = File::create(&new)?;
+        file.write_all(text).and_then(|()| file.sync_all())?;
+        fs::rename(&new, path)?;
+        File::open(std::path::absolute(path)?.parent().unwrap_or(Path::new("/")))?.sync_all()
+    };
+    write().map_err(|error: io::Error| format!("{} cannot be written: {error}", path.display()))
 }
 
 /// Returns the path of a file that belongs to the journal.

@@ -1,12 +1,13 @@
 //! The platform of ScyllaDB clusters on machines. Each machine stands in for a pod, and all of them
 //! for one StatefulSet. The object lives in a [`mod@file`], and [`hooks`] reach the machines.
 //! [`packages`] has their built-in forms, which [`preflight`] tries first. The [`views`] of the
-//! survivors guard each task that a living host would make harmful.
+//! survivors guard each task that a living host would make harmful. A roll restarts each [`service`].
 
 pub(crate) mod file;
 pub(crate) mod hooks;
 mod packages;
 pub(crate) mod preflight;
+pub(crate) mod service;
 pub(crate) mod views;
 
 use crate::{
@@ -74,7 +75,8 @@ struct Machine {
 /// A cluster on machines.
 pub(crate) struct Machines {
     pub object: Group0Upgrade,
-    file: JournalFile,
+    /// `None` if the caller keeps a journal of its own.
+    file: Option<JournalFile>,
     /// The connections for members that join later.
     pub ssh: Option<Ssh>,
     /// Whether the user vouches that the lost hosts are down.
@@ -101,7 +103,7 @@ pub(crate) struct Machines {
 impl Machines {
     /// Begins to poll these nodes, each with its name, its route and its host.
     pub fn new(
-        (file, object): (JournalFile, Group0Upgrade),
+        (file, object): (Option<JournalFile>, Group0Upgrade),
         access: Access,
         nodes: Vec<(String, Route, Option<Uuid>)>,
         hooks: Hooks,
@@ -204,7 +206,7 @@ impl Machines {
     }
 
     fn save(&self) -> Result<(), Failure> {
-        self.file.write(&self.object).map_err(Failure::Refused)
+        self.file.iter().try_for_each(|it| it.write(&self.object)).map_err(Failure::Refused)
     }
 
     /// Records that a replacement was begun. A command that runs twice could wipe the new node, so the

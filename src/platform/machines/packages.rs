@@ -3,6 +3,7 @@
 
 use crate::{
     dialect::scylla::{
+        client::ask::Access,
         client::ssh::{
             SshMachine,
             error::{Cause, last_line},
@@ -14,6 +15,7 @@ use crate::{
     model::{act::Failure, text::shortened},
 };
 use sha2::{Digest as _, Sha256};
+use uuid::Uuid;
 
 /// Fails unless systemd runs the node.
 const IS_SERVICE: &str = "systemctl is-active scylla-server >/dev/null ||
@@ -25,7 +27,7 @@ const WHY_IT_FAILED: &str = "{ journalctl -u scylla-server --since -10min -o cat
 
 /// Prints the starts and the ends of the server within the last `$seconds`.
 const STARTS_AND_ENDS: &str = r#"journalctl -u scylla-server --since "-${seconds}s" -o cat |
-    grep -E '^Scylla version|Startup failed|Bad configuration|Aborting|Main process exited' | tail -n 20"#;
+    grep -E '^Scylla version|Startup failed|Bad configuration|configuration file|Aborting|Main process exited' | tail -n 20"#;
 /// Prints the arguments of the server, and the variables that choose its settings, one a line.
 const PROCESS: &str = r#"pid=$(systemctl show -p MainPID scylla-server); pid=${pid#*=}
     tr '\0' '\n' <"/proc/${pid:-0}/cmdline"
@@ -67,13 +69,32 @@ impl Packages<'_> {
         })
     }
 
-    async fn as_root(self, variables: &[(&str, &[u8])], script: &str) -> Result<Output, Failure> {
+    pub async fn as_root(
+        self,
+        variables: &[(&str, &[u8])],
+        script: &str,
+    ) -> Result<Output, Failure> {
         let output = self.run(User::Root, &with_variables(variables, script)).await?;
         if output.is_success {
             Ok(output)
         } else {
             Err(Failure::Refused(last_line(&output.errors)))
         }
+    }
+
+    /// Fails unless ssh leads to the machine of this very node. A `HostName` in the user's settings
+    /// can lead elsewhere.
+    pub async fn check_machine(self, access: &Access, own: Uuid) -> Result<(), Failure> {
+        let is_own = match access.host_on(self.0).await {
+            Some(host) => host == own,
+            None => self.nodetool(access.api_port, "info").await?.text().contains(&own.to_string()),
+        };
+        is_own.then_some(()).ok_or_else(|| {
+            Failure::Refused(format!(
+                "on the machine that ssh reaches, neither the REST API nor `nodetool info` shows \
+                 host {own}. Check your settings of ssh, and --api-port"
+            ))
+        })
     }
 
     /// Fails if a restart could not work. Changes nothing.
@@ -103,23 +124,33 @@ impl Packages<'_> {
     }
 
     /// Reads the file that the running server has read, and prepares its change.
-    pub async fn prepare(self, key: &str, value: Option<&str>) -> Result<Change, Failure> {
+    pub async fn prepare(self, edits: &[(&str, Option<&str>)]) -> Result<Change, Failure> {
         let path = settings_path(&self.as_root(&[], PROCESS).await?.text());
         let before = self.as_root(&[("file", path.as_bytes())], READ).await?.bytes;
-        let after = edited_bytes(&before, key, value)
+        let after = edits
+            .iter()
+            .try_fold(before.clone(), |text, (key, value)| edited_bytes(&text, key, *value))
             .map_err(|why| Failure::Refused(format!("{path} cannot be changed: {why}")))?;
         Ok(Change { path, before, after })
     }
 
     /// Sets a key of `scylla.yaml`, or removes it.
     pub async fn configure(self, key: &str, value: Option<&str>) -> Result<(), Failure> {
-        let change = self.prepare(key, value).await?;
+        self.write(&self.prepare(&[(key, value)]).await?, "").await
+    }
+
+    /// `kept` is the path of a copy that the caller has made. If it is empty, a copy is made now.
+    pub async fn write(self, change: &Change, kept: &str) -> Result<(), Failure> {
         if change.after == change.before {
             return Ok(());
         }
         let sum = format!("{:x}", Sha256::digest(&change.before));
-        let variables =
-            [("file", change.path.as_bytes()), ("sum", sum.as_bytes()), ("text", &change.after)];
+        let variables = [
+            ("file", change.path.as_bytes()),
+            ("sum", sum.as_bytes()),
+            ("text", &change.after),
+            ("kept", kept.as_bytes()),
+        ];
         self.as_root(&variables, include_str!("replace-file.sh")).await.map(drop)
     }
 }

@@ -111,11 +111,11 @@ impl Trial<'_> {
     }
 
     async fn built_in(&self, chore: Chore, packages: Packages<'_>) -> Result<String, Failure> {
-        self.check_machine(packages).await?;
+        packages.check_machine(self.access, self.facts.host_id).await?;
         Ok(match chore {
             Chore::Restart => packages.check_service().await.map(|()| format!("sudo {RESTART}"))?,
             Chore::Configure => {
-                let change = packages.prepare(LEADER_KEY, Some("trial")).await?;
+                let change = packages.prepare(&[(LEADER_KEY, Some("trial"))]).await?;
                 let mut dead = change.seeds();
                 dead.retain(|seed| {
                     self.facts.members.iter().any(|it| !it.up && it.peer.to_string() == *seed)
@@ -135,26 +135,6 @@ impl Trial<'_> {
                 )
             }
             Chore::Request | Chore::Replace => "nodetool on its machine".into(),
-        })
-    }
-
-    /// Fails unless ssh leads to the machine of this very node. A `HostName` in the user's settings
-    /// can lead elsewhere.
-    async fn check_machine(&self, packages: Packages<'_>) -> Result<(), Failure> {
-        let own = self.facts.host_id;
-        let is_own = match self.access.host_on(packages.0).await {
-            Some(host) => host == own,
-            None => packages
-                .nodetool(self.access.api_port, "info")
-                .await?
-                .text()
-                .contains(&own.to_string()),
-        };
-        is_own.then_some(()).ok_or_else(|| {
-            Failure::Refused(format!(
-                "on the machine that ssh reaches, neither the REST API nor `nodetool info` shows \
-                 host {own}. Check your settings of ssh, and --api-port"
-            ))
         })
     }
 }

@@ -2,4 +2,5 @@
 
 mod leader;
 pub(super) mod recovery;
+pub(super) mod roll;
 pub(super) mod topology;

@@ -34,6 +34,7 @@ const FIRST_ROWS: usize = 64;
 const HOST_ID: &str = "/storage_service/hostid/local";
 
 /// The settings for connections to the nodes of a cluster.
+#[derive(Clone)]
 pub struct Access {
     /// The role and its password, if the nodes ask for a login.
     pub login: Option<Login>,

@@ -11,6 +11,7 @@ pub(crate) mod error;
 mod gossip;
 pub(crate) mod job;
 mod json;
+mod maintenance;
 mod placement;
 pub(crate) mod poll;
 pub mod recovery;

@@ -92,6 +92,11 @@ impl Connection {
         self.answer(Method::POST, path, Splitter::default(), |_| Ok(())).await.map(drop)
     }
 
+    /// Sends `DELETE path`.
+    pub(super) async fn delete(&mut self, path: &str) -> Result<(), Error> {
+        self.answer(Method::DELETE, path, Splitter::default(), |_| Ok(())).await.map(drop)
+    }
+
     /// Sends a request. Returns what the splitter leaves of the body.
     async fn answer(
         &mut self,

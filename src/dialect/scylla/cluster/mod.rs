@@ -10,6 +10,7 @@ pub(crate) mod disks;
 pub mod facts;
 mod hosts;
 pub(crate) mod identity;
+pub(crate) mod jump;
 pub(crate) mod liveness;
 pub(crate) mod members;
 pub(crate) mod operations;

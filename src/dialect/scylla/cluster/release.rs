@@ -10,9 +10,9 @@ use std::{fmt, str::FromStr};
 /// A version without its build: `6.0.4` for `6.0.4-0.20240919.abc`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Release {
-    major: u32,
-    minor: u32,
-    patch: u32,
+    pub(super) major: u32,
+    pub(super) minor: u32,
+    pub(super) patch: u32,
 }
 
 /// The requirements that a release places on a cluster that runs it.

@@ -3,7 +3,10 @@
 use super::table::{Ban, policy};
 use crate::{
     dialect::scylla::cluster::members::Member,
-    model::finding::{Code, Severity},
+    model::{
+        finding::{Code, Severity},
+        text::listed,
+    },
 };
 use serde::Serialize;
 use uuid::Uuid;
@@ -144,6 +147,17 @@ impl ExplainedFinding {
     pub(super) fn on_each(mut self, operation: &Remedy) -> Self {
         self.operations.extend(self.nodes.iter().map(|node| (node.clone(), operation.clone())));
         self
+    }
+
+    /// Whether it forbids the move to Raft, and the next release.
+    pub fn forbids_upgrade(&self) -> bool {
+        self.is_doubt() || self.forbids(policy(self.code).upgrade, &[])
+    }
+
+    /// Returns its text after its code and its nodes.
+    pub fn described(&self) -> String {
+        let title = format!("{} {}", self.code.name(), listed(&self.nodes));
+        format!("{}: {}", title.trim_end(), self.text())
     }
 
     /// Returns the message and the remedy as one text.

@@ -25,6 +25,8 @@ use k8s_openapi::jiff::SignedDuration;
 use std::ops::Deref;
 
 pub(crate) use group0::RESET_STATE;
+pub(super) use replicas::{USUAL_COPIES, alter};
+pub(crate) use start::ANY_CHANGE;
 
 /// An operation that stands still for this time is a problem, unless the user gives another time. A
 /// tablet has about 5 GB, so this allows for 3 MB/s.

@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The key that `SimpleStrategy` uses instead of a data centre.
 const WHOLE_CLUSTER: &str = "replication_factor";
 /// The replication factor that is advised where the present one gives no hint.
-const USUAL_COPIES: usize = 3;
+pub(crate) const USUAL_COPIES: usize = 3;
 
 type Counts<'a> = BTreeMap<&'a str, usize>;
 
@@ -104,7 +104,7 @@ fn too_few(keyspace: &str, copies: &BTreeMap<String, usize>, nodes: &Counts<'_>)
     })
 }
 
-fn alter(keyspace: &str, copies: &Counts<'_>) -> String {
+pub(crate) fn alter(keyspace: &str, copies: &Counts<'_>) -> String {
     let is_simple = copies.contains_key(WHOLE_CLUSTER);
     let class = if is_simple { "SimpleStrategy" } else { "NetworkTopologyStrategy" };
     let each = copies.iter().map(|(place, copies)| format!("{}: {copies}", cql_string(place)));

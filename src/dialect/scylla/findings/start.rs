@@ -14,7 +14,7 @@ use crate::{
 };
 
 /// A schema change that leaves nothing behind.
-const ANY_CHANGE: &str = "ALTER KEYSPACE system_traces WITH durable_writes = true;";
+pub(crate) const ANY_CHANGE: &str = "ALTER KEYSPACE system_traces WITH durable_writes = true;";
 
 impl Cluster<'_> {
     /// Returns a finding about each marker that a node has lost, although it had it. A running node

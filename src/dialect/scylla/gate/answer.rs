@@ -60,6 +60,22 @@ pub(crate) struct Objection {
     pub message: String,
 }
 
+/// The parts of objections that name options of a command.
+pub(super) const ADD_WAIT: &str = " Add --wait.";
+pub(super) const LOWER_NEEDS: &str = "--consistency LEVEL or --ignore-keyspace NAME";
+
+impl Objection {
+    /// Returns the message for a reader whose program waits already.
+    pub fn while_waiting(&self) -> String {
+        self.message.replace(ADD_WAIT, "")
+    }
+
+    /// Returns the message for the status of a `Group0Upgrade`.
+    pub fn in_status(&self) -> String {
+        self.while_waiting().replace(LOWER_NEEDS, "spec.roll.ignoreKeyspaces")
+    }
+}
+
 /// The class of something that a yes does not cover.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub(crate) enum Gap {

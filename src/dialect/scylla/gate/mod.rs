@@ -22,7 +22,7 @@ use crate::model::{
     finding::Code,
     text::{counted, listed},
 };
-use answer::{Consistency, Gap, Ground, Ruling};
+use answer::{ADD_WAIT, Consistency, Gap, Ground, Ruling};
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
@@ -53,14 +53,9 @@ fn serves(member: &Member, stopping: &BTreeSet<Uuid>) -> bool {
 pub(crate) fn doubts(findings: &[ExplainedFinding]) -> Ruling {
     let mut ruling = Ruling::default();
     for it in findings.iter().filter(|it| it.is_doubt()) {
-        ruling.object(Ground::Unknown, described(it));
+        ruling.object(Ground::Unknown, it.described());
     }
     ruling
-}
-
-fn described(finding: &ExplainedFinding) -> String {
-    let title = format!("{} {}", finding.code.name(), listed(&finding.nodes));
-    format!("{}: {}", title.trim_end(), finding.text())
 }
 
 impl Gate<'_> {
@@ -84,7 +79,7 @@ impl Gate<'_> {
         for finding in self.forbidding(|it| it.stop, &named) {
             self.unless_allowed(
                 Ground::Unhealthy,
-                described(finding),
+                finding.described(),
                 cured.contains(&finding).then_some(finding),
                 &mut ruling,
             );
@@ -96,7 +91,7 @@ impl Gate<'_> {
         let moves = view.moves().iter().filter(|it| is_hit(it.source) || is_hit(it.target)).count();
         let moves = (moves > 0).then(|| {
             format!(
-                "A stop would interrupt the migration of {}. Add --wait.",
+                "A stop would interrupt the migration of {}.{ADD_WAIT}",
                 counted(moves, "tablet")
             )
         });
@@ -123,7 +118,7 @@ impl Gate<'_> {
         let off = if is_dead { hosts.clone() } else { BTreeSet::new() };
         self.voters(&off, &mut ruling);
         for finding in self.forbidding(|it| it.removal, view.member(host).as_slice()) {
-            ruling.object(Ground::Unhealthy, described(finding));
+            ruling.object(Ground::Unhealthy, finding.described());
         }
         if state == State::Down && mode.is_some() {
             ruling.object(
@@ -297,7 +292,7 @@ impl Gate<'_> {
         }
         let all = self.view.operations().into_iter().filter(|it| it.work() != Work::Tablets);
         all.map(|it| {
-            format!("An operation runs ({}), and needs every node. Add --wait.", it.description)
+            format!("An operation runs ({}), and needs every node.{ADD_WAIT}", it.description)
         })
         .collect()
     }

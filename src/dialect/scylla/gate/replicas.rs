@@ -2,7 +2,7 @@
 
 use super::{
     Gate,
-    answer::{Consistency, Gap, Ground, Ruling},
+    answer::{Consistency, Gap, Ground, LOWER_NEEDS, Ruling},
     names, serves,
 };
 use crate::{
@@ -150,8 +150,7 @@ impl Gate<'_> {
             ruling.object(
                 Ground::Replicas,
                 format!(
-                    "{}{logins} {way}, or accept that with --consistency LEVEL or \
-                     --ignore-keyspace NAME.",
+                    "{}{logins} {way}, or accept that with {LOWER_NEEDS}.",
                     described(&caused, "would fail")
                 ),
             );

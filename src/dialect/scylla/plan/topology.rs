@@ -49,7 +49,7 @@ const REQUEST_EVERY: SignedDuration = SignedDuration::from_mins(1);
 /// How long the cluster's membership must stay unchanged after every node has moved its topology to
 /// Raft. ScyllaDB documents that data can be lost if somebody adds, removes or replaces nodes
 /// during this time.
-const SETTLING: SignedDuration = SignedDuration::from_mins(1);
+pub(crate) const SETTLING: SignedDuration = SignedDuration::from_mins(1);
 
 /// The time between two reconciles while the move waits for the nodes.
 const LOOK_EVERY: SignedDuration = SignedDuration::from_secs(1);

@@ -12,6 +12,7 @@ use crate::dialect::scylla::cluster::facts::Row;
 use cassandra_protocol::{
     authenticators::{SaslAuthenticatorProvider as _, StaticPasswordAuthenticatorProvider},
     compression::Compression,
+    consistency::Consistency,
     frame::{Envelope, Flags, Version, message_error::ErrorType, message_query::BodyReqQuery},
     query::QueryParams,
     types::CBytes,
@@ -173,7 +174,17 @@ impl Connection {
     /// Runs a statement that writes. The result does not tell whether the statement's condition was
     /// met.
     pub async fn execute(&mut self, statement: &str) -> Result<(), CqlFailure> {
-        let query = BodyReqQuery { query: statement.to_owned(), ..BodyReqQuery::default() };
+        self.execute_at(statement, Consistency::One).await
+    }
+
+    /// Runs a statement at this level, and drops its rows.
+    pub(super) async fn execute_at(
+        &mut self,
+        statement: &str,
+        consistency: Consistency,
+    ) -> Result<(), CqlFailure> {
+        let query_params = QueryParams { consistency, ..QueryParams::default() };
+        let query = BodyReqQuery { query: statement.to_owned(), query_params };
         match self.call(Envelope::new_query(query, Flags::empty(), Version::V4)).await? {
             RESULT => Ok(()),
             other => Err(unexpected(other)),
@@ -232,26 +243,36 @@ impl Connection {
         optional: usize,
         mut visit: impl FnMut([Cell<'_>; N]),
     ) -> Result<(), CqlFailure> {
-        let (mut count, mut state) = (N, None);
-        for _ in 0..PAGES_MAX {
+        let mut count = N;
+        loop {
             let statement = format!("SELECT {} FROM {table}", columns[..count].join(", "));
-            self.bytes_max = SCANNED_BYTES_MAX;
-            let frame = self.exchange(page_request(&statement, state.clone())).await;
-            self.bytes_max = BYTES_MAX;
-            match Page::read(frame?) {
+            match self.each_row(&statement, &mut visit).await {
                 Err(CqlFailure::Refused { code: ErrorType::Invalid, .. })
                     if count + optional > N =>
                 {
-                    count -= 1;
+                    count -= 1
                 }
-                page => {
-                    let page = page?;
-                    page.each_row(&mut visit)?;
-                    state = page.next();
-                    if state.is_none() {
-                        return Ok(());
-                    }
-                }
+                outcome => return outcome,
+            }
+        }
+    }
+
+    /// Passes the first cells of each row of a statement to `visit`.
+    pub(super) async fn each_row<const N: usize>(
+        &mut self,
+        statement: &str,
+        visit: &mut impl FnMut([Cell<'_>; N]),
+    ) -> Result<(), CqlFailure> {
+        let mut state = None;
+        for _ in 0..PAGES_MAX {
+            self.bytes_max = SCANNED_BYTES_MAX;
+            let frame = self.exchange(page_request(statement, state)).await;
+            self.bytes_max = BYTES_MAX;
+            let page = Page::read(frame?)?;
+            page.each_row(visit)?;
+            state = page.next();
+            if state.is_none() {
+                return Ok(());
             }
         }
         Err(CqlFailure::Foreign(format!("its answer has more than {PAGES_MAX} pages")))

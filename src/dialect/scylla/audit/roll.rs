@@ -1,0 +1,85 @@
+//! Checks each stop of a roll. It counts the answers of the nodes, and asks neither the gate nor the states
+//! of the members.
+
+use crate::{
+    dialect::scylla::{cluster::view::View, gate::answer::Consistency, roll::terms::Terms},
+    model::journal::{Roll, TurnStage},
+};
+use std::collections::BTreeSet;
+use uuid::Uuid;
+
+/// Returns the rule that a stop of these hosts would break.
+pub(in crate::dialect::scylla) fn stop(
+    roll: &Roll,
+    view: &View<'_>,
+    terms: &Terms,
+    hosts: &BTreeSet<Uuid>,
+) -> Result<(), &'static str> {
+    let those = |stage| roll.in_stage(stage).map(|it| it.host).collect::<BTreeSet<_>>();
+    let (away, done) = (those(TurnStage::Restarting), those(TurnStage::Done));
+    let up: BTreeSet<_> = view
+        .facts()
+        .map(|it| it.host_id)
+        .filter(|it| !hosts.contains(it) && !away.contains(it))
+        .collect();
+    let is_open = |host: &Uuid| {
+        let process = view.survey.vitals.get(host).and_then(|it| it.started);
+        process.is_some()
+            && !done.contains(host)
+            && roll.turns.iter().any(|it| it.host == *host && it.process.or(process) == process)
+    };
+    let racks: BTreeSet<_> = view
+        .facts()
+        .filter(|it| hosts.contains(&it.host_id))
+        .map(|it| (&it.data_center, &it.rack))
+        .collect();
+    let voters = view
+        .reference
+        .joint
+        .as_ref()
+        .map_or(std::slice::from_ref(&view.reference.voters), |sets| sets);
+    let broken = [
+        (!hosts.iter().all(is_open), "to stop a node that is down, has had its turn, or has none"),
+        (!those(TurnStage::Failed).is_empty(), "to stop a node although another has failed"),
+        (!away.is_empty() && !hosts.is_subset(&away), "to stop a node before the last one is back"),
+        (
+            away.is_empty()
+                && hosts.len() > 1
+                && (!terms.is_parallel || done.is_empty() || racks.len() > 1),
+            "to stop these nodes together",
+        ),
+        (
+            voters
+                .iter()
+                .any(|all| !all.is_empty() && all.intersection(&up).count() * 2 <= all.len()),
+            "to take the majority of group 0 away",
+        ),
+        (!keeps_replicas(view, terms, hosts, &up), "to take replicas away that clients need"),
+    ];
+    broken.into_iter().find(|it| it.0).map_or(Ok(()), |it| Err(it.1))
+}
+
+/// Counts the replicas of all data centres together.
+fn keeps_replicas(
+    view: &View<'_>,
+    terms: &Terms,
+    hosts: &BTreeSet<Uuid>,
+    up: &BTreeSet<Uuid>,
+) -> bool {
+    let Ok(placement) = view.placement else { return view.reference.is_group0_node() };
+    let (locations, needs_majority) =
+        (view.locations(), terms.levels.contains(&Consistency::Quorum));
+    let is_counted =
+        |name: &str| placement.is_of_users(name) && terms.ignored.iter().all(|it| it != name);
+    placement.spreads(&locations, is_counted).all(|spread| {
+        let mut touched = spread
+            .ranges
+            .iter()
+            .map(|it| &it.replicas)
+            .filter(|all| all.iter().any(|it| hosts.contains(it)));
+        touched.all(|all| {
+            all.iter().filter(|it| up.contains(it)).count()
+                > if needs_majority { all.len() / 2 } else { 0 }
+        })
+    })
+}

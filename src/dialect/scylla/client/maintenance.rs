@@ -1,0 +1,108 @@
+//! The requests around a roll: settings, logins, the schema and snapshots. Each may be repeated.
+
+use super::{
+    ask::{Access, Session},
+    cql::{Cell, CqlFailure},
+    repair::Scope,
+    route::Route,
+};
+use crate::{dialect::scylla::placement::AUTH, model::act::Failure};
+use cassandra_protocol::consistency::Consistency;
+use serde::de::IgnoredAny;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// The least time for a change of the schema, for its spread, and for its description.
+const SCHEMA_MAX: Duration = Duration::from_mins(2);
+const ASK_EVERY: Duration = Duration::from_millis(200);
+const ROLE_TABLES: [&str; 4] = ["roles", "role_permissions", "role_members", "role_attributes"];
+
+fn failed(statement: &str) -> impl Fn(CqlFailure) -> Failure {
+    move |why| Failure::Refused(format!("`{statement}` has failed: {why}"))
+}
+
+impl Access {
+    async fn patient_session(&self, route: &Route) -> Result<Session, Failure> {
+        let access = Self { limit: self.limit.max(SCHEMA_MAX), ..self.clone() };
+        access.open(route).await.map_err(|why| Failure::Refused(format!("{route}: {why}")))
+    }
+
+    /// Returns the keys of `scylla.yaml` that this node knows. It ignores any other with a mere warning.
+    pub(crate) async fn setting_names(&self, route: &Route) -> Result<Vec<String>, Failure> {
+        self.texts::<1>(route, "SELECT name FROM system.config").await
+    }
+
+    /// Returns the statements that create the schema, with the ids of its tables and without passwords.
+    pub(crate) async fn schema(&self, route: &Route) -> Result<Vec<String>, Failure> {
+        self.texts::<4>(route, "DESCRIBE SCHEMA WITH INTERNALS").await
+    }
+
+    /// Returns column number `N` of each row.
+    async fn texts<const N: usize>(
+        &self,
+        route: &Route,
+        statement: &str,
+    ) -> Result<Vec<String>, Failure> {
+        let mut all = Vec::new();
+        let mut note = |row: [Cell<'_>; N]| all.extend(row[N - 1].text().map(str::to_owned));
+        self.patient_session(route)
+            .await?
+            .cql
+            .each_row(statement, &mut note)
+            .await
+            .map_err(failed(statement))?;
+        Ok(all)
+    }
+
+    pub(crate) async fn change_schema(
+        &self,
+        route: &Route,
+        statement: &str,
+    ) -> Result<(), Failure> {
+        self.patient_session(route).await?.cql.execute(statement).await.map_err(failed(statement))
+    }
+
+    /// Changes the replication of `system_auth`. A login fails on a new replica until that has the role.
+    pub(crate) async fn raise_logins(&self, route: &Route, statement: &str) -> Result<(), Failure> {
+        let mut session = self.patient_session(route).await?;
+        // Another strategy may drop a replica, which must not have the only copy of a row.
+        session.spread_roles().await;
+        session.cql.execute(statement).await.map_err(failed(statement))?;
+        session.spread_roles().await;
+        Ok(())
+    }
+
+    /// Repairs this node's share of `system_auth`, once all nodes agree on its replicas. Needs no login.
+    pub(crate) async fn repair_logins(&self, route: &Route) -> Result<(), Failure> {
+        let (mut rest, began) = (self.loopback(route).await?, Instant::now());
+        while rest.list("/storage_proxy/schema_versions", |_: IgnoredAny| ()).await?.len() > 1 {
+            if began.elapsed() > SCHEMA_MAX {
+                return Err(Failure::Refused("a node is down, or has another schema".into()));
+            }
+            sleep(ASK_EVERY).await;
+        }
+        self.repair(route, AUTH, &Scope::PrimaryRanges).await
+    }
+
+    /// Takes a snapshot of all tables, in place of one with this tag, which a kill may have left half done.
+    pub(crate) async fn snapshot(&self, route: &Route, tag: &str) -> Result<(), Failure> {
+        // An empty tag would delete every snapshot.
+        let path = format!("/storage_service/snapshots?tag=group0-{tag}");
+        let mut rest = self.loopback(route).await?.patient();
+        rest.delete(&path).await?;
+        Ok(rest.order(&path).await?)
+    }
+}
+
+impl Session {
+    /// A read of all replicas fills the empty ones much sooner than a repair. Not every cluster has each table.
+    async fn spread_roles(&mut self) {
+        for table in ROLE_TABLES {
+            drop(
+                self.cql
+                    .execute_at(&format!("SELECT count(*) FROM {AUTH}.{table}"), Consistency::All)
+                    .await,
+            );
+        }
+    }
+}

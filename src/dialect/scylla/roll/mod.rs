@@ -1,0 +1,111 @@
+//! Decides a rolling restart: which nodes stop next, and when a node is back. `roll`, `upgrade` and
+//! the operator call [`follow`] and [`next`] for each reading, and [`begin`] before each stop.
+//!
+//! A request to stop names the process that it means, so a late or a repeated one hits no other. No
+//! further node stops until that process has a successor.
+
+mod order;
+mod returned;
+#[cfg(test)]
+mod simulator;
+pub(crate) mod terms;
+
+use super::{audit, cluster::view::View, gate::answer::Objection};
+use crate::model::journal::{Roll, Turn, TurnStage};
+use k8s_openapi::jiff::SignedDuration;
+use order::Chooser;
+use std::collections::BTreeSet;
+use terms::Terms;
+use uuid::Uuid;
+
+pub(crate) use returned::follow;
+
+/// A request that has left the node's process running is repeated after this time.
+const REPEAT_AFTER: SignedDuration = SignedDuration::from_secs(10);
+
+/// Hosts that stop together.
+pub(crate) type Batch = BTreeSet<Uuid>;
+
+#[derive(Debug, PartialEq)]
+pub(crate) enum Next {
+    /// That can take long, so a new reading follows.
+    Prepare(Batch),
+    Stop(Batch),
+    /// Nodes restart.
+    Wait,
+    Refused(Vec<Objection>),
+    Failed,
+    Done,
+}
+
+/// Returns the record of a roll of these members.
+pub(crate) fn of(view: &View<'_>, hosts: &BTreeSet<Uuid>) -> Roll {
+    let members = view.members.iter().filter(|it| hosts.contains(&it.host_id));
+    Roll {
+        turns: members
+            .map(|it| Turn { host: it.host_id, node: it.node.clone(), ..Turn::default() })
+            .collect(),
+    }
+}
+
+/// Returns the hosts whose stop was requested a while ago, but whose process still serves.
+pub(crate) fn unstopped(roll: &Roll, view: &View<'_>) -> Batch {
+    let is_due = |it: &&Turn| {
+        it.process == returned::process(view, it.host)
+            && it.requested_at.is_none_or(|at| view.age(at).abs() >= REPEAT_AFTER)
+    };
+    roll.in_stage(TurnStage::Restarting).filter(is_due).map(|it| it.host).collect()
+}
+
+pub(crate) fn next(roll: &Roll, view: &View<'_>, terms: &Terms) -> Next {
+    if roll.in_stage(TurnStage::Failed).next().is_some() {
+        return Next::Failed;
+    } else if roll.is_done() {
+        return Next::Done;
+    }
+    let away: Batch = roll.in_stage(TurnStage::Restarting).map(|it| it.host).collect();
+    if !away.is_empty() {
+        let again = unstopped(roll, view);
+        if again.is_empty() {
+            return Next::Wait;
+        }
+        return Chooser::new(roll, view, terms)
+            .permit(&away)
+            .map_or_else(Next::Refused, |()| Next::Stop(again));
+    }
+    match Chooser::new(roll, view, terms).batch() {
+        Err(objections) => Next::Refused(objections),
+        Ok(batch) => {
+            let waiting = roll.in_stage(TurnStage::Waiting).map(|it| it.host);
+            let unprepared: Batch =
+                waiting.filter(|it| terms.prepares && batch.contains(it)).collect();
+            if unprepared.is_empty() { Next::Stop(batch) } else { Next::Prepare(unprepared) }
+        }
+    }
+}
+
+/// Records that these hosts stop, unless the audit objects. Store the record before the request.
+pub(crate) fn begin(
+    roll: &mut Roll,
+    view: &View<'_>,
+    terms: &Terms,
+    batch: &Batch,
+) -> Result<(), &'static str> {
+    audit::roll::stop(roll, view, terms, batch)?;
+    for turn in roll.turns.iter_mut().filter(|it| batch.contains(&it.host)) {
+        turn.stage = TurnStage::Restarting;
+        turn.process = returned::process(view, turn.host);
+        turn.requested_at = Some(view.survey.at);
+    }
+    Ok(())
+}
+
+/// Returns the stops that are left, if the cluster stays as it is. Fails if the gate refuses any of them.
+pub(crate) fn preview(
+    roll: &Roll,
+    view: &View<'_>,
+    terms: &Terms,
+) -> Result<Vec<Batch>, Vec<Objection>> {
+    let mut chooser = Chooser::new(roll, view, terms);
+    std::iter::from_fn(|| chooser.has_more().then(|| chooser.batch())).collect()
+}

@@ -1,0 +1,110 @@
+//! Chooses the nodes that stop next: rack after rack, with the leader of group 0 last, because its stop
+//! costs an election.
+
+use super::{
+    returned,
+    terms::{Goal, Terms},
+};
+use crate::{
+    dialect::scylla::{
+        cluster::{members::Member, view::View, voters::rack},
+        findings::{self, STUCK_AFTER, finding::ExplainedFinding},
+        gate::answer::{Ground, Objection, Ruling},
+    },
+    model::{
+        finding::Code,
+        journal::{Roll, TurnStage},
+    },
+};
+use std::collections::BTreeSet;
+use uuid::Uuid;
+
+pub(super) struct Chooser<'a> {
+    roll: &'a Roll,
+    view: &'a View<'a>,
+    terms: &'a Terms,
+    findings: Vec<ExplainedFinding>,
+    /// The members that are still to stop, in their order.
+    left: Vec<&'a Member>,
+    /// Whether a node has returned with the change. The first one goes alone.
+    is_proven: bool,
+}
+
+impl<'a> Chooser<'a> {
+    pub fn new(roll: &'a Roll, view: &'a View<'a>, terms: &'a Terms) -> Self {
+        let open = roll.turns.iter().filter(|it| it.stage != TurnStage::Done);
+        let mut left: Vec<_> =
+            open.filter_map(|it| Some((it.stage, view.member(it.host)?))).collect();
+        let last_rack = left.iter().find(|it| it.1.leader == Some(true)).map(|it| rack(it.1));
+        left.sort_by_cached_key(|(stage, it)| {
+            (it.leader == Some(true), *stage == TurnStage::Waiting, Some(rack(it)) == last_rack)
+        });
+        Self {
+            findings: findings::of(view, STUCK_AFTER),
+            left: left.into_iter().map(|it| it.1).collect(),
+            is_proven: roll.in_stage(TurnStage::Done).any(|it| it.process.is_some()),
+            roll,
+            view,
+            terms,
+        }
+    }
+
+    pub const fn has_more(&self) -> bool {
+        !self.left.is_empty()
+    }
+
+    /// Takes the next hosts that may stop together.
+    pub fn batch(&mut self) -> Result<BTreeSet<Uuid>, Vec<Objection>> {
+        let mut batch: BTreeSet<_> = self.left.iter().take(1).map(|it| it.host_id).collect();
+        self.permit(&batch)?;
+        let own = self
+            .left
+            .first()
+            .map(|it| rack(it))
+            .filter(|_| self.terms.is_parallel && self.is_proven);
+        for other in self.left.iter().skip(1).filter(|it| Some(rack(it)) == own) {
+            let is_early = other.leader == Some(true) && batch.len() + 1 < self.left.len();
+            batch.insert(other.host_id);
+            if is_early || self.permit(&batch).is_err() {
+                batch.remove(&other.host_id);
+            }
+        }
+        self.left.retain(|it| !batch.contains(&it.host_id));
+        self.is_proven = true;
+        Ok(batch)
+    }
+
+    /// Asks the gate, after the roll's own rules.
+    pub fn permit(&self, hosts: &BTreeSet<Uuid>) -> Result<(), Vec<Objection>> {
+        let mut ruling = Ruling::default();
+        // A node that has ended after its restart may have ended because of the change.
+        for turn in self.roll.turns.iter().filter(|it| it.stage != TurnStage::Restarting) {
+            let member = self.view.member(turn.host);
+            if member.is_none() || returned::process(self.view, turn.host).is_none() {
+                let why = member
+                    .and_then(|it| it.failure.as_ref())
+                    .map(|it| format!(" ({it})"))
+                    .unwrap_or_default();
+                ruling.object(
+                    Ground::Unhealthy,
+                    format!(
+                        "{} belongs to the roll, and cannot be read{why}. Bring it back: a \
+                     roll starts no node that is down.",
+                        turn.node
+                    ),
+                );
+            }
+        }
+        if matches!(self.terms.goal, Goal::Release(_)) {
+            for it in self
+                .findings
+                .iter()
+                .filter(|it| it.forbids_upgrade() && it.code != Code::MixedReleases)
+            {
+                ruling.object(Ground::Unhealthy, it.described());
+            }
+        }
+        ruling.objections.extend(self.terms.gate(self.view, &self.findings).stop(hosts).objections);
+        if ruling.objections.is_empty() { Ok(()) } else { Err(ruling.objections) }
+    }
+}

@@ -1,0 +1,95 @@
+//! The record of a rolling restart of ScyllaDB nodes, on machines and in pods.
+
+use k8s_openapi::jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+use serde_with_macros::skip_serializing_none;
+use uuid::Uuid;
+
+/// The nodes of one roll. Their order is chosen anew before each stop.
+#[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Roll {
+    pub(crate) turns: Vec<Turn>,
+}
+
+/// The restart of one node.
+#[skip_serializing_none]
+#[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Turn {
+    pub host: Uuid,
+    pub node: String,
+    pub stage: TurnStage,
+    /// The start of the process that was told to stop, by the node's own clock.
+    pub process: Option<Timestamp>,
+    /// The UID of that process's pod.
+    pub pod: Option<String>,
+    /// When the stop was last requested.
+    pub requested_at: Option<Timestamp>,
+    /// Since when the node is back without a break.
+    pub back_at: Option<Timestamp>,
+    pub error: Option<String>,
+}
+
+#[derive(Serialize, Deserialize, Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum TurnStage {
+    #[default]
+    Waiting,
+    /// Its settings are changed, and its process still runs.
+    Prepared,
+    /// Stored before the stop is requested.
+    Restarting,
+    Done,
+    Failed,
+}
+
+impl TurnStage {
+    pub fn name(self) -> String {
+        format!("{self:?}").to_lowercase()
+    }
+}
+
+impl Turn {
+    pub fn fail(&mut self, error: String) {
+        (self.stage, self.error) = (TurnStage::Failed, Some(error));
+    }
+
+    /// Lets the node have its turn again.
+    pub fn reset(&mut self) {
+        *self = Self { host: self.host, node: std::mem::take(&mut self.node), ..Self::default() };
+    }
+}
+
+impl Roll {
+    pub(crate) fn in_stage(&self, stage: TurnStage) -> impl Iterator<Item = &Turn> {
+        self.turns.iter().filter(move |it| it.stage == stage)
+    }
+
+    pub(crate) fn turn(&mut self, host: Uuid) -> Option<&mut Turn> {
+        self.turns.iter_mut().find(|it| it.host == host)
+    }
+
+    pub(crate) fn is_done(&self) -> bool {
+        self.turns.iter().all(|it| it.stage == TurnStage::Done)
+    }
+
+    pub(crate) fn has_prepared(&mut self, is_meant: impl Fn(&Turn) -> bool) {
+        for turn in
+            self.turns.iter_mut().filter(|it| it.stage == TurnStage::Waiting && is_meant(it))
+        {
+            turn.stage = TurnStage::Prepared;
+        }
+    }
+
+    /// Continues after a person has run the command again: a failed node gets another turn.
+    pub(crate) fn resume(&mut self, now: Timestamp) {
+        for turn in &mut self.turns {
+            match turn.stage {
+                // The person may have undone the change.
+                TurnStage::Failed | TurnStage::Prepared => turn.reset(),
+                TurnStage::Restarting => turn.requested_at = Some(now),
+                TurnStage::Waiting | TurnStage::Done => {}
+            }
+        }
+    }
+}
