@@ -411,6 +411,29 @@ spec:
                     description: "For ScyllaDB clusters only: leave the final repair to another tool, such as ScyllaDB Manager."
                     type: boolean
                 type: object
+              roll:
+                description: |-
+                  Lets the operator restart ScyllaDB pods without force_gossip_topology_changes, which the move needs.
+                  If absent, that is left to you.
+                nullable: true
+                properties:
+                  enabled:
+                    default: false
+                    description: |-
+                      After the approval, remove the key from the ConfigMap, and evict each pod that has it, one at a
+                      time. No eviction takes the majority of group 0, QUORUM, LOCAL_QUORUM or the logins away.
+                    type: boolean
+                  ignoreKeyspaces:
+                    description: >-
+                      Keyspaces that may become unavailable meanwhile, such as one with a single
+                      replica.
+                    items:
+                      maxLength: 192
+                      minLength: 1
+                      type: string
+                    maxItems: 100
+                    type: array
+                type: object
               window:
                 description: |-
                   The maintenance window in which the operator may restart nodes and pass the point of no
@@ -1094,6 +1117,8 @@ spec:
                           - DeleteClaims
                           - RetryReplacement
                           - DeclareLost
+                          - CreatePod
+                          - DeletePod
                           type: string
                         pod:
                           description: The pod that it is about.

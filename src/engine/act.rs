@@ -81,6 +81,7 @@ fn event(action: &Action) -> Option<Event> {
         Action::Recover { node, verb, .. } => (verb.name(), node),
         Action::RemoveHost { node, .. } => ("RemoveHost", node),
         Action::Replace { node, .. } => ("Replace", node),
+        Action::RemoveForcedGossip { node } => ("RemoveForcedGossip", node),
         Action::UpgradeTopology { node } => ("UpgradeTopology", node),
         Action::RecoverDatabase { node, .. } => ("RecoverDatabase", node),
         _ => return None,

@@ -334,6 +334,9 @@ fn record_success(journal: &mut Journal, action: &Action) {
         Action::RecoverDatabase { node, task } => {
             journal.database_recovery.iter_mut().for_each(|it| it.complete(&node.name, task));
         }
+        Action::RemoveForcedGossip { node } => {
+            journal.roll.iter_mut().for_each(|roll| roll.has_prepared(|it| it.node == node.name));
+        }
         Action::TouchSet { set, .. } => {
             journal.intents.retain(|intent| intent.action != Action::lost_template(set));
         }

@@ -14,6 +14,8 @@ use super::{
 use k8s_openapi::jiff::Timestamp;
 use std::fmt;
 
+pub use super::approval::Approval;
+
 /// The start of the message of `RecoveryStepRunning`.
 pub(crate) const STEP_RUNS: &str =
     "the recovery of group 0 waits for the end of this step, which may take hours: ";
@@ -167,6 +169,18 @@ blockers! {
     RollUnderWay { set: String }: ByItself => row(format!(
         "some pods of the StatefulSet {set} do not have its present pod template yet: wait until a \
          rolling restart has recreated them, or recreate them yourself"
+    )).how_to("scylladb/upgrade"),
+    /// A ScyllaDB pod that `spec.roll` has evicted is not back yet. Ends when it serves, all nodes see it
+    /// up, and it has caught up in group 0.
+    RollWaits { why: String }: ByItself => row(format!("the roll waits for {why}")).how_to("scylladb/upgrade"),
+    /// The next ScyllaDB pod of `spec.roll` must not stop. Ends when the cause in the message does.
+    StopRefused { why: String }: ByItself => row(format!("the next pod must not stop now: {why}")).how_to("scylladb/upgrade"),
+    /// A ScyllaDB pod that `spec.roll` has evicted is not back after 30 minutes, or still forces gossip. Ends
+    /// when it serves without that key.
+    RollFailed { pod: String, why: String }: ByRepair => row(format!(
+        "{pod} has failed after its restart, so no further pod stops: {why}. Read its log, \
+         and fix the cause. Then delete the pod once `kubectl group0 ok-to-stop {pod}` says \
+         yes"
     )).how_to("scylladb/upgrade"),
     /// scylla-operator may replace a node by itself. If it did so during the upgrade, both the
     /// replacement and the upgrade would hang. Ends when automatic replacement is turned off.
@@ -602,89 +616,6 @@ blockers! {
         "{node} runs host {host}, which was permanently removed from the cluster, so the other \
          nodes ignore it. To start a new node in its place, delete its volume claim and its pod"
     )).of(node).page("Replace"),
-}
-
-/// The step or plan that a person has to approve.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Approval {
-    /// The request that moves the topology of a ScyllaDB cluster.
-    Topology {
-        /// The id of the run.
-        run_id: String,
-    },
-    /// The run, before its point of no return.
-    Run {
-        /// The id of the run.
-        run_id: String,
-    },
-    /// The recovery of a ScyllaDB cluster that has lost the majority of its voters.
-    DatabaseRecovery {
-        /// The hash of the plan.
-        hash: String,
-        /// The hash that is approved now, if there is one.
-        approved: Option<String>,
-    },
-    /// The plan of a recovery.
-    Plan {
-        /// The number of the plan.
-        number: u64,
-        /// The hash of the plan.
-        hash: String,
-        /// The hash that is approved now, if there is one.
-        approved: Option<String>,
-        /// Why mode `Automatic` does not approve the plan, if this mode is set.
-        not_automatic: Option<&'static str>,
-    },
-}
-
-impl fmt::Display for Approval {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Topology { run_id } => write!(
-                f,
-                "every node is ready to move the topology to Raft. From your approval until the \
-                 phase is Complete, do not change the schema, add or remove nodes, or run a \
-                 repair. First suspend ScyllaDB Manager with sctool suspend, and set \
-                 automaticOrphanedNodeCleanup: false in scylla-operator. Then, to approve the \
-                 move, set spec.approvedRunID to {run_id}"
-            ),
-            Self::Run { run_id } => {
-                write!(
-                    f,
-                    "every node is ready, and the next step is the point of no return: to approve \
-                     it, set spec.approvedRunID to {run_id}"
-                )
-            }
-            Self::DatabaseRecovery { hash, approved } => {
-                write!(
-                    f,
-                    "the recovery of group 0 is ready. Read status.recovery.plan, and cut the \
-                     lost nodes off as described in the plan's first step. Then approve the plan: \
-                     set spec.recovery.approvedPlanHash to {hash}"
-                )?;
-                approved.as_ref().map_or(Ok(()), |other| {
-                    write!(f, ". The hash that is set now, {other}, belongs to another plan")
-                })
-            }
-            Self::Plan { number, hash, approved, not_automatic } => {
-                write!(
-                    f,
-                    "recovery plan {number} is ready: read status.recovery.plan, then set \
-                     spec.recovery.approvedPlanHash to {hash} to approve it"
-                )?;
-                if let Some(why) = not_automatic {
-                    write!(
-                        f,
-                        ". Although spec.recovery.mode is Automatic, this plan needs a person's \
-                         approval, because {why}"
-                    )?;
-                }
-                approved.as_ref().map_or(Ok(()), |other| {
-                    write!(f, ". The hash that is set now, {other}, belongs to another plan")
-                })
-            }
-        }
-    }
 }
 
 /// The actor that removes lost hosts from the ring.

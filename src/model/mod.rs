@@ -5,6 +5,7 @@
 //! [`blocker`], which may be a [`finding`]. The trait in `rules` lists what a dialect must supply.
 
 pub mod act;
+mod approval;
 pub mod blocker;
 pub mod crd;
 pub mod error;

@@ -125,7 +125,7 @@ async fn an_author_needs_the_right_to_each_object_that_the_upgrade_names() {
     let scylla = json!({"credentialsSecretRef": "login", "caConfigMapRef": "ca"});
     let everything = upgrade(&json!({
         "clusterRef": {"statefulSets": sets, "dialect": "ScyllaDB", "tlsSecretRef": "tls", "scylla": scylla},
-        "backup": {"configMapName": "copy"}, "recovery": {"carryOut": true},
+        "backup": {"configMapName": "copy"}, "recovery": {"carryOut": true}, "roll": {"enabled": true},
     }));
     let get = |resource, name: &str| rule("", resource, "get", &[name.into()]);
     let mut rights: Vec<_> = sets
@@ -137,6 +137,7 @@ async fn an_author_needs_the_right_to_each_object_that_the_upgrade_names() {
         (get("secrets", "login"), "get the Secret \"login\"".into()),
         (get("configmaps", "ca"), "get the ConfigMap \"ca\"".into()),
         (rule("", "configmaps", "patch", &[]), "patch ConfigMaps".into()),
+        (rule("", "pods/eviction", "create", &[]), "evict pods".into()),
         (approve(), APPROVE.into()),
     ]);
     let rules: Vec<_> = rights.iter().map(|(rule, _)| rule.clone()).collect();
@@ -192,6 +193,17 @@ async fn allowing_more_needs_the_right_to_approve_and_taking_it_back_does_not() 
     scene
         .edit(json!({"approvedRunID": "a", "overrides": [guard(2100)], "recovery": recovery}))
         .await;
+    let (roll, evict) =
+        (upgrade(&json!({"roll": {"enabled": true}})), rule("", "pods/eviction", "create", &[]));
+    author.may_not("new", &roll, "patch ConfigMaps").await;
+    let roller = User::with(
+        &scene,
+        "roller",
+        &[patch_sets(&[]), evict, rule("", "configmaps", "patch", &[])],
+    )
+    .await;
+    roller.may("new", &roll).await;
+    roller.may_not(UPGRADE, &roll, APPROVE).await;
     for spec in [
         json!({"paused": true}),
         json!({"approvedRunID": null, "overrides": null}),

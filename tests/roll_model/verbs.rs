@@ -39,6 +39,7 @@ pub fn act(setup: &Setup, world: &mut World, action: &Action, epoch: u64) -> Out
         | Action::Recover { .. }
         | Action::RemoveHost { .. }
         | Action::UpgradeTopology { .. }
+        | Action::RemoveForcedGossip { .. }
         | Action::RecoverDatabase { .. }
         | Action::Replace { .. } => false,
     };

@@ -300,7 +300,9 @@ impl Platform for SimPlatform {
                 )
                 .await
             }
-            Action::UpgradeTopology { .. } | Action::RecoverDatabase { .. } => {
+            Action::UpgradeTopology { .. }
+            | Action::RemoveForcedGossip { .. }
+            | Action::RecoverDatabase { .. } => {
                 Err(Failure::Refused("these nodes have no such request".into()))
             }
             Action::Replace { node, uid } => self

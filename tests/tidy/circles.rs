@@ -39,7 +39,7 @@ pub fn imports(folder: &str, files: &BTreeMap<String, String>) -> Vec<String> {
 
 /// Whether only tests compile this file of `src`.
 pub fn is_test(path: &str) -> bool {
-    path.ends_with("/tests.rs") || path.contains("/recorded/")
+    path.ends_with("/tests.rs") || path.contains("/recorded/") || path.contains("/simulator/")
 }
 
 /// Returns the module of a file: `plan::recovery::steps` for `plan/recovery/steps.rs`, and `plan`

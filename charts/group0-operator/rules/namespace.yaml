@@ -34,7 +34,7 @@
   resources: [secrets]
   verbs: [get]
 # To store copies of the schema before the point of no return, and to set keys of scylla.yaml in a
-# recovery.
+# recovery or a roll.
 - apiGroups: [""]
   resources: [configmaps]
   verbs: [create, patch]

@@ -3,7 +3,7 @@ The operator acts with its own rights on whatever a Group0Upgrade names. This po
 rights of the author. tests/operator/authors.rs tests it on a real API server.
 
 A check of the authorizer costs 350,000 units. An expression may cost 1,000,000 and the policy
-10,000,000, so each check has its own expression. A request needs at most 22 of the 28 possible checks.
+10,000,000, so each check has its own expression. A request needs at most 24 of the 28 possible checks.
 A messageExpression has no authorizer, so it cannot use `sets` or `mayApprove`.
 */}}
 {{- $name := printf "%s-%s" .Release.Namespace (include "operator.name" .) }}
@@ -43,6 +43,11 @@ spec:
     - name: access
       expression: >-
         variables.old.?clusterRef == variables.spec.?clusterRef ? dyn({}) : variables.spec.clusterRef
+    # An earlier approval of the run covers the roll, too.
+    - name: rolls
+      expression: >-
+        variables.spec.?roll.?enabled.orValue(false) &&
+        (variables.old.?roll != variables.spec.?roll || variables.old.?clusterRef != variables.spec.?clusterRef)
     - name: mayApprove
       expression: >-
         authorizer.group('group0.dev').resource('group0upgrades').namespace(request.namespace)
@@ -61,6 +66,7 @@ spec:
         variables.spec.?{{ $path }}.orValue([]).exists(entry, !(entry in variables.old.?{{ $path }}.orValue([])))
         ? '{{ $field }}' : '',
         {{- end }}
+        variables.rolls && variables.spec.?approvedRunID.hasValue() ? 'roll' : '',
         variables.old.?mode.orValue('') == 'Supervised' && variables.spec.?mode.orValue('') != 'Supervised'
         ? 'mode' : '',
         variables.spec.?recovery.?mode.orValue('') == 'Automatic' && variables.old.?recovery.?mode.orValue('') != 'Automatic'
@@ -105,6 +111,18 @@ spec:
       messageExpression: >-
         variables.who + 'needs the right to patch ConfigMaps' + variables.where +
         ', because spec.backup.configMapName chooses which of them the operator writes'
+      reason: Forbidden
+    - expression: >-
+        !variables.rolls ||
+        authorizer.group('').resource('configmaps').namespace(request.namespace).check('patch').allowed()
+      messageExpression: >-
+        variables.who + 'needs the right to patch ConfigMaps' + variables.where + ', because spec.roll changes scylla.yaml'
+      reason: Forbidden
+    - expression: >-
+        !variables.rolls ||
+        authorizer.group('').resource('pods').subresource('eviction').namespace(request.namespace).check('create').allowed()
+      messageExpression: >-
+        variables.who + 'needs the right to evict pods' + variables.where + ', because spec.roll restarts them'
       reason: Forbidden
     - expression: size(variables.approvals) == 0 || variables.mayApprove
       messageExpression: >-

@@ -13,7 +13,7 @@ pub(crate) const PROFILE: Profile = Profile {
         (port, "/storage_service/raft_topology/upgrade")
     },
     not_local: Some(
-        "ScyllaDB clusters are upgraded by `group0-operator run` in Kubernetes, and by `move-topology` on \
+        "ScyllaDB clusters are upgraded by `group0-operator run` in Kubernetes, and by `upgrade` on \
          machines. To see what the cluster needs, run `group0-operator check`",
     ),
     has_guards: false,
@@ -21,7 +21,9 @@ pub(crate) const PROFILE: Profile = Profile {
     after_approval: "The operator asks one node to move the topology to Raft. This cannot be \
                      undone. During the move, do not add or remove nodes, do not run repairs, and \
                      do not let applications change the schema.",
-    after_cancel: |_| "The run ends. No node was changed, and none is restarted.".into(),
+    after_cancel: |_| {
+        "The run ends, and restarts no further node. What spec.roll has changed stays.".into()
+    },
     awaits_approval: |spec, _| spec.recovery.carry_out,
     before_recovery: Some(
         "Cut the lost nodes off from the network before you approve: see the first step of \

@@ -15,9 +15,9 @@ use crate::model::{
     blocker::Blocker,
     crd::{NodeRaft, Run},
     finding::Code,
-    journal::DatabaseRecovery,
+    journal::{DatabaseRecovery, TurnStage},
     manual::SCYLLA_RECOVERY,
-    observe::{NodeFacts, Part},
+    observe::{NodeFacts, Part, PodName},
     plan::Plan,
     quorum::Quorum,
     report::{ClusterReport, NodeAnswer, NodeReport, Preparation, RecoveryReport, recovery_id},
@@ -29,7 +29,11 @@ const PLAN_NAME_CHARS: usize = 8;
 
 pub(super) fn report(plan: &Plan, observed: &Observation) -> ClusterReport {
     ClusterReport {
-        nodes: observed.nodes.iter().map(|(name, view)| (name.clone(), node(view))).collect(),
+        nodes: observed
+            .nodes
+            .iter()
+            .map(|(name, view)| (name.clone(), node(view, in_roll(plan, name))))
+            .collect(),
         done: observed.answers().filter(|node| node.facts.topology == Migration::Raft).count(),
         has_quorum: has_quorum(observed),
         has_group: observed.every(|node| node.facts.group.is_some()),
@@ -71,9 +75,25 @@ fn has_quorum(observed: &Observation) -> Option<bool> {
     View::of(&survey)?.quorum().map(Quorum::is_majority)
 }
 
-fn node(view: &NodeView) -> NodeReport {
+/// Returns the state of a pod in the roll, until the move begins.
+fn in_roll(plan: &Plan, pod: &PodName) -> Option<&'static str> {
+    let journal = &plan.journal;
+    let roll = journal
+        .roll
+        .as_ref()
+        .filter(|_| journal.point_of_no_return_at.or(journal.cancelled_at).is_none())?;
+    Some(match roll.turns.iter().find(|it| it.node == pod.name)?.stage {
+        TurnStage::Waiting | TurnStage::Prepared => "awaiting restart",
+        TurnStage::Restarting => "restarting",
+        TurnStage::Done => "restarted",
+        TurnStage::Failed => "failed",
+    })
+}
+
+fn node(view: &NodeView, in_roll: Option<&str>) -> NodeReport {
     let node = view.node.known();
-    let step = node.map(step).or(view.pod_step().map(str::to_owned));
+    let in_roll = in_roll.filter(|it| node.is_some() || matches!(*it, "restarting" | "failed"));
+    let step = in_roll.map(str::to_owned).or(node.map(step)).or(view.pod_step().map(str::to_owned));
     NodeReport {
         step: step.unwrap_or_else(|| "unreachable".into()),
         since: None,

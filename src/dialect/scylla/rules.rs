@@ -12,7 +12,7 @@ use super::{
 };
 use crate::model::{
     crd::{Group0UpgradeSpec, Phase},
-    journal::{Intent, Journal},
+    journal::{Intent, Journal, TurnStage},
     observe::HostId,
     ownership,
     plan::Plan,
@@ -91,7 +91,10 @@ impl Rules for ScyllaNode {
     }
 
     fn will_repeat(journal: &Journal) -> bool {
-        recovery::will_repeat(journal)
+        let restarting = journal.roll.iter().flat_map(|it| it.in_stage(TurnStage::Restarting));
+        let refused = journal.failed_action.as_ref().and_then(|it| it.action.disrupts());
+        restarting.into_iter().any(|it| refused.is_some_and(|pod| pod.name == it.node))
+            || recovery::will_repeat(journal)
     }
 
     fn audit(

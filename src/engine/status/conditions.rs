@@ -1,5 +1,6 @@
 //! The conditions of the `Group0Upgrade`. Every condition is always present, except
-//! `Healthy`, `RecoveryPossible`, `RestoreNeeded` and `FieldsWithoutEffect`, which only ScyllaDB clusters have.
+//! `Healthy`, `ReadyForNextRelease`, `RecoveryPossible`, `RestoreNeeded` and `FieldsWithoutEffect`,
+//! which only ScyllaDB clusters have.
 //! `Ready`, `Reconciling` and `Stalled` follow the kstatus conventions.
 
 use super::bounded;
@@ -58,6 +59,9 @@ pub(super) fn all(
             .map_or(("Healthy", "group 0 works, and nothing blocks it"), |it| {
                 (it.code.as_str(), it.message.as_str())
             });
+        // After the move, each finding that forbids the next release is a blocker.
+        let is_ready = plan.report.phase == Phase::Complete && plan.report.blockers.is_empty();
+        conditions.push(condition(("ReadyForNextRelease", Some(is_ready && value == Some(true)))));
         let condition = condition(("Healthy", value));
         conditions.push(Condition { reason: reason.into(), message: bounded(text), ..condition });
     }
@@ -105,7 +109,7 @@ fn values(plan: &Plan, cluster: &ClusterReport) -> [(&'static str, Option<bool>)
             blocker,
             Blocker::Paused
                 | Blocker::AwaitingApproval {
-                    of: Approval::Run { .. } | Approval::Topology { .. }
+                    of: Approval::Run { .. } | Approval::Topology { .. } | Approval::Roll { .. }
                 }
                 | Blocker::Cancelled
         )

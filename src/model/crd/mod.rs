@@ -16,7 +16,7 @@ pub use generate::{FILE_NAME, yaml};
 pub use spec::{Group0Upgrade, Group0UpgradeSpec};
 pub use spec_parts::{
     Backup, ClusterRef, ConfirmedDead, DURATION, Deadlines, Dialect, GuardOverride, HOST_ID, HOUR,
-    Mode, OBJECT_NAME, Pacing, Recovery, RecoveryMode, ScyllaAccess, Weekday, Window,
+    Mode, OBJECT_NAME, Pacing, Recovery, RecoveryMode, RollSpec, ScyllaAccess, Weekday, Window,
 };
 pub use status::Group0UpgradeStatus;
 pub use status_parts::{

@@ -3,7 +3,9 @@
 
 use super::{
     Group0UpgradeStatus,
-    spec_parts::{Backup, ClusterRef, Deadlines, GuardOverride, Mode, Pacing, Recovery, Window},
+    spec_parts::{
+        Backup, ClusterRef, Deadlines, GuardOverride, Mode, Pacing, Recovery, RollSpec, Window,
+    },
 };
 use kube::{CustomResource, KubeSchema};
 use serde::{Deserialize, Serialize};
@@ -115,6 +117,10 @@ pub struct Group0UpgradeSpec {
     /// left in recovery mode.
     #[serde(default)]
     pub recovery: Recovery,
+    /// Lets the operator restart ScyllaDB pods without force_gossip_topology_changes, which the move needs.
+    /// If absent, that is left to you.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub roll: Option<RollSpec>,
 }
 
 impl Group0UpgradeSpec {
@@ -133,6 +139,11 @@ impl Group0UpgradeSpec {
             overrides: Vec::new(),
             backup: Backup::default(),
             recovery: Recovery::default(),
+            roll: None,
         }
+    }
+
+    pub(crate) fn enabled_roll(&self) -> Option<&RollSpec> {
+        self.roll.as_ref().filter(|it| it.enabled)
     }
 }

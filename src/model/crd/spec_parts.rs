@@ -154,6 +154,20 @@ pub enum Mode {
     Supervised,
 }
 
+/// The rolling restart that takes force_gossip_topology_changes from ScyllaDB nodes before the move.
+#[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq)]
+#[serde(rename_all = "camelCase")]
+pub struct RollSpec {
+    /// After the approval, remove the key from the ConfigMap, and evict each pod that has it, one at a
+    /// time. No eviction takes the majority of group 0, QUORUM, LOCAL_QUORUM or the logins away.
+    #[serde(default)]
+    pub enabled: bool,
+    /// Keyspaces that may become unavailable meanwhile, such as one with a single replica.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 100), inner(length(min = 1, max = 192)))]
+    pub ignore_keyspaces: Vec<String>,
+}
+
 /// How fast the rolling restart may go.
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]

@@ -126,6 +126,11 @@ pub enum Action {
         /// The version that the StatefulSet must still have.
         version: u64,
     },
+    /// Remove `force_gossip_topology_changes` from the ConfigMap of a ScyllaDB pod. No pod restarts.
+    RemoveForcedGossip {
+        /// The pod.
+        node: PodName,
+    },
 }
 
 impl Action {
@@ -147,6 +152,7 @@ impl Action {
             Self::Recover { verb, .. } => verb.name(),
             Self::RemoveHost { .. } => "RemoveHost",
             Self::Replace { .. } => "Replace",
+            Self::RemoveForcedGossip { .. } => "RemoveForcedGossip",
             Self::UpgradeTopology { .. } => "UpgradeTopology",
             Self::RecoverDatabase { .. } => "RecoverDatabase",
         }
@@ -186,6 +192,7 @@ impl Action {
             | Self::Proceed { .. }
             | Self::RetryUpgrade { .. }
             | Self::UpgradeTopology { .. }
+            | Self::RemoveForcedGossip { .. }
             | Self::RecoverDatabase { .. }
             | Self::Recover { .. } => {}
         }
@@ -243,6 +250,7 @@ impl Action {
             | Self::Proceed { node }
             | Self::RetryUpgrade { node }
             | Self::UpgradeTopology { node }
+            | Self::RemoveForcedGossip { node }
             | Self::RecoverDatabase { node, .. }
             | Self::Recover { node, .. }
             | Self::RemoveHost { node, .. }
@@ -306,6 +314,9 @@ impl fmt::Display for Action {
             Self::Recover { node, plan, verb } => write_step(f, node, *plan, *verb),
             Self::RemoveHost { node, host, .. } => {
                 write!(f, "permanently remove host {host} from the cluster, by a request to {node}")
+            }
+            Self::RemoveForcedGossip { node } => {
+                write!(f, "remove force_gossip_topology_changes from the ConfigMap of {node}")
             }
             Self::UpgradeTopology { node } => write!(f, "ask {node} to move the topology to Raft"),
             Self::RecoverDatabase { node, task } => write_task(f, node, task),

@@ -12,6 +12,7 @@ use crate::{
     dialect::Observed,
     dialect::scylla::{
         recovery::writes::REPLACE_KEY,
+        roll::terms::GOSSIP_KEY,
         settings::{edited, with_seed},
     },
     engine::act::Platform,
@@ -398,6 +399,7 @@ impl Platform for KubernetesPlatform {
             Action::Recreate { node, uid, version } => {
                 requests::evict(&pods, &node.name, uid, *version).await
             }
+            Action::RemoveForcedGossip { node } => self.configure(node, GOSSIP_KEY, None).await,
             Action::Backup { node } => self.back_up(node, &order.run_id).await,
             Action::Replace { node, uid } => self.replace(node, uid).await,
             Action::RecoverDatabase { node, task: DatabaseTask::RestartPod { uid } } => {

@@ -19,7 +19,7 @@ use serde_json::json;
 const FILE: &str = "scylla.yaml";
 const FOLDER: &str = "/etc/scylla";
 
-const NO_MAP: &str = "the operator cannot set recovery_leader, because the pods take scylla.yaml from no \
+const NO_MAP: &str = "the operator cannot change scylla.yaml, because the pods take it from no \
                       ConfigMap that is mounted at /etc/scylla or at a file of that name";
 
 pub(super) fn container<'a>(set: &'a StatefulSet, cluster: &ClusterRef) -> Option<&'a Container> {

@@ -217,6 +217,7 @@ impl Platform for LocalPlatform {
             | Action::Recover { node, .. }
             | Action::RemoveHost { node, .. }
             | Action::UpgradeTopology { node }
+            | Action::RemoveForcedGossip { node }
             | Action::RecoverDatabase { node, .. } => {
                 self.admin(node).await?.perform(action, order).await
             }

@@ -238,12 +238,12 @@ impl Machines {
     }
 }
 
-const fn known<T>(value: T) -> Part<T> {
+pub(crate) const fn known<T>(value: T) -> Part<T> {
     Part::Known { value, age: SignedDuration::ZERO }
 }
 
 /// Returns the pod that a machine stands in for. A new process has a new UID.
-fn pod(node: &Part<ScyllaNode>) -> Pod {
+pub(crate) fn pod(node: &Part<ScyllaNode>) -> Pod {
     let started = node.known().and_then(|node| node.samples.vitals.as_ref()?.started);
     Pod {
         uid: started.map(|at| at.as_second().to_string()).unwrap_or_default(),
@@ -255,6 +255,24 @@ fn pod(node: &Part<ScyllaNode>) -> Pod {
         template_hash: String::new(),
         kubernetes_node: KubernetesNode::Exists,
         volume_gone: false,
+    }
+}
+
+/// Returns the StatefulSet that so many machines stand in for.
+pub(crate) fn set(nodes: usize) -> Set {
+    Set {
+        name: NAME.into(),
+        version: 0,
+        replicas: nodes.try_into().unwrap_or(u32::MAX),
+        flag: false,
+        hold: false,
+        kept: false,
+        template_hash: String::new(),
+        replaces_nodes: None,
+        on_delete: true,
+        parallel: true,
+        settled: true,
+        owner: Some(Owner { uid: NAME.into(), exists: true }),
     }
 }
 
@@ -288,20 +306,6 @@ impl Platform for Machines {
         };
         let nodes: BTreeMap<_, _> = self.all.iter().map(view).collect();
         self.shared.focus.update(&self.object, nodes.values().filter_map(|view| view.node.known()));
-        let set = Set {
-            name: NAME.into(),
-            version: 0,
-            replicas: nodes.len().try_into().unwrap_or(u32::MAX),
-            flag: false,
-            hold: false,
-            kept: false,
-            template_hash: String::new(),
-            replaces_nodes: None,
-            on_delete: true,
-            parallel: true,
-            settled: true,
-            owner: Some(Owner { uid: NAME.into(), exists: true }),
-        };
         let home = |(name, it): (&PodName, &Machine)| {
             let is_assumed_down =
                 self.is_assumed_down && it.host.is_some_and(|it| lost.contains(&it));
@@ -325,7 +329,7 @@ impl Platform for Machines {
         };
         Observed::Scylla(Observation {
             object: Object { uid: NAME.into(), generation: 1, ..Object::default() },
-            sets: vec![known(set)],
+            sets: vec![known(set(nodes.len()))],
             budgets: known(Vec::new()),
             nodes,
             reach: Reach { refusing: refusing.collect(), remote: BTreeMap::new(), hosting },

@@ -269,7 +269,9 @@ impl World {
                 Action::Recover { node, plan, verb } => self.recover(&node.name, plan, verb),
                 Action::RemoveHost { node, host, .. } => self.remove_host(&node.name, host),
                 Action::Replace { node, .. } => self.replace(&node),
-                Action::UpgradeTopology { .. } | Action::RecoverDatabase { .. } => {
+                Action::UpgradeTopology { .. }
+                | Action::RemoveForcedGossip { .. }
+                | Action::RecoverDatabase { .. } => {
                     panic!("these nodes have no such request")
                 }
             }

@@ -62,7 +62,12 @@ impl Audit<'_> {
 
     fn no_action_of_scylla(&self) -> Option<String> {
         let action = self.plan.actions.iter().find(|action| {
-            matches!(action, Action::UpgradeTopology { .. } | Action::RecoverDatabase { .. })
+            matches!(
+                action,
+                Action::UpgradeTopology { .. }
+                    | Action::RemoveForcedGossip { .. }
+                    | Action::RecoverDatabase { .. }
+            )
         })?;
         Some(format!("to {action}, although the nodes do not run ScyllaDB"))
     }

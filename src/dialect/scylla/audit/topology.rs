@@ -1,7 +1,6 @@
-//! Checks plans for ScyllaDB clusters. In such a cluster the operator may do only two things: ask a
-//! node to move the topology to Raft, and carry out a recovery. This file checks the request to
-//! move the topology: a person must have approved it, and every member must be alive. The file
-//! `recovery.rs` checks the recovery.
+//! Checks plans for ScyllaDB clusters. The operator may only restart pods for `spec.roll`, move the topology
+//! to Raft, and carry out a recovery. This file checks that a person has approved the first two, and that
+//! every member is alive for the move. `roll.rs` checks each stop, and `recovery.rs` the recovery.
 
 use crate::{
     dialect::scylla::{
@@ -10,7 +9,7 @@ use crate::{
     },
     model::{
         crd::{Dialect, Group0UpgradeSpec},
-        journal::{Action, Journal},
+        journal::{Action, Journal, TurnStage},
         observe::{HostId, Part},
         plan::Plan,
     },
@@ -36,21 +35,36 @@ pub(in crate::dialect::scylla) fn audit(
     if spec.cluster_ref.dialect != Dialect::ScyllaDb {
         return vec!["to act on ScyllaDB nodes, although spec names another dialect".into()];
     }
+    let may_roll = spec.enabled_roll().is_some()
+        && !spec.cancel
+        && spec.approved_run_id.as_ref() == Some(&before.run_id)
+        && plan.actions.len() == 1;
     let is_allowed = |action: &&Action| {
-        matches!(
-            action,
-            Action::Own { .. }
-                | Action::Disown { .. }
-                | Action::TouchSet { .. }
-                | Action::UpgradeTopology { .. }
-                | Action::RecoverDatabase { .. }
-        )
+        let is_of_roll = match action {
+            Action::Recreate { uid, .. } => plan
+                .journal
+                .roll
+                .iter()
+                .flat_map(|it| it.in_stage(TurnStage::Restarting))
+                .map(|it| it.pod.as_ref())
+                .eq([Some(uid)]),
+            other => matches!(other, Action::RemoveForcedGossip { .. }),
+        };
+        (may_roll && is_of_roll)
+            || matches!(
+                action,
+                Action::Own { .. }
+                    | Action::Disown { .. }
+                    | Action::TouchSet { .. }
+                    | Action::UpgradeTopology { .. }
+                    | Action::RecoverDatabase { .. }
+            )
     };
     let forbidden = plan.actions.iter().find(|action| !is_allowed(action));
     let forbidden = forbidden.map(|action| {
         format!(
             "to {action}, although in a ScyllaDB cluster the operator may only move the topology \
-             to Raft or carry out a recovery"
+             to Raft, or carry out an approved roll or recovery"
         )
     });
     let rash = if requests == 0 { None } else { rash(spec, observed, before, requests) };

@@ -74,7 +74,7 @@ impl Refuses {
     }
 }
 
-/// Tells the pollers of a cluster whether hosts are declared lost, and which host then reads the
+/// Tells the pollers of a cluster whether a recovery or a roll is due, and which host then reads the
 /// replicas of the data. Clones share their value.
 #[derive(Clone, Default)]
 pub struct Focus(Arc<Mutex<Option<Uuid>>>);
@@ -92,8 +92,12 @@ impl Focus {
                 quorum::rank(&node.facts, node.details.as_ref().and_then(|it| it.history)),
             )
         };
-        let furthest = nodes.filter(|node| !lost.contains(&node.host())).max_by_key(rank);
-        let is_needed = active.is_some() || !lost.is_empty();
+        let nodes: Vec<_> = nodes.collect();
+        let rolls = object.spec.enabled_roll().is_some()
+            && nodes.iter().any(|it| it.facts.forces_gossip && it.facts.is_on_gossip());
+        let furthest =
+            nodes.into_iter().filter(|node| !lost.contains(&node.host())).max_by_key(rank);
+        let is_needed = active.is_some() || !lost.is_empty() || rolls;
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) =
             is_needed.then(|| furthest.map(|node| node.facts.host_id).unwrap_or_default());
     }
@@ -325,7 +329,8 @@ impl Poll {
         let same = self.position.filter(|it| (it.0, it.1) == (index, history));
         let (.., since) = *self.position.insert(same.unwrap_or((index, history, Instant::now())));
         let is_due = |(known, at): &(Arc<Placement>, Instant)| {
-            known.history != history && at.elapsed() >= PLACEMENT_EVERY
+            // A ring on gossip changes without group 0.
+            (known.history != history || facts.is_on_gossip()) && at.elapsed() >= PLACEMENT_EVERY
         };
         if self.shared.focus.get() != Some(facts.host_id) {
             self.placement = None;

@@ -121,7 +121,8 @@ impl Cluster<'_> {
         let message = "force_gossip_topology_changes is set. With this setting, a node refuses to \
                        start once the topology is on Raft. Remove the setting from scylla.yaml on \
                        every node, and then restart each node once `group0-operator ok-to-stop NODE \
-                       --allow GossipForced` says yes.";
+                       --allow GossipForced` says yes. `group0-operator upgrade` does both, and so does \
+                       spec.roll of a Group0Upgrade.";
         let forces = |node: &Facts| node.forces_gossip && !node.has(Behavior::StartConditions);
         let has_moved = self
             .facts()

@@ -5,6 +5,7 @@ mod due;
 pub(super) mod hosts;
 mod obstacles;
 pub(super) mod recovery;
+mod roll;
 pub(super) mod spec;
 pub(super) mod stall;
 mod task;

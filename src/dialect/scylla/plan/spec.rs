@@ -38,6 +38,7 @@ pub(in crate::dialect::scylla) fn without_effect(spec: &Group0UpgradeSpec) -> Ve
         cancel: _,
         approved_run_id: _,
         window: _,
+        roll: _,
     } = spec;
     let usual = Group0UpgradeSpec::new_for(ClusterRef::new(Vec::new()));
     let fields = [

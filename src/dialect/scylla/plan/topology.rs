@@ -1,12 +1,14 @@
-//! Plans the upgrade of ScyllaDB clusters (`clusterRef.dialect: ScyllaDB`). Their nodes keep
-//! running. The operator asks one node to move the cluster's topology to Raft, and changes nothing
-//! else on the nodes.
+//! Plans the upgrade of ScyllaDB clusters (`clusterRef.dialect: ScyllaDB`). The operator asks one
+//! node to move the cluster's topology to Raft. Only with `spec.roll` does a [`roll`] come before that.
 //!
 //! [`crate::dialect::scylla::readiness`] checks the preconditions of this request. The same preconditions are
 //! reported by `group0-operator check`. ScyllaDB nodes hold user data, so the operator repairs
 //! nothing by itself. It reports each problem and tells a person what to do about it.
 
-use super::answers::{nodes, remote_answer};
+use super::{
+    answers::{nodes, remote_answer},
+    roll::{self, Demands},
+};
 use crate::{
     dialect::scylla::{
         cluster::{
@@ -27,6 +29,7 @@ use crate::{
         ownership,
         plan::Plan,
         quorum::Quorum,
+        text::listed,
         window,
     },
 };
@@ -116,7 +119,16 @@ pub(in crate::dialect::scylla) fn decide(input: &PlanInput<'_>, verdict: Verdict
     if input.journal.cancelled_at.is_some() {
         return Plan { new_run: true, ..input.wait(Phase::Pending, Vec::new()) };
     }
-    run(input, &verdict)
+    roll::decide(input, || demands(input, &verdict)).unwrap_or_else(|| run(input, &verdict))
+}
+
+fn demands(input: &PlanInput<'_>, verdict: &Verdict) -> Demands {
+    let mut obstacles = obstacles(input, verdict);
+    obstacles.retain(|it| !matches!(it, Blocker::ClusterNotReady { finding } if finding.code == Code::GossipForced));
+    Demands {
+        obstacles,
+        permission: permission(input, Approval::Roll { run_id: input.journal.run_id.clone() }),
+    }
 }
 
 /// Runs the steps, and records how far they have come.
@@ -155,13 +167,26 @@ pub(in crate::dialect::scylla) fn outlook(input: &PlanInput<'_>, plan: &Plan) ->
         Phase::Complete | Phase::Cancelled | Phase::Failed | Phase::Recovering => Vec::new(),
         _ if has_begun(input) => vec![follow.into()],
         _ => {
-            let findings = judge(&nodes(input))
-                .findings
-                .into_iter()
-                .map(|finding| format!("{:?}: {}", finding.code, finding.message));
+            let (cured, others): (Vec<_>, Vec<_>) =
+                judge(&nodes(input)).findings.into_iter().partition(|it| {
+                    it.code == Code::GossipForced && input.spec.enabled_roll().is_some()
+                });
+            let findings =
+                others.iter().map(|finding| format!("{:?}: {}", finding.code, finding.message));
+            let restarts = cured.iter().map(|it| {
+                format!(
+                    "remove force_gossip_topology_changes from the ConfigMap, and evict these \
+                 pods one at a time, the leader last: {}",
+                    listed(&it.nodes)
+                )
+            });
             let approval =
                 format!("wait for approval: spec.approvedRunID must be {}", input.journal.run_id);
-            findings.chain([approval, request.into(), follow.into()]).collect()
+            findings
+                .chain([approval])
+                .chain(restarts)
+                .chain([request.into(), follow.into()])
+                .collect()
         }
     }
 }
@@ -245,9 +270,18 @@ fn obstacles(input: &PlanInput<'_>, verdict: &Verdict) -> Vec<Blocker> {
 /// Returns the request to move the topology, once it is approved and every member is known to live. A
 /// request without effect is forgotten after [`REQUEST_EVERY`], so the list then begins anew.
 fn request(input: &PlanInput<'_>) -> Result<Task, Wait> {
-    let run_id = &input.journal.run_id;
-    if input.spec.approved_run_id.as_ref() != Some(run_id) {
-        let of = Approval::Topology { run_id: run_id.clone() };
+    permission(input, Approval::Topology { run_id: input.journal.run_id.clone() })?;
+    let with_rest = answering(input).find(|(_, node)| node.api.mode.is_some());
+    let (node, _) = with_rest.ok_or_else(|| unproven(Vec::new()))?;
+    Ok(Task { action: Action::UpgradeTopology { node: node.clone() }, begun: None })
+}
+
+fn unproven(hosts: Vec<HostId>) -> Wait {
+    Wait::on([Blocker::NoProofOfLife { hosts }]).lasting(LOOK_EVERY)
+}
+
+fn permission(input: &PlanInput<'_>, of: Approval) -> Result<(), Wait> {
+    if input.spec.approved_run_id.as_ref() != Some(&input.journal.run_id) {
         return Err(Wait::on([Blocker::AwaitingApproval { of }]));
     }
     if let Some((closed, until)) =
@@ -256,11 +290,7 @@ fn request(input: &PlanInput<'_>) -> Result<Task, Wait> {
         return Err(Wait::on([closed]).lasting(until.duration_since(input.now)));
     }
     let hosts = without_heartbeats(input);
-    let with_rest = answering(input).find(|(_, node)| node.api.mode.is_some());
-    let Some((node, _)) = with_rest.filter(|_| hosts.is_empty()) else {
-        return Err(Wait::on([Blocker::NoProofOfLife { hosts }]).lasting(LOOK_EVERY));
-    };
-    Ok(Task { action: Action::UpgradeTopology { node: node.clone() }, begun: None })
+    if hosts.is_empty() { Ok(()) } else { Err(unproven(hosts)) }
 }
 
 /// Returns a blocker for each StatefulSet that has not yet recreated all its pods from the current

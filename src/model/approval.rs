@@ -1,0 +1,100 @@
+//! What a person has to approve, and how.
+
+use std::fmt;
+
+/// The step or plan that a person has to approve.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Approval {
+    /// The request that moves the topology of a ScyllaDB cluster.
+    Topology {
+        /// The id of the run.
+        run_id: String,
+    },
+    /// The run, before its point of no return.
+    Run {
+        /// The id of the run.
+        run_id: String,
+    },
+    /// The recovery of a ScyllaDB cluster that has lost the majority of its voters.
+    DatabaseRecovery {
+        /// The hash of the plan.
+        hash: String,
+        /// The hash that is approved now, if there is one.
+        approved: Option<String>,
+    },
+    /// The plan of a recovery.
+    Plan {
+        /// The number of the plan.
+        number: u64,
+        /// The hash of the plan.
+        hash: String,
+        /// The hash that is approved now, if there is one.
+        approved: Option<String>,
+        /// Why mode `Automatic` does not approve the plan, if this mode is set.
+        not_automatic: Option<&'static str>,
+    },
+    /// The restarts of ScyllaDB pods, and the move that follows them.
+    Roll {
+        /// The id of the run.
+        run_id: String,
+    },
+}
+
+impl fmt::Display for Approval {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Topology { run_id } => write!(
+                f,
+                "every node is ready to move the topology to Raft. From your approval until the \
+                 phase is Complete, do not change the schema, add or remove nodes, or run a \
+                 repair. First suspend ScyllaDB Manager with sctool suspend, and set \
+                 automaticOrphanedNodeCleanup: false in scylla-operator. Then, to approve the \
+                 move, set spec.approvedRunID to {run_id}"
+            ),
+            Self::Roll { run_id } => write!(
+                f,
+                "the pods can restart without force_gossip_topology_changes, one at a \
+                 time, and the topology can then move to Raft. From your approval until the \
+                 phase is Complete, do not change the schema, add or remove nodes, or run a \
+                 repair. First suspend ScyllaDB Manager, and take the key out of any source \
+                 from which the ConfigMap is applied. Then, to approve restarts and move, \
+                 set spec.approvedRunID to {run_id}"
+            ),
+            Self::Run { run_id } => {
+                write!(
+                    f,
+                    "every node is ready, and the next step is the point of no return: to approve \
+                     it, set spec.approvedRunID to {run_id}"
+                )
+            }
+            Self::DatabaseRecovery { hash, approved } => {
+                write!(
+                    f,
+                    "the recovery of group 0 is ready. Read status.recovery.plan, and cut the \
+                     lost nodes off as described in the plan's first step. Then approve the plan: \
+                     set spec.recovery.approvedPlanHash to {hash}"
+                )?;
+                approved.as_ref().map_or(Ok(()), |other| {
+                    write!(f, ". The hash that is set now, {other}, belongs to another plan")
+                })
+            }
+            Self::Plan { number, hash, approved, not_automatic } => {
+                write!(
+                    f,
+                    "recovery plan {number} is ready: read status.recovery.plan, then set \
+                     spec.recovery.approvedPlanHash to {hash} to approve it"
+                )?;
+                if let Some(why) = not_automatic {
+                    write!(
+                        f,
+                        ". Although spec.recovery.mode is Automatic, this plan needs a person's \
+                         approval, because {why}"
+                    )?;
+                }
+                approved.as_ref().map_or(Ok(()), |other| {
+                    write!(f, ". The hash that is set now, {other}, belongs to another plan")
+                })
+            }
+        }
+    }
+}
