@@ -77,6 +77,7 @@ fn begun() -> (Group0UpgradeSpec, Journal) {
         served: BTreeSet::new(),
         retries: 0,
         earlier_hosts: BTreeSet::new(),
+        seed: None,
         earlier_tables: BTreeSet::new(),
     };
     (spec, Journal { database_recovery: Some(recovery), ..journal() })

@@ -181,7 +181,15 @@ impl Namespace {
         let mut obstacles = obstacles(&pods, running);
         let (pods, mut nodes): (Vec<_>, Vec<_>) = pods.into_iter().unzip();
         let network = if nodes.iter().any(|it| it.answer.is_err()) {
-            Network::read(&self.client, &self.name).await
+            let mut network = Network::read(&self.client, &self.name).await;
+            if let Some(why) = network.take_failure() {
+                eprintln!(
+                    "The Services cannot be read: {}. Before a recovery, make sure that \
+                     none has the label scylla/replace.",
+                    why.escape_debug()
+                );
+            }
+            network
         } else {
             Network::default()
         };

@@ -45,7 +45,7 @@ pub fn of(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
         && status.phase != Phase::Recovering
     {
         advice.push(offer(
-            "start the nodes that are down. Only if they are lost for good, recover",
+            "start the nodes that are down. Only if they are permanently lost, recover",
             command(object, "recover"),
         ));
     }

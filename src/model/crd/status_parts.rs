@@ -225,6 +225,8 @@ pub enum DueKind {
     DeleteClaims,
     RetryReplacement,
     DeclareLost,
+    CreatePod,
+    DeletePod,
 }
 
 impl DueCommand {
@@ -233,7 +235,7 @@ impl DueCommand {
         let pod = &self.pod;
         match self.kind {
             DueKind::DeleteNode => {
-                format!("switch the machine of {pod} off for good, and then delete its Node")
+                format!("switch the machine of {pod} off permanently, and then delete its Node")
             }
             DueKind::IsolatePod => {
                 format!("isolate {pod}, and check that your network plugin enforces the policy")
@@ -252,6 +254,13 @@ impl DueCommand {
             DueKind::RetryReplacement => {
                 format!("remove the cause, and then give {pod} an empty disk, once")
             }
+            DueKind::CreatePod => {
+                format!("create the pod {pod}, which its StatefulSet holds back behind a lost one")
+            }
+            DueKind::DeletePod => format!(
+                "give {pod} a new address, because a seed does not start during a \
+                 replacement"
+            ),
             DueKind::DeclareLost => format!("if the new node in {pod} has ended, declare it lost"),
         }
     }

@@ -352,10 +352,10 @@ fn write_task(f: &mut fmt::Formatter<'_>, node: &PodName, task: &DatabaseTask) -
             write!(f, "delete the log of the former group 0 {} on {node}", group.0)
         }
         DatabaseTask::Configure { key, value: Some(value) } => {
-            write!(f, "add to scylla.yaml of {node}: {key}: {value}")
+            write!(f, "add to the settings of {node}: {key}: {value}")
         }
         DatabaseTask::Configure { key, value: None } => {
-            write!(f, "remove {key} from scylla.yaml of {node}")
+            write!(f, "remove {key} from the settings of {node}")
         }
         DatabaseTask::Exclude { .. } => write!(f, "exclude the lost hosts, by a request to {node}"),
         DatabaseTask::Replace { host, .. } => {

@@ -45,6 +45,8 @@ pub struct Home {
     pub fence: Option<Fence>,
     /// How the choice of seeds depends on this pod.
     pub seeding: Option<Seeding>,
+    /// The command that creates the pod, if it is missing, has its claims, and starts only after earlier pods.
+    pub creation: Option<String>,
 }
 
 /// What Kubernetes remembers of the node in a pod.

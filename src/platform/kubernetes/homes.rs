@@ -1,7 +1,7 @@
 //! Describes the place of each ScyllaDB pod for a recovery: its claims, its Service and its machine.
 
 use super::{
-    observed::{Cached, Reader},
+    observed::{Cached, REVISION, Reader},
     pod::OUT_OF_SERVICE,
     scylla_operator,
     settings::{container, place},
@@ -12,6 +12,7 @@ use crate::{
         crd::{ClusterRef, Group0Upgrade},
         error::api_error_text,
         observe::{Claim, Fence, Home, HostId, Hosting, PodName, Seeding, Traces},
+        text::shell_word,
     },
 };
 use k8s_openapi::{
@@ -23,6 +24,7 @@ use k8s_openapi::{
     apimachinery::pkg::util::intstr::IntOrString,
 };
 use kube::{Api, Client, ResourceExt as _, api::ListParams};
+use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The objects of a namespace that are not watched, because they matter only while a pod is silent.
@@ -46,6 +48,11 @@ impl Network {
             services: services.into_iter().flatten().map(|it| (it.name_any(), it)).collect(),
             policies: policies.into_iter().flatten().map(|it| it.name_any()).collect(),
         }
+    }
+
+    /// Says why the Services cannot be read, if they cannot.
+    pub fn take_failure(&mut self) -> Option<String> {
+        self.failure.take()
     }
 
     /// Returns the traces in a pod, and in the Service of its name.
@@ -117,6 +124,7 @@ pub(super) fn hosting(
             traces: network.traces(&name.name, pod.as_deref()),
             fence: pod.as_deref().and_then(|pod| fence(reader, pod, needs_policy)),
             seeding: seeding(container, &name.name, pod.as_deref()),
+            creation: (pod.is_none() && !claims.is_empty()).then(|| creation(&set, name)).flatten(),
             ..Home::default()
         };
         Some((name.clone(), home))
@@ -139,6 +147,34 @@ pub(super) fn hosting(
         workplace: Some(place.into()),
         homes: cached.members.keys().filter_map(home).collect(),
     }
+}
+
+/// Returns the command that creates a pod as its StatefulSet would, which then adopts it.
+fn creation(set: &StatefulSet, pod: &PodName) -> Option<String> {
+    const TEMPLATE: &str = r#"jsonpath=apiVersion: v1{"\n"}kind: Pod{"\n"}metadata: {.spec.template.metadata}{"\n"}spec: {.spec.template.spec}"#;
+    let spec =
+        set.spec.as_ref().filter(|it| it.pod_management_policy.as_deref() != Some("Parallel"))?;
+    // A changed template could change the release.
+    let revision = set
+        .status
+        .as_ref()
+        .filter(|it| it.current_revision == it.update_revision)?
+        .current_revision
+        .as_ref()?;
+    let volume = |name: String| json!({"name": name, "persistentVolumeClaim": {"claimName": format!("{name}-{pod}")}});
+    let volumes: Vec<_> =
+        spec.volume_claim_templates.iter().flatten().map(|it| volume(it.name_any())).collect();
+    let patch = json!({
+        "metadata": {"name": pod.name, "labels": {REVISION: revision, "statefulset.kubernetes.io/pod-name": pod.name}},
+        "spec": {"hostname": pod.name, "subdomain": spec.service_name, "volumes": volumes},
+    });
+    let [namespace, set, template, patch] =
+        [set.namespace()?, set.name_any(), TEMPLATE.into(), patch.to_string()]
+            .map(|it| shell_word(&it));
+    Some(format!(
+        "kubectl get -n {namespace} statefulset/{set} -o {template} | kubectl patch \
+         --local -f - -o json -p {patch} | kubectl create -n {namespace} -f -"
+    ))
 }
 
 /// A person who has deleted a Node, or has marked it as out of service, has vouched that it is off.
@@ -193,7 +229,7 @@ fn needs_cql(probe: &Probe, cluster: &ClusterRef) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::{Value, json};
+    use serde_json::Value;
 
     #[test]
     fn the_template_shows_which_pod_is_needed_as_a_seed() {

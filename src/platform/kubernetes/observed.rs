@@ -25,7 +25,7 @@ use std::{
 };
 
 /// The label by which a pod names the revision that it was made from.
-const REVISION: &str = "controller-revision-hash";
+pub(super) const REVISION: &str = "controller-revision-hash";
 
 /// The cached Kubernetes objects of one cluster.
 #[derive(Debug, PartialEq)]

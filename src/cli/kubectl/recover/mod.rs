@@ -36,6 +36,10 @@ const PATIENCE: Duration = Duration::from_secs(45);
 const NO_OPERATOR: &str = "no operator answers. Check that its pod runs on a living machine, and that its chart \
      has scylla.portForward=true and this namespace in watchNamespaces";
 
+const SILENCE_MAX: Duration = Duration::from_mins(5);
+const SILENCE: &str = "The status has not changed for 5 min. A step can take that long, but check that the \
+     pod of group0-operator runs.\n";
+
 /// Returns the exit code.
 pub(super) async fn run(cluster: &Cluster, arguments: &RecoverArguments) -> Result<u8, Error> {
     let (object, is_new) = object::find(cluster, arguments).await?;
@@ -66,6 +70,7 @@ struct Run<'a> {
 impl Run<'_> {
     async fn follow(&mut self) -> Result<u8, Error> {
         let (mut patient_since, mut has_asked, mut has_followed) = (Instant::now(), false, false);
+        let mut changed = Instant::now();
         loop {
             let status = self.object.status.clone().unwrap_or_default();
             let recovery = status.recovery.unwrap_or_default();
@@ -154,7 +159,14 @@ impl Run<'_> {
                 }
             }
             tokio::time::sleep(READ_EVERY).await;
+            let version = self.object.resource_version();
             self.object = self.cluster.reread(&self.object).await?;
+            if self.object.resource_version() != version {
+                changed = Instant::now();
+            } else if changed.elapsed() >= SILENCE_MAX {
+                terminal::write(SILENCE);
+                changed = Instant::now();
+            }
         }
     }
 
@@ -233,7 +245,9 @@ impl Run<'_> {
                     "\n- ".into(),
                     it.text(),
                     ":\n    ".into(),
-                    it.command.replacen("kubectl", &kubectl, 1),
+                    it.command
+                        .replacen("kubectl", &kubectl, 1)
+                        .replace("| kubectl ", &format!("| {kubectl} ")),
                 ]
             })
             .collect()

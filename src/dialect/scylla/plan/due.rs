@@ -29,7 +29,7 @@ pub(super) fn home<'a>(input: &'a PlanInput<'_>, pod: &str) -> Option<&'a Home> 
     input.observed.reach.hosting.homes.iter().find(|(name, _)| name.name == pod).map(|it| it.1)
 }
 
-fn namespace(input: &PlanInput<'_>) -> String {
+pub(super) fn namespace(input: &PlanInput<'_>) -> String {
     shell_word(&input.observed.object.namespace)
 }
 

@@ -1,5 +1,6 @@
 //! Chooses the operator's next action in a ScyllaDB cluster, and says why it stalls.
 
+mod absent;
 pub(super) mod answers;
 mod due;
 pub(super) mod hosts;

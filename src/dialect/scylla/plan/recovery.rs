@@ -5,28 +5,26 @@
 //! The operator carries a plan out only if `spec.recovery.carryOut` is set and a person has approved
 //! it. Otherwise it shows the plan, and people carry it out by hand. [`task`] chooses each task.
 
-use super::{answers, due, obstacles, task};
+use super::{absent, answers, due, obstacles, task};
 use crate::{
     dialect::scylla::{
         cluster::{facts::Migration, release::Behavior, states::Work},
-        findings::finding::Remedy,
         node::PlanInput,
         placement::{AUDIT, keyspace_of},
         procedure::commands::Commands,
         recovery::{
             self, RecoveryInput, exposure,
             refusal::Refusal,
-            steps::{NodeRequest, RecoveryStep, Request, StepKind},
+            steps::{RecoveryStep, StepKind},
             text,
-            writes::LEADER_KEY,
         },
     },
     model::{
         blocker::{Approval, Blocker},
         crd::{Phase, RecoveryMode},
         finding::RefusalCode,
-        journal::{DatabaseRecovery, DatabaseTask, Journal, LastTask, TableLoss, approval_hash},
-        observe::{GroupId, HostId, PodState},
+        journal::{DatabaseRecovery, DatabaseTask, Journal, TableLoss, approval_hash},
+        observe::{GroupId, HostId},
         outline,
         plan::{DatabaseRecoveryReport, Plan},
         text::shell_word,
@@ -127,9 +125,15 @@ pub(in crate::dialect::scylla) fn decide(input: &PlanInput<'_>) -> Outcome {
         }
         return end(input, &situation);
     }
-    match recovery::plan(&situation) {
+    let outcome = match recovery::plan(&situation) {
         Ok(plan) => follow(input, &situation, &plan),
         Err(refusals) => refused(input, refusals),
+    };
+    match outcome {
+        Outcome::Recover(plan) if plan.actions.is_empty() => {
+            Outcome::Recover(absent::stranded(input).unwrap_or(plan))
+        }
+        other => other,
     }
 }
 
@@ -270,7 +274,7 @@ fn refused(input: &PlanInput<'_>, refusals: Vec<Refusal>) -> Outcome {
                 .is_none_or(|it| fresh(input.spec, &it.node).is_err())
         });
     if let Some(last) = restarting {
-        return Outcome::Recover(await_start(input, last));
+        return Outcome::Recover(absent::await_start(input, last));
     }
     let is_needless = refusals.iter().all(|refusal| refusal.code == RefusalCode::NotNeeded);
     let blockers = refusals
@@ -286,51 +290,6 @@ fn refused(input: &PlanInput<'_>, refusals: Vec<Refusal>) -> Outcome {
         None if is_needless => proceed_without(input, Vec::new(), None),
         None => proceed_without(input, blockers, None),
     }
-}
-
-/// Says why a restarted survivor is silent, with the command that lets it start, if one is known.
-fn await_start(input: &PlanInput<'_>, last: &LastTask) -> Plan {
-    let (pod, recovery) = (input.pod(&last.node), input.journal.active_database_recovery());
-    // Release 0.2 let a node forget its group before its container had the key. After a crash, such a node
-    // is silent until the container restarts, so that command stays due.
-    let removal =
-        DatabaseTask::Configure { key: LEADER_KEY.into(), value: None }.mark(&last.node.name);
-    let is_still_due = task::would_stay_away(input, &last.node, &last.task)
-        && recovery.zip(removal).is_some_and(|(it, removal)| !it.done.contains(&removal))
-        && pod.is_some_and(|it| it.state == PodState::Running && it.since < last.at);
-    let (blocker, due) = match (due::hiding(input), pod.map(|it| &it.state)) {
-        (Some(due), _) => (Blocker::RecoveryNeedsCommand { why: task::NO_SEED }, Some(due)),
-        _ if is_still_due => (
-            Blocker::RecoveryNeedsCommand { why: task::IN_ITS_POD },
-            due::restart(input, &NodeRequest::new(&last.node.name, Request::Restart)),
-        ),
-        (_, Some(PodState::Broken(why))) => {
-            let log = due::commands(input).remedy(&last.node.name, &Remedy::Log).concat();
-            let why = format!(
-                "The restarted pod does not run yet ({why}). If that lasts, read its log: {log}"
-            );
-            (
-                Blocker::RecoveryRefused {
-                    code: RefusalCode::SurvivorStarting,
-                    nodes: vec![last.node.name.clone()],
-                    why,
-                },
-                None,
-            )
-        }
-        _ => (
-            Blocker::RecoveryStepRunning { step: task::action(&last.node, &last.task).to_string() },
-            None,
-        ),
-    };
-    let mut plan = input.wait(Phase::Recovering, vec![blocker]);
-    plan.report.database_recovery = due.map(|due| DatabaseRecoveryReport {
-        step: StepKind::AwaitSurvivors.name(),
-        since: recovery.map(|it| it.began_at),
-        due: vec![due],
-        ..DatabaseRecoveryReport::default()
-    });
-    plan
 }
 
 /// Follows the plan, as far as `spec` and the approval of a person permit.
@@ -458,6 +417,7 @@ fn begin(
         loss: plan.data.as_deref().map(exposure::bounded),
         done: active.map(DatabaseRecovery::replacements).unwrap_or_default(),
         earlier_hosts,
+        seed: active.and_then(|it| it.seed),
         earlier_tables: former
             .filter(|_| !is_dismissed)
             .map(DatabaseRecovery::to_restore)

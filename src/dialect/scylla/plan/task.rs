@@ -11,6 +11,7 @@ use crate::{
         recovery::{
             self,
             steps::{NodeRequest, RecoveryStep, Request, StepKind},
+            writes::REPLACE_KEY,
         },
     },
     model::{
@@ -24,6 +25,7 @@ use crate::{
     },
 };
 use k8s_openapi::jiff::SignedDuration;
+use std::net::IpAddr;
 
 /// If a task shows no effect, it is repeated after this time. Each task may be carried out twice.
 const REPEAT_AFTER: SignedDuration = SignedDuration::from_secs(30);
@@ -47,7 +49,7 @@ const UNAPPROVED: &str = "a lost pod has a claim that the approved plan does not
      lost node, run the command in status.recovery.due";
 const NO_POD: &str =
     "nothing shows the pod of the next lost host, so replace it as status.recovery.plan says";
-const ON_A_DEAD_MACHINE: &str = "a lost pod ends only with its Node. Switch that machine off for good, and run the \
+const ON_A_DEAD_MACHINE: &str = "a lost pod ends only with its Node. Switch that machine off permanently, and run the \
      command in status.recovery.due";
 const BY_A_PERSON: &str = "a lost pod needs an empty disk. Run the command in status.recovery.due, or set \
      spec.recovery.deleteLostClaims";
@@ -73,6 +75,20 @@ pub(super) fn plan(
         .served
         .extend(input.observed.answers().filter(|_| plan.led.is_some()).map(NodeFacts::host));
     let mut after = recovery.clone();
+    if recovery
+        .seed
+        .zip(leader_address(input, &recovery))
+        .is_some_and(|((seed, _), now)| seed != now)
+    {
+        after.reseed(REPLACE_KEY);
+        let mut planned = runner::plan(
+            input,
+            Phase::Recovering,
+            Err(running("make the leader's new address the seed")),
+        );
+        planned.journal.database_recovery = Some(after);
+        return (planned, None);
+    }
     let steps = plan.steps.iter().map(|step| Observed { input, recovery: &recovery, step });
     let turn = match runner::next(steps, &mut after.advance, input.now) {
         Some((Observed { step: RecoveryStep { setback: Some(it), .. }, .. }, Err(wait))) => {
@@ -85,6 +101,30 @@ pub(super) fn plan(
     let mut planned = runner::plan(input, Phase::Recovering, turn);
     planned.journal.database_recovery = Some(after);
     (planned, due)
+}
+
+/// Returns the address that the leader announces. A recreated pod may have another.
+fn leader_address(input: &PlanInput<'_>, recovery: &DatabaseRecovery) -> Option<IpAddr> {
+    let leader = recovery.led.as_ref()?.leader;
+    let members = &input.observed.answers().find(|it| it.host() == leader)?.facts.members;
+    members
+        .iter()
+        .find(|it| it.host_id == Some(leader.0))
+        .map(|it| it.peer)
+        .filter(|it| !it.is_unspecified())
+}
+
+/// Whether a survivor has stored only a former address of the leader. It would seek the new group 0 there.
+fn would_miss_leader(input: &PlanInput<'_>, recovery: &DatabaseRecovery, node: &PodName) -> bool {
+    let leader = recovery.led.as_ref().map(|it| it.leader.0);
+    let stored: Vec<_> = input
+        .node(node)
+        .iter()
+        .flat_map(|it| &it.facts.peers)
+        .filter(|it| it.host_id == leader)
+        .map(|it| it.peer)
+        .collect();
+    leader_address(input, recovery).is_some_and(|it| !stored.is_empty() && !stored.contains(&it))
 }
 
 fn running(step: impl Into<String>) -> Wait {
@@ -148,6 +188,14 @@ impl Step for Observed<'_> {
             return Err(by_a_person(NO_SEED).until(Some(due)));
         }
         match &task {
+            DatabaseTask::Write { write: Write::ForgetMembership, .. }
+                if would_miss_leader(input, recovery, name) =>
+            {
+                return Err(running(format!(
+                    "{name} must learn the leader's new address. If that lasts, restart \
+                     it"
+                )));
+            }
             DatabaseTask::Repair { .. } if placement(input).is_none() => return Err(pending()),
             DatabaseTask::RemoveExcluded { host } => has_room(input, recovery, *host, advance)?,
             DatabaseTask::Replace { host, .. } if !input.observed.reach.hosting.is_on_machines => {
@@ -293,10 +341,15 @@ impl Observed<'_> {
         recovery.is_irreversible |= !self.step.reversible && !can_be_undone;
         match (self.step.kind, task) {
             (StepKind::ReplaceHosts, DatabaseTask::Configure { value: Some(_), .. }) => {
+                let is_plain = due::home(self.input, &node.name).is_some_and(|it| !it.is_managed);
+                recovery.seed = leader_address(self.input, recovery)
+                    .filter(|_| is_plain)
+                    .map(|it| (it, self.input.now));
                 recovery
                     .restarted
                     .extend(self.input.pod(node).map(|pod| (node.clone(), pod.uid.clone())));
             }
+            (StepKind::ReplaceHosts, DatabaseTask::Configure { .. }) => recovery.seed = None,
             (StepKind::ReplaceHosts, _) => {}
             (StepKind::NameLeader | StepKind::ClearLeader, DatabaseTask::RestartPod { uid }) => {
                 recovery.done.insert(self.restart_mark(node, uid));

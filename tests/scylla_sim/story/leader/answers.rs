@@ -21,6 +21,9 @@ impl World<Leader> {
         answer.rehearsal = Some(Rehearsal { is_denied: false, role: None, has_tablets: Ok(true) });
         let (facts, details) =
             (&mut answer.facts, answer.details.insert(self.cluster.details(of, self.now)));
+        for peer in facts.peers.iter_mut().filter(|_| self.story.has_stale_peers) {
+            peer.peer = [127, 9, 9, 9].into();
+        }
         let mut placement = details.placement.as_deref()?.clone();
         let replicas = placement.tables[0].tablets.iter_mut().flat_map(|it| &mut it.replicas);
         match self.missing {

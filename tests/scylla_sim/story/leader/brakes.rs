@@ -5,7 +5,10 @@ use crate::{
     server::{Cluster, FORMER, SECOND},
     world::World,
 };
-use group0_operator::model::crd::RecoveryMode;
+use group0_operator::{
+    engine::act::Platform as _,
+    model::crd::{DueKind, RecoveryMode},
+};
 
 const SEEDS: u64 = 5;
 
@@ -128,4 +131,56 @@ fn the_only_survivor_is_not_restarted_beside_the_pod_of_a_job() {
     world.go_on();
     world.follow_recovery(|_| false);
     assert!(world.has_ended());
+}
+
+#[test]
+fn a_survivor_that_cannot_start_by_itself_gets_its_command() {
+    for (first_seed, kind) in [(0, DueKind::DeletePod), (2, DueKind::CreatePod)] {
+        let replacing =
+            |seed| world_at(seed, |it| it.settings.contains_key("replace_node_first_boot"));
+        let mut world = (first_seed..90)
+            .step_by(3)
+            .map(replacing)
+            .find(|it| it.survivors().count() == 1 && it.is_lost(0))
+            .unwrap();
+        let leader = (0..3).find(|it| !world.is_lost(*it)).unwrap();
+        world.cluster.stop(leader, false, world.now);
+        world.api.started.insert(leader, world.now());
+        world.story.deleted = (kind == DueKind::CreatePod).then_some(leader);
+        assert_eq!(world.go_on(), (0, "RecoveryNeedsCommand".into()));
+        let due = &world.api.object.status.as_ref().unwrap().recovery.as_ref().unwrap().due[0];
+        assert_eq!((due.kind, &due.pod), (kind, &format!("db-{leader}")));
+    }
+}
+
+#[test]
+fn a_survivor_keeps_its_group_until_it_knows_the_address_of_the_leader() {
+    let founded = |seed| world_at(seed, |it| it.founded.is_some());
+    let mut world = (0..50).map(founded).find(|it| it.survivors().count() == 2).unwrap();
+    world.story.has_stale_peers = true;
+    world.go_on();
+    assert!(world.survivors().any(|it| it.group() == Some(FORMER)));
+    world.story.has_stale_peers = false;
+    world.follow_recovery(|_| false);
+    assert!(world.has_ended());
+}
+
+#[test]
+fn a_second_recovery_names_only_the_hosts_of_the_second_loss() {
+    let mut world = (0..50)
+        .map(|seed| world_at(seed, MOMENTS[0]))
+        .find(|it| it.survivors().count() == 1)
+        .unwrap();
+    world.follow_recovery(|_| false);
+    let replaced = world.lost.clone();
+    (0..2).for_each(|of| world.lose(of, world.now));
+    world.pass(30 * SECOND);
+    world.declare();
+    while world.has_ended() && world.now < 9_000 * SECOND {
+        world.reconcile();
+        world.pass(20 * SECOND);
+    }
+    let second = world.api.recovery().unwrap();
+    assert!(second.lost.iter().map(|it| &it.0).eq(world.lost.difference(&replaced)), "{second:?}");
+    assert!(second.ended_at.is_none() && second.done.len() <= 1, "{second:?}");
 }

@@ -104,6 +104,10 @@ pub struct Leader {
     /// Whether scylla-operator manages the pods.
     is_managed: bool,
     job_pods: Vec<String>,
+    /// The pod that somebody has deleted.
+    deleted: Option<usize>,
+    /// Whether the survivors have stored former addresses of their peers.
+    has_stale_peers: bool,
 }
 
 fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
@@ -123,6 +127,8 @@ fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
             tablets: cluster.tablets.clone(),
             is_cut_off: false,
             job_pods: Vec::new(),
+            deleted: None,
+            has_stale_peers: false,
             is_managed: seed % 3 == 2,
         },
         cluster,
@@ -235,10 +241,20 @@ impl Story for Leader {
         });
         let home = |(of, host): (usize, &Host)| {
             let claims = vec![tasks::claim(of, host.id)];
-            let traces = Traces { noted: Some(HostId(host.id)), ..Traces::default() };
+            let traces = Traces {
+                noted: Some(HostId(host.id)),
+                addresses: vec![host.address().parse().unwrap()],
+            };
+            let creation = (world.story.deleted == Some(of)).then(|| "kubectl create".into());
             (
                 pod_name(of),
-                Home { claims, traces, is_managed: world.story.is_managed, ..Home::default() },
+                Home {
+                    claims,
+                    traces,
+                    creation,
+                    is_managed: world.story.is_managed,
+                    ..Home::default()
+                },
             )
         };
         let hosting = Hosting {
