@@ -11,6 +11,7 @@ mod liveness;
 mod manual;
 mod properties;
 mod saved;
+mod roll;
 mod scene;
 mod screens;
 mod stops;

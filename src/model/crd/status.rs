@@ -158,7 +158,8 @@ pub struct Group0UpgradeStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 10))]
     pub history: Vec<Run>,
-    /// The conditions. Each is always present, except Healthy, RecoveryPossible, RestoreNeeded and
+    /// The conditions. Each is always present, except Healthy, ReadyForNextRelease,
+    /// RecoveryPossible, RestoreNeeded and
     /// FieldsWithoutEffect, which only ScyllaDB clusters have.
     /// Ready, Reconciling and Stalled follow the conventions of kstatus.
     #[schemars(length(max = 32))]

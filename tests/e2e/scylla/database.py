@@ -17,6 +17,8 @@ SETTINGS = SMALL | {"authenticator": "PasswordAuthenticator", "authorizer": "Cas
                     "auth_superuser_name": SUPERUSER[0], "auth_superuser_salted_password": SALTED}
 # The sidecars hold up to 400 connections to the REST API.
 OPTIONS = "--memory=800M --max-networking-io-control-blocks=2000 --task-quota-ms=20 --unsafe-bypass-fsync=1 --kernel-page-cache=1"
+FORCED = "force_gossip_topology_changes: true\n"
+TABLETS = "'enabled': true, 'initial': 8"
 SPREAD = {"podAntiAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 100, "podAffinityTerm": {
     "topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": "scylla"}}}}]}}
 
@@ -59,8 +61,8 @@ class Database:
     def ready(self, count=3):
         until(f"{count} ready pods", lambda: self.get(f"sts/{self.set}")["status"].get("readyReplicas", 0) >= count, 1200)
 
-    def managed(self, agent):
-        self.configure()
+    def managed(self, agent, is_on_gossip):
+        self.configure(FORCED + "tablets_mode_for_new_keyspaces: disabled\n" if is_on_gossip else "")
         (repository, version), (agents, agent_version) = self.image.rsplit(":", 1), agent.rsplit(":", 1)
         rack = {"name": "a", "members": 3, "storage": {"capacity": "1Gi"}, "placement": SPREAD,
                 "resources": {"limits": {"cpu": 1, "memory": "2Gi"}, "requests": {"cpu": "100m", "memory": "1Gi"}}}
@@ -101,7 +103,7 @@ class Database:
         """Writes rows at ALL, and remembers their tokens."""
         self.tokens = {}
         with self.client() as client:
-            for name, copies, tablets in ("shop", 3, "'initial': 8"), ("single", 1, "'initial': 8"), ("ring", 2, "'enabled': false"):
+            for name, copies, tablets in ("shop", 3, TABLETS), ("single", 1, TABLETS), ("ring", 2, "'enabled': false"):
                 client.cql(f"CREATE KEYSPACE IF NOT EXISTS {name} WITH replication = {{'class': 'NetworkTopologyStrategy', 'dc': {copies}}} "
                            f"AND tablets = {{{tablets}}}")
                 client.cql(f"CREATE TABLE IF NOT EXISTS {name}.rows (id int PRIMARY KEY)")

@@ -39,13 +39,23 @@ def one_command(database):
     assert "QuorumLost" in health and database.pods[0] in health and "systemctl" not in health
     run("bash", "-ec", "\n".join(fence))
     assert "ClearLeader: " in recover(database, interrupt_at="ClearLeader: ")[1]
-    assert recover(database)[0] == 0
+    if database.set == "db":
+        until("the leader to be the seed", lambda: "replace_node" in str(database.get("configmap/scylla-config")["data"]))
+        database.inside(database.pods[2], "kill 1")
+    for _ in range(4):
+        code, text = recover(database)
+        if code == 0:
+            break
+        assert database.set == "db", "only the crash needs a person"
+        run("bash", "-ec", re.findall(r"^    (kubectl .*)", text, re.MULTILINE)[-1])
+        time.sleep(10)
+    assert code == 0
     database.verify(database.pods[2])
 
 
 def kubectl_alone(database):
     """The same object loses the disks of the pods 0 and 2. The leader crashes before and after it forgets its group,
-    and a new node while it rebuilds."""
+    its pod is deleted, and a new node crashes while it rebuilds."""
     database.fill()
     survivor, lost = database.pods[1], database.pods[::2]
     database.kubectl("delete", "--wait=false", "--grace-period=1", *(name for pod in lost for name in (f"pvc/data-{pod}", f"pod/{pod}")))
@@ -59,7 +69,7 @@ def kubectl_alone(database):
 
     declared = database.get("g0u/db")["spec"]["recovery"]["confirmDead"]
     edit(deleteLostClaims=False, confirmDead=declared + [{"hostID": it["hostID"], "reason": "wiped"} for it in until("two silent hosts", silent)])
-    crashes, shown = ["NameLeader", "RestartLeader", "ReplaceHosts"], []
+    crashes, shown = ["NameLeader", "RestartLeader", "ClearLeader", "ReplaceHosts"], []
 
     def is_done():
         found = database.get("g0u/db")
@@ -74,6 +84,9 @@ def kubectl_alone(database):
             say(f"the leader crashes in {crashes.pop(0)}")
             database.inside(survivor, CRASH)
             time.sleep(45)
+        elif "RestartWithoutLeader" in str(recovery.get("due")) and recovery["step"] in crashes:
+            say(f"the leader's pod is deleted in {crashes.pop(0)}")
+            database.kubectl("delete", "pod", survivor, "--grace-period=30")
         elif crashes == [recovery["step"]] and re.search(r" [1-9]\d* of \d+ replicas", status["message"]):
             say(f"a new node crashes in {crashes.pop(0)}")
             database.inside(lost[0], CRASH)

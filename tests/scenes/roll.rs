@@ -1,0 +1,16 @@
+//! Tests the plans of `roll` and `upgrade` on recorded scenes, without ssh.
+
+use crate::{HEALTHY, scene::Scene};
+
+#[test]
+fn a_dry_run_has_the_order_or_what_forbids_it() {
+    let healthy = Scene::load(HEALTHY).serve();
+    healthy.expect("roll --dry-run", '0', &["Restart 3 nodes", "with the leader) For each"]);
+    healthy.expect("roll .2 --dry-run --api-port 1", '0', &["Restart 1 node,", "is not known"]);
+    healthy.expect("roll .9 --dry-run", '2', &[]);
+    healthy.expect("upgrade --dry-run", '0', &["Ready for 2026.2"]);
+    healthy.expect("upgrade --dry-run --to 2026.2", '0', &["1. Install", "The way back ends", "!Move"]);
+    let dead = Scene::load("2026.2.5/one-dead").serve();
+    dead.expect("roll --dry-run", '1', &["cannot be read"]);
+    dead.expect("upgrade --dry-run --to 2026.3", '1', &["NodeDown", "!--lost"]);
+}

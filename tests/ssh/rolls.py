@@ -1,0 +1,72 @@
+"""`roll` and `upgrade` restart replayed nodes through systemd."""
+import json
+import re
+import subprocess
+
+from case import Case, until
+from replayed import SETTINGS, TESTS
+
+
+class Rolls(Case):
+    def setUp(self):
+        super().setUp()
+        self.machines = self.cluster.serve("healthy-3-a", 1, 2, 3)
+        self.yes = ["--yes", *self.ssh]
+
+    def restarts(self):
+        return sorted(it.whole_log().count("Stopping scylla-server") for it in self.machines)
+
+    def files(self):
+        return {(it.folder / "scylla.yaml").read_bytes() for it in self.machines}
+
+    def test_nothing_changes_without_a_sound_plan_and_a_yes(self):
+        self.expect(0, "Restart 3 nodes", "roll", "--dry-run", *self.ssh)
+        self.expect(2, "add --ssh", "roll")
+        self.expect(2, "one line of YAML", "roll", "--set", "a=[", *self.yes)
+        self.expect(2, "Did you mean abort_on_internal_error?", "roll", "--set", "abort_on_internal_eror=true", *self.yes)
+        self.expect(3, "Not confirmed", "roll", "--unset", "num_tokens", *self.ssh)
+        self.expect(1, "older", "upgrade", "--to", "2025.1", "--dry-run")
+        self.expect(2, "It was not stopped", "roll", "--prepare", "false", *self.yes)
+        self.assertEqual((self.restarts(), self.files()), ([0, 0, 0], {SETTINGS}))
+        self.machines[2].switch_off()
+        self.expect(1, "cannot be read", "roll", "--dry-run", "--timeout", "2")
+
+    def test_a_node_that_does_not_return_ends_the_roll(self):
+        process = self.spawn("roll", "--set", "abort_on_internal_error=broken", "-o", "json", *self.yes)
+        last = json.loads(process.stdout.readlines()[-1])
+        self.assertEqual((process.wait(), "a broken value" in last["text"], self.restarts()), (2, True, [0, 0, 1]), last)
+        next(it for it in self.machines if it.address in last["text"]).run("\n".join(last["commands"]))
+        self.assertEqual(self.files(), {SETTINGS})
+        self.expect(0, "is complete", "roll", "--unset", "num_tokens", *self.yes)
+        self.assertEqual((self.restarts(), self.files()), ([1, 1, 2], {SETTINGS.removesuffix(b"num_tokens: 256")}))
+
+    def test_an_install_outlives_a_kill_and_runs_once(self):
+        install = "cd /etc/scylla; echo 2026.2.5 >>release; until [ -e go ]; do sleep 0.1; done"
+        line = ["upgrade", "--to", "2026.2", "--pause", "0", *self.yes, "--install"]
+        self.expect(2, "not 2026.2", *line, "true")
+        process = self.spawn(*line, install)
+        until(lambda: any((it.folder / "release").exists() for it in self.machines))
+        self.expect(2, "another process uses this journal", "roll", *self.yes)
+        process.kill()
+        process.wait()
+        for machine in self.machines:
+            (machine.folder / "go").touch()
+        self.expect(0, "clearsnapshot", *line, install)
+        self.assertEqual(self.restarts(), [1, 1, 2])
+        self.assertTrue(all("POST /storage_service/snapshots" in it.whole_log() for it in self.machines))
+
+    def test_a_late_request_spares_the_next_process(self):
+        def ask(variables):
+            script = (TESTS.parent / "src/platform/machines/service.sh").read_text()
+            return subprocess.check_output(self.machines[0].inside("sh", "-c", f"command= {variables}\n{script}"), text=True)
+
+        process = ask("task=state").splitlines()[1]
+        for _ in range(2):
+            ask(f"task=restart process='{process}'")
+        self.assertEqual(self.restarts(), [0, 0, 1])
+
+    def test_a_journal_of_format_1_is_continued(self):
+        stored = re.sub(r"198\.18\.\d+", self.cluster.net, (TESTS / "ssh/roll.json").read_text())
+        (self.cluster.folder / "group0-roll.json").write_text(stored)
+        self.expect(0, "continues the roll", "roll", "--unset", "num_tokens", *self.yes)
+        self.assertEqual(self.restarts(), [0, 0, 1])
