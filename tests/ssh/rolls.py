@@ -53,7 +53,7 @@ class Rolls(Case):
             (machine.folder / "go").touch()
         self.expect(0, "clearsnapshot", *line, install)
         self.assertEqual(self.restarts(), [1, 1, 2])
-        self.assertTrue(all("POST /storage_service/snapshots" in it.whole_log() for it in self.machines))
+        self.assertEqual([it.whole_log().count("POST /storage_service/snapshots") for it in self.machines], [1, 1, 1])
 
     def test_a_late_request_spares_the_next_process(self):
         def ask(variables):

@@ -38,6 +38,9 @@ pub(super) struct Job {
     pub roll: Roll,
     /// The path of `scylla.yaml` on each prepared host, and that of its copy.
     pub copies: BTreeMap<Uuid, [String; 2]>,
+    /// The hosts with a whole snapshot. A second turn keeps it: it is from before the failed one.
+    #[serde(default)]
+    pub snapshots: BTreeSet<Uuid>,
 }
 
 impl Job {
@@ -49,6 +52,7 @@ impl Job {
             chosen: BTreeSet::new(),
             roll,
             copies: BTreeMap::new(),
+            snapshots: BTreeSet::new(),
         }
     }
 

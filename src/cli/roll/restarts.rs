@@ -167,8 +167,10 @@ impl<'s, 'a> Restarts<'s, 'a> {
                 (self.session.service(host)?, self.session.route(host)?, self.job.tag());
             let prepared = async {
                 self.job.copies.insert(host, service.configure(&self.job.changes, &tag).await?);
-                if let Goal::Release(_) = self.job.goal {
+                if matches!(self.job.goal, Goal::Release(_)) && !self.job.snapshots.contains(&host)
+                {
                     self.session.access().snapshot(&route, &tag).await?;
+                    self.job.snapshots.insert(host);
                 }
                 service.prepare(&self.job.changes).await
             };

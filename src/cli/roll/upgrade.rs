@@ -149,7 +149,8 @@ impl Upgrade<'_> {
         let mut job =
             Job { began_at, ..Job::new(goal, changes, roll::of(view, &goal.missed_by(view))) };
         if let Some(earlier) = self.session.journal.job.clone().filter(|it| it.goal == goal) {
-            (job.began_at, job.copies) = (earlier.began_at, earlier.copies);
+            (job.began_at, job.copies, job.snapshots) =
+                (earlier.began_at, earlier.copies, earlier.snapshots);
             for turn in earlier.roll.turns {
                 match (turn.stage, job.roll.turn(turn.host)) {
                     (TurnStage::Restarting, Some(open)) => *open = turn,

@@ -40,6 +40,9 @@ class Database:
         self.plugin = [program, "kubectl", "-n", namespace]
         self.set = "db" if namespace.endswith("plain") else "db-dc-a"
         self.pods = [f"{self.set}-{ordinal}" for ordinal in range(3)]
+        self.racks = "abc" if namespace.endswith("racks") else "a"
+        if len(self.racks) > 1:
+            self.pods = [f"db-dc-{rack}-0" for rack in self.racks]
 
     def kubectl(self, *words, given=None):
         return run("kubectl", "-n", self.namespace, *words, given=given and json.dumps(given))
@@ -58,17 +61,17 @@ class Database:
         self.apply("v1", "ConfigMap", "scylla-config", data={"scylla.yaml": self.settings})
         self.apply("v1", "Secret", "login", stringData=dict(zip(["username", "password"], SUPERUSER, strict=True)))
 
-    def ready(self, count=3):
-        until(f"{count} ready pods", lambda: self.get(f"sts/{self.set}")["status"].get("readyReplicas", 0) >= count, 1200)
+    def ready(self):
+        until("three ready pods", lambda: sum(it["status"].get("readyReplicas", 0) for it in self.get("sts")["items"]) == 3, 1200)
 
     def managed(self, agent, is_on_gossip):
         self.configure(FORCED + "tablets_mode_for_new_keyspaces: disabled\n" if is_on_gossip else "")
         (repository, version), (agents, agent_version) = self.image.rsplit(":", 1), agent.rsplit(":", 1)
-        rack = {"name": "a", "members": 3, "storage": {"capacity": "1Gi"}, "placement": SPREAD,
+        rack = {"members": 3 // len(self.racks), "storage": {"capacity": "1Gi"}, "placement": SPREAD,
                 "resources": {"limits": {"cpu": 1, "memory": "2Gi"}, "requests": {"cpu": "100m", "memory": "1Gi"}}}
         self.apply("scylla.scylladb.com/v1", "ScyllaCluster", "db", spec={
             "repository": repository, "version": version, "agentRepository": agents, "agentVersion": agent_version,
-            "developerMode": True, "scyllaArgs": OPTIONS, "datacenter": {"name": "dc", "racks": [rack]}})
+            "developerMode": True, "scyllaArgs": OPTIONS, "datacenter": {"name": "dc", "racks": [rack | {"name": it} for it in self.racks]}})
         self.ready()
 
     def plain(self):

@@ -168,7 +168,7 @@ impl Planner<'_> {
             format!(
                 "a restart would lock users out. Run this in cqlsh, and at once `nodetool \
                  repair system_auth` in every pod: {}",
-                logins::statement(&it)
+                logins::statement(&it).trim_end_matches(';')
             )
         });
         Wait::on(

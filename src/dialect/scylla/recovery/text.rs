@@ -28,7 +28,7 @@ pub(crate) fn lines(
     let heading = str::to_owned;
     let mut lines = vec![heading(match plan.procedure {
         Procedure::RecoveryState => {
-            "Group 0 has lost its majority. The survivors can form a new group 0: they enter \
+            "Group 0 needs hosts that are lost. The survivors can form a new group 0: they enter \
              recovery mode, forget the former group, and leave recovery mode again."
         }
         Procedure::RecoveryLeader => {

@@ -4,6 +4,7 @@
 use super::terms::{Goal, Terms};
 use crate::{
     dialect::scylla::cluster::{
+        answer::ReadFailure,
         members::State,
         states::Mode,
         survey::{Barrier, Vitals},
@@ -72,7 +73,10 @@ fn lack(turn: &Turn, view: &View<'_>) -> Option<String> {
     let facts = view.facts().find(|it| it.host_id == turn.host && it.unread.is_empty());
     let vitals = view.survey.vitals.get(&turn.host).filter(|it| it.started.is_some());
     let (Some(_), Some(member), Some(vitals)) = (facts, view.member(turn.host), vitals) else {
-        let why = view.member(turn.host).and_then(|it| it.failure.as_ref());
+        let why = view
+            .member(turn.host)
+            .and_then(|it| it.failure.as_ref())
+            .filter(|it| !matches!(it, ReadFailure::Other(_)));
         return Some(format!(
             "it does not serve CQL{}",
             why.map(|it| format!(" ({it})")).unwrap_or_default()
