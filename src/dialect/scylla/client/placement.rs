@@ -21,8 +21,9 @@ const RANGES_MAX: usize = 2_000_000;
 
 /// The most names of tables that are kept: twenty times the tables that ScyllaDB supports.
 const TABLES_MAX: usize = 100_000;
-/// The stages in which a tablet is written only to its new replicas.
-const ARRIVED: [&str; 3] = ["use_new", "cleanup", "end_migration"];
+/// The stages in which a tablet is read from its new replicas. These have all its rows, and ScyllaDB
+/// finishes the migration even if a former replica is lost.
+const ARRIVED: [&str; 4] = ["write_both_read_new", "use_new", "cleanup", "end_migration"];
 
 /// Why the replicas of the data are not known.
 #[derive(Debug, thiserror::Error)]
