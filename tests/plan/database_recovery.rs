@@ -78,6 +78,7 @@ fn begun() -> (Group0UpgradeSpec, Journal) {
         retries: 0,
         earlier_hosts: BTreeSet::new(),
         seed: None,
+        misled: Vec::new(),
         earlier_tables: BTreeSet::new(),
     };
     (spec, Journal { database_recovery: Some(recovery), ..journal() })

@@ -294,6 +294,9 @@ pub struct DatabaseRecovery {
     /// The only seed in the ConfigMap of a plain StatefulSet during the replacements, and since when.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seed: Option<(IpAddr, Timestamp)>,
+    /// The claims of a replacement that began with a former seed. A node keeps its first seeds on its disk.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub misled: Vec<Claim>,
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes references")]

@@ -80,6 +80,8 @@ pub(super) fn plan(
         .zip(leader_address(input, &recovery))
         .is_some_and(|((seed, _), now)| seed != now)
     {
+        let home = recovery.last.as_ref().and_then(|it| due::home(input, &it.node.name));
+        after.misled = home.map(|it| it.claims.clone()).unwrap_or_default();
         after.reseed(REPLACE_KEY);
         let mut planned = runner::plan(
             input,
