@@ -530,7 +530,8 @@ spec:
               conditions:
                 default: []
                 description: |-
-                  The conditions. Each is always present, except Healthy, RecoveryPossible, RestoreNeeded and
+                  The conditions. Each is always present, except Healthy, ReadyForNextRelease,
+                  RecoveryPossible, RestoreNeeded and
                   FieldsWithoutEffect, which only ScyllaDB clusters have.
                   Ready, Reconciling and Stalled follow the conventions of kstatus.
                 items:

@@ -21,6 +21,8 @@ pub(super) struct Journal {
     pub members: BTreeMap<Uuid, (String, Option<u16>)>,
     /// Whether `system_auth` may have replicas that this program has added, and not filled yet.
     pub owes_repair: bool,
+    #[serde(default)]
+    pub has_repaired: bool,
     /// When the topology was last seen on its way to Raft.
     pub moving_at: Option<Timestamp>,
     pub job: Option<Job>,

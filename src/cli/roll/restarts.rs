@@ -144,10 +144,10 @@ impl<'s, 'a> Restarts<'s, 'a> {
             self.processes.remove(host);
             match state {
                 Some(Ok(ServiceState::Runs(process))) => {
-                    drop(self.processes.insert(*host, process))
+                    drop(self.processes.insert(*host, process));
                 }
                 Some(Ok(ServiceState::Ended(error))) if turn.stage == TurnStage::Restarting => {
-                    turn.fail(error)
+                    turn.fail(error);
                 }
                 Some(Err(why)) => reasons.push(item(format!("{}: {}", turn.node, why.reason()))),
                 _ => reasons.push(item(format!(
@@ -178,7 +178,7 @@ impl<'s, 'a> Restarts<'s, 'a> {
                 Ok(Ok(())) => self.job.roll.has_prepared(|it| it.host == host),
                 Ok(Err(why)) => self.fail(host, why.reason().into()),
                 Err(_) => {
-                    self.fail(host, "its preparation takes longer than --return-within".into())
+                    self.fail(host, "its preparation takes longer than --return-within".into());
                 }
             }
             self.record()?;
@@ -234,7 +234,7 @@ impl<'s, 'a> Restarts<'s, 'a> {
                 Ok(Some(_)) => hurries_until = Instant::now() + PROBE_EVERY,
                 Ok(None) => {
                     sleep(if Instant::now() < hurries_until { RETURN_EVERY } else { ASK_EVERY })
-                        .await
+                        .await;
                 }
                 Err(_) => {}
             }

@@ -49,7 +49,6 @@ struct Upgrade<'a> {
     began_at: Timestamp,
     /// The steps that may run without a further question.
     approved: Vec<Step>,
-    has_repaired: bool,
 }
 
 pub(super) async fn run(arguments: &UpgradeArguments) -> Result<(), End> {
@@ -61,13 +60,7 @@ pub(super) async fn run(arguments: &UpgradeArguments) -> Result<(), End> {
         .into());
     }
     let session = Session::open(&arguments.options).await?;
-    let mut run = Upgrade {
-        arguments,
-        session,
-        began_at: Timestamp::now(),
-        approved: Vec::new(),
-        has_repaired: false,
-    };
+    let mut run = Upgrade { arguments, session, began_at: Timestamp::now(), approved: Vec::new() };
     if run.session.journal.owes_repair && !is_dry {
         // Users may be locked out meanwhile. A node with a former replica still accepts the login.
         run.session.read(Purpose::Return).await?;
@@ -79,7 +72,7 @@ pub(super) async fn run(arguments: &UpgradeArguments) -> Result<(), End> {
         let view = view(&cluster)?;
         let mut steps =
             upgrade::steps(&view, &arguments.options.gate.ignore_keyspace, arguments.to);
-        steps.retain(|it| *it != Step::RepairLogins || !run.has_repaired);
+        steps.retain(|it| *it != Step::RepairLogins || !run.session.journal.has_repaired);
         let obstacles = run.obstacles(&cluster, &view, &steps)?;
         match steps.first() {
             _ if !obstacles.is_empty() => run.session.hold(obstacles).await?,
@@ -319,7 +312,7 @@ impl Upgrade<'_> {
                 ))
             })?;
         }
-        (self.session.journal.owes_repair, self.has_repaired) = (false, true);
+        (self.session.journal.owes_repair, self.session.journal.has_repaired) = (false, true);
         self.session.save()
     }
 

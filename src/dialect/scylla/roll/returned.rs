@@ -62,7 +62,7 @@ fn update(turn: &mut Turn, view: &View<'_>, terms: &Terms) -> Option<String> {
         }
         // Somebody else has restarted or repaired it.
         (_, None, None) if terms.goal != Goal::Restart => {
-            (turn.stage, turn.error) = (TurnStage::Done, None)
+            (turn.stage, turn.error) = (TurnStage::Done, None);
         }
         _ => {}
     }

@@ -250,7 +250,7 @@ impl Connection {
                 Err(CqlFailure::Refused { code: ErrorType::Invalid, .. })
                     if count + optional > N =>
                 {
-                    count -= 1
+                    count -= 1;
                 }
                 outcome => return outcome,
             }
