@@ -111,9 +111,8 @@ def troubles(user):
     [broken] = [it for it in nodes.values() if not it.runs()]
     assert code == 2 and f"{broken.address} has failed" in events[-1]["text"]
     user.shell("set -e\n" + "\n".join([installing(user.programs.old), *events[-1]["commands"]]), broken)
-    before = starts(user)
     assert until_it_ends(*to_new(user))[0] == 0
-    assert starts(user) == [it + 1 for it in before], starts(user)
+    assert starts(user) == [3 + (it in killed) + (it is broken) for it in nodes.values()], starts(user)
     verify(user, application)
 
 

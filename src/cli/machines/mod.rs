@@ -279,8 +279,12 @@ pub(super) async fn request_move(
             return Ok(None);
         } else if began.elapsed() >= GIVE_UP_AFTER {
             return Ok(Some(plan.first_obstacle()));
+        } else if matches!(plan.report.blockers.first(), Some(Blocker::NoProofOfLife { .. })) {
+            // The proof always takes some seconds, which is no news.
+            run.platform.changed(Duration::from_secs(1)).await;
+        } else {
+            run.wait(&plan).await;
         }
-        run.wait(&plan).await;
     }
 }
 

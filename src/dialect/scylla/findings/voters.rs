@@ -52,7 +52,7 @@ impl Cluster<'_> {
             );
             let remedy = format!(
                 "Bring these voters back: group 0 then works again by itself. Only if they are \
-                 permanently lost, run `{}`. After a recovery they can never return.",
+                 permanently lost, run {}. After a recovery they can never return.",
                 recovery_guide(self.reference)
             );
             let away = self.those(|it| it.voter && !it.takes_part() && !it.is_in_doubt());
@@ -121,8 +121,8 @@ impl Cluster<'_> {
 /// Returns the command that says how to recover the group 0 of this node.
 fn recovery_guide(facts: &Facts) -> &'static str {
     if facts.is_group0_node() {
-        "group0-operator explain QuorumLost --dialect group0"
+        "`group0-operator explain QuorumLost --dialect group0`"
     } else {
-        "group0-operator recovery-plan"
+        "`group0-operator recovery-plan`, or for pods `kubectl group0 recover`"
     }
 }

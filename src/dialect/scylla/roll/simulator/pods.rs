@@ -75,7 +75,7 @@ fn reconcile(world: &mut World, object: &mut Group0Upgrade) -> Option<Action> {
     let action = decided.plan.actions.first().cloned();
     match &action {
         Some(Action::Recreate { .. }) if world.dice.chance(200_000) => {
-            decided.settle(&[Err(Failure::Refused("budget".into()))])
+            decided.settle(&[Err(Failure::Refused("budget".into()))]);
         }
         Some(Action::Recreate { node, .. }) => {
             assert_eq!(decided.status.nodes[node.ordinal as usize].step, "restarting");
