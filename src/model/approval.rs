@@ -1,4 +1,4 @@
-//! What a person has to approve, and how.
+//! The approvals that the operator waits for, each with its instruction.
 
 use std::fmt;
 

@@ -19,7 +19,7 @@ pub(crate) struct Turn {
     pub host: Uuid,
     pub node: String,
     pub stage: TurnStage,
-    /// The start of the process that was told to stop, by the node's own clock.
+    /// The start time of the process that must stop, by the node's own clock.
     pub process: Option<Timestamp>,
     /// The UID of that process's pod.
     pub pod: Option<String>,

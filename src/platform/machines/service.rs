@@ -14,7 +14,7 @@ const KEEP: &str = r#"set -e; file=$(readlink -f -- "$file"); copy=$file.before-
     [ -e "$copy" ] || { cp -a -- "$file" "$copy.new"; sync -- "$copy.new"; mv -- "$copy.new" "$copy"; }
     printf %s "$copy""#;
 
-/// What a roll does to each node. The commands run as root on its machine.
+/// The changes that a roll makes to each node. The commands run as root on its machine.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Changes {
     /// The keys of `scylla.yaml`. One without a value is removed.

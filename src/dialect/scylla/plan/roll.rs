@@ -25,7 +25,7 @@ use crate::{
 
 const GOAL: Goal = Goal::WithoutForcedGossip;
 
-/// What the move demands, and so the roll before it, too.
+/// The preconditions of the move, which also apply to the roll before it.
 pub(super) struct Demands {
     /// Without the forced gossip of the pods.
     pub obstacles: Vec<Blocker>,

@@ -1,4 +1,4 @@
-//! What a roll must achieve, and what it must keep working.
+//! The goal of a roll, its pace, and the consistency levels that it must keep.
 
 use crate::{
     dialect::scylla::{
