@@ -7,7 +7,12 @@ use std::{
     fs::{self, File, TryLockError},
     io::{self, Write as _},
     path::{Path, PathBuf},
+    thread::sleep,
+    time::{Duration, Instant},
 };
+
+/// A child that a killed run was just starting holds the lock until it executes its program.
+const RELEASED_WITHIN: Duration = Duration::from_secs(2);
 
 /// The journal's file, which one process uses at a time.
 pub(crate) struct JournalFile {
@@ -21,7 +26,7 @@ impl JournalFile {
         let wrong = |why: String| Error::mistake(format!("{}: {why}", path.display()));
         let lock = File::create(beside(path, "lock"))
             .map_err(|it| wrong(format!("cannot be written: {it}")))?;
-        lock.try_lock().map_err(|error| match error {
+        take(&lock).map_err(|error| match error {
             TryLockError::WouldBlock => {
                 wrong("another process uses this journal; wait for it, or end it".into())
             }
@@ -47,6 +52,18 @@ impl JournalFile {
     }
 }
 
+fn take(lock: &File) -> Result<(), TryLockError> {
+    let began = Instant::now();
+    loop {
+        match lock.try_lock() {
+            Err(TryLockError::WouldBlock) if began.elapsed() < RELEASED_WITHIN => {
+                sleep(RELEASED_WITHIN / 100);
+            }
+            outcome => return outcome,
+        }
+    }
+}
+
 /// Replaces the content of a file, durably and all at once.
 pub(crate) fn replace(path: &Path, text: &[u8]) -> Result<(), String> {
     let write = || {
@@ -62,4 +79,17 @@ pub(crate) fn replace(path: &Path, text: &[u8]) -> Result<(), String> {
 /// Returns the path of a file that belongs to the journal.
 pub(crate) fn beside(path: &Path, suffix: &str) -> PathBuf {
     path.with_added_extension(suffix)
+}
+
+#[test]
+fn only_a_lock_that_lasts_refuses_a_run() {
+    let folder = tempfile::tempdir().unwrap();
+    let open = || JournalFile::open::<()>(&folder.path().join("journal"));
+    let first = open().unwrap();
+    assert!(open().is_err());
+    std::thread::spawn(move || {
+        sleep(Duration::from_millis(50));
+        drop(first);
+    });
+    assert!(open().is_ok());
 }
