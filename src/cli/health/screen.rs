@@ -63,7 +63,9 @@ fn verdict(judged: &Judged<'_>, layout: Layout) -> String {
     };
     let counts: String =
         [Severity::Problem, Severity::Risk].into_iter().filter_map(count).collect();
-    let name = printable(judged.cluster.name().unwrap_or("?"));
+    // The shipped scylla.yaml gives a cluster no name.
+    let name = judged.cluster.name().unwrap_or("?");
+    let name = printable(if name.is_empty() { "without a name" } else { name });
     format!("cluster {name}: {}{counts}\n", layout.colours.paint(style, &status.name()))
 }
 
