@@ -193,12 +193,14 @@ impl Namespace {
         } else {
             Network::default()
         };
+        let mut remedies = Vec::new();
         for set in sets.iter().filter(|set| pods.iter().any(|pod| pod.set == set.name_any())) {
             let remedy = scylla_operator::replacement(&self.client, &self.name, set)
                 .await
                 .or_else(|| network.replacement(set));
-            obstacles.extend(remedy.map(|remedy| refusal::replaced(&set.name_any(), &remedy)));
+            remedies.extend(remedy.map(|it| (set.name_any(), it)));
         }
+        obstacles.extend(refusal::replaced(remedies));
         keep_strangers_out(&mut nodes);
         let Found { nodes: mut remote, mut routes, .. } =
             Found::of_machines(find::others(sampler, &nodes).await);

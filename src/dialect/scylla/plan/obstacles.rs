@@ -53,14 +53,10 @@ pub(super) fn of(input: &PlanInput<'_>, lost: &BTreeSet<Uuid>) -> Vec<Refusal> {
                        check that both exist.";
         found.push(Refusal::new(RefusalCode::TemplatePending, unknown, message));
     }
-    found.extend(
-        input
-            .observed
-            .sets
-            .iter()
-            .filter_map(Part::known)
-            .filter_map(|set| Some(refusal::replaced(&set.name, set.replaces_nodes.as_ref()?))),
-    );
+    let sets = input.observed.sets.iter().filter_map(Part::known);
+    found.extend(refusal::replaced(
+        sets.filter_map(|it| Some((it.name.clone(), it.replaces_nodes.clone()?))),
+    ));
     found.extend(of_seeds(input, lost).into_iter().filter(|_| is_led));
     let denied = input.observed.answers().find_map(|node| node.rehearsal.as_ref()?.denial());
     found.extend(denied.map(|why| {

@@ -94,10 +94,18 @@ pub fn of_pods(outdated: Vec<String>, blocked: Vec<String>) -> Vec<Refusal> {
     .collect()
 }
 
-/// Returns the refusal for a StatefulSet whose nodes scylla-operator may replace by itself.
-pub(crate) fn replaced(set: &str, remedy: &str) -> Refusal {
-    let message = format!("scylla-operator may replace lost nodes by itself: {remedy}");
-    Refusal::new(RefusalCode::NodesReplaced, vec![set.to_owned()], message)
+/// Returns the refusals for StatefulSets whose nodes scylla-operator may replace by itself. Each
+/// comes with its remedy, which the racks of a cluster may share.
+pub(crate) fn replaced(remedies: impl IntoIterator<Item = (String, String)>) -> Vec<Refusal> {
+    let mut sets = BTreeMap::<String, Vec<String>>::new();
+    for (set, remedy) in remedies {
+        sets.entry(remedy).or_default().push(set);
+    }
+    let refusal = |(remedy, sets)| {
+        let message = format!("scylla-operator may replace lost nodes by itself: {remedy}");
+        Refusal::new(RefusalCode::NodesReplaced, sets, message)
+    };
+    sets.into_iter().map(refusal).collect()
 }
 
 /// Returns the refusal for nodes of which nobody knows whether they live.
