@@ -49,7 +49,7 @@ pub(crate) fn lines(
                         .claims
                         .iter()
                         .map(|claim| format!(", and loses the claim {}", claim.name));
-                    let pod = if super::pods::is_pod(&fate.node) && !fate.claims.is_empty() {
+                    let pod = if super::pods::is_pod(&fate.node) {
                         format!(" in {}", fate.node)
                     } else {
                         String::new()
