@@ -271,16 +271,19 @@ fn rolled_back(input: &PlanInput<'_>) -> Option<String> {
 /// the survivor answers, or after [`RESTART_PATIENCE`].
 fn refused(input: &PlanInput<'_>, refusals: Vec<Refusal>) -> Outcome {
     let active = input.journal.active_database_recovery();
+    // A node that shuts down can answer in part.
+    let is_unread = refusals.iter().all(|it| it.code == RefusalCode::NoSurvivor);
     let restarting = active
         .and_then(|recovery| recovery.last.as_ref())
         .filter(|last| matches!(last.task, DatabaseTask::RestartPod { .. }))
         .filter(|last| input.now.duration_since(last.at) < RESTART_PATIENCE)
         .filter(|last| {
-            input
-                .observed
-                .nodes
-                .get(&last.node)
-                .is_none_or(|it| fresh(input.spec, &it.node).is_err())
+            is_unread
+                || input
+                    .observed
+                    .nodes
+                    .get(&last.node)
+                    .is_none_or(|it| fresh(input.spec, &it.node).is_err())
         });
     if let Some(last) = restarting {
         return Outcome::Recover(absent::await_start(input, last));
