@@ -1119,7 +1119,6 @@ spec:
                           - RetryReplacement
                           - DeclareLost
                           - CreatePod
-                          - DeletePod
                           type: string
                         pod:
                           description: The pod that it is about.

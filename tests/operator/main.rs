@@ -22,6 +22,7 @@ mod prometheus;
 mod proxy;
 mod recovery;
 mod refused;
+mod replacement;
 mod replay;
 mod rights;
 mod scene;

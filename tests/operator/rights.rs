@@ -10,14 +10,15 @@ use crate::{
 };
 use futures::{StreamExt as _, stream};
 use group0_operator::model::crd::Phase;
+use group0_testkit::running::eventually;
 use k8s_openapi::api::{
     authentication::v1::{TokenRequest, TokenRequestSpec},
-    core::v1::ServiceAccount,
+    core::v1::{Service, ServiceAccount},
     rbac::v1::{ClusterRole, ClusterRoleBinding, PolicyRule, Role, RoleBinding},
 };
 use kube::{
-    Api,
-    api::PostParams,
+    Api, Client,
+    api::{ListParams, PostParams},
     config::{AuthInfo, Kubeconfig},
 };
 use serde_json::{Value, json};
@@ -51,11 +52,7 @@ struct Right {
 
 impl Rights {
     fn of_the_chart() -> Self {
-        Self(FILES.map(|file| {
-            let path =
-                format!("{}/charts/group0-operator/rules/{file}.yaml", env!("CARGO_MANIFEST_DIR"));
-            serde_saphyr::from_str(&fs::read_to_string(path).unwrap()).unwrap()
-        }))
+        Self(FILES.map(rules))
     }
 
     fn each(&self) -> Vec<Right> {
@@ -123,6 +120,23 @@ impl Rights {
             .token;
         kubeconfig(scene, &token)
     }
+}
+
+fn rules(file: &str) -> Vec<PolicyRule> {
+    let path = format!("{}/charts/group0-operator/rules/{file}.yaml", env!("CARGO_MANIFEST_DIR"));
+    serde_saphyr::from_str(&fs::read_to_string(path).unwrap()).unwrap()
+}
+
+/// A client with the rights that the chart gives with `scylla.portForward`.
+pub async fn scylla_client(scene: &Scene) -> Client {
+    let mut rights = Rights::of_the_chart();
+    rights.0[0].extend(rules("scylla"));
+    let config = Kubeconfig::read_from(rights.account(scene).await).unwrap();
+    let client = Client::try_from(config).unwrap();
+    // A new binding takes effect only after a moment.
+    let services = Api::<Service>::namespaced(client.clone(), &scene.namespace);
+    eventually(async || services.list(&ListParams::default()).await).await;
+    client
 }
 
 fn made<K: serde::de::DeserializeOwned>(object: Value) -> K {

@@ -77,8 +77,6 @@ fn begun() -> (Group0UpgradeSpec, Journal) {
         served: BTreeSet::new(),
         retries: 0,
         earlier_hosts: BTreeSet::new(),
-        seed: None,
-        misled: Vec::new(),
         earlier_tables: BTreeSet::new(),
     };
     (spec, Journal { database_recovery: Some(recovery), ..journal() })

@@ -12,9 +12,10 @@
   resources: [scyllaclusters, scylladbdatacenters]
   verbs: [get]
 # To find the host of a lost pod, and to tell scylla-operator which host a new node replaces.
+# In a plain StatefulSet, a Service is the seed during the replacements.
 - apiGroups: [""]
   resources: [services]
-  verbs: [list, patch]
+  verbs: [list, create, patch, delete]
 # To see whether a lost pod is isolated.
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]

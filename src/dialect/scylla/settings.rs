@@ -2,7 +2,7 @@
 //! comments.
 
 use serde_json::{Map, Value};
-use std::net::IpAddr;
+use std::{collections::BTreeSet, net::IpAddr};
 
 const NOT_PLAIN: &str = "it is not plain YAML with one key a line; write it in that form";
 
@@ -60,7 +60,22 @@ pub(crate) fn with_seed(text: &str, seed: Option<IpAddr>) -> String {
     if has_only_changed(text, &result, "seed_provider", true) { result } else { text.into() }
 }
 
-/// The same for the bytes of a file. ScyllaDB also accepts comments that are not UTF-8.
+/// Whether [`with_seed`] can change the seeds of this YAML.
+pub(crate) fn has_seeds(text: &str) -> bool {
+    with_seed(text, Some(IpAddr::from([0; 4]))) != text
+}
+
+/// Returns the ports on which a node with this YAML may listen to its peers.
+pub(crate) fn peer_ports(text: &str) -> BTreeSet<u16> {
+    let keys: Value = serde_saphyr::from_str(text).unwrap_or_default();
+    let port = |(key, usual): (&str, u16)| {
+        let given = keys[key].to_string().trim_matches('"').parse().ok();
+        given.filter(|it| *it != 0).unwrap_or(usual)
+    };
+    [("storage_port", 7000), ("ssl_storage_port", 7001)].map(port).into()
+}
+
+/// The same as [`edited`] for the bytes of a file. ScyllaDB also accepts comments that are not UTF-8.
 pub(crate) fn edited_bytes(
     bytes: &[u8],
     key: &str,
@@ -101,6 +116,7 @@ mod tests {
         assert_eq!(with_seed(&twice, None), text);
         let folded = "seed_provider:\n- parameters:\n  - seeds: >\n      db-0.db\n";
         assert_eq!(with_seed(folded, "::1".parse().ok()), folded);
+        assert_eq!([text, &twice, folded, ""].map(has_seeds), [true, true, false, false]);
     }
 
     #[test]

@@ -225,8 +225,8 @@ pub enum DueKind {
     DeleteClaims,
     RetryReplacement,
     DeclareLost,
+    #[serde(alias = "DeletePod")]
     CreatePod,
-    DeletePod,
 }
 
 impl DueCommand {
@@ -257,10 +257,6 @@ impl DueCommand {
             DueKind::CreatePod => {
                 format!("create the pod {pod}, which its StatefulSet holds back behind a lost one")
             }
-            DueKind::DeletePod => format!(
-                "give {pod} a new address, because a seed does not start during a \
-                 replacement"
-            ),
             DueKind::DeclareLost => format!("if the new node in {pod} has ended, declare it lost"),
         }
     }

@@ -132,12 +132,6 @@ impl DatabaseRecovery {
         tables.chain(&self.earlier_tables).cloned().collect()
     }
 
-    /// Lets the replacement that has not joined yet begin again, with this key and another seed.
-    pub(crate) fn reseed(&mut self, key: &str) {
-        self.done.retain(|it| !it.starts_with(REPLACEMENT) && !it.contains(&format!(" {key}=")));
-        self.seed = None;
-    }
-
     /// Lets the last replacement begin once more.
     pub(crate) fn retry(&mut self) {
         if let Some(mark) = self.replacing().and_then(|(_, last)| last.task.mark("")) {
@@ -291,12 +285,6 @@ pub struct DatabaseRecovery {
     /// The tables that former recoveries have left to restore, unless a person has dismissed them.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub earlier_tables: BTreeSet<String>,
-    /// The only seed in the ConfigMap of a plain StatefulSet during the replacements, and since when.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub seed: Option<(IpAddr, Timestamp)>,
-    /// The claims of a replacement that began with a former seed. A node keeps its first seeds on its disk.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub misled: Vec<Claim>,
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes references")]

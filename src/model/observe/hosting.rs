@@ -72,7 +72,7 @@ pub enum Fence {
 pub enum Seeding {
     /// The template of the StatefulSet names the pod as a seed.
     InTemplate,
-    /// scylla-operator takes the addresses of pods as seeds, and this pod has none.
+    /// scylla-operator takes the addresses of pods as seeds, and this pod has none, or is about to lose it.
     NoAddress,
 }
 

@@ -7,7 +7,11 @@ use super::{
     settings::{container, place},
 };
 use crate::{
-    dialect::scylla::{CONTAINER, procedure::commands::Commands, recovery::pods::policy_of},
+    dialect::scylla::{
+        CONTAINER,
+        procedure::commands::Commands,
+        recovery::pods::{NAME_LABEL, policy_of},
+    },
     model::{
         crd::{ClusterRef, Group0Upgrade},
         error::api_error_text,
@@ -18,7 +22,7 @@ use crate::{
 use k8s_openapi::{
     api::{
         apps::v1::StatefulSet,
-        core::v1::{Container, Pod, Probe, Service},
+        core::v1::{Container, Node, Pod, Probe, Service},
         networking::v1::NetworkPolicy,
     },
     apimachinery::pkg::util::intstr::IntOrString,
@@ -112,6 +116,10 @@ pub(super) fn hosting(
         let container = container(&set, cluster)?;
         let probes = [&container.liveness_probe, &container.startup_probe];
         let needs_policy = !claims.is_empty() && !network.policies.contains(&policy_of(&name.name));
+        let service =
+            set.spec.as_ref().and_then(|it| it.service_name.as_deref()).unwrap_or(&name.name);
+        let machine = pod.as_deref().map(|it| machine(reader, it));
+        let lacks_address = pod.as_deref().zip(machine.as_ref()).is_some_and(lacks_address);
         let home = Home {
             claims: claims
                 .iter()
@@ -122,8 +130,8 @@ pub(super) fn hosting(
             fixed_settings: place(&set, cluster).err(),
             has_impatient_probe: probes.into_iter().flatten().any(|it| needs_cql(it, cluster)),
             traces: network.traces(&name.name, pod.as_deref()),
-            fence: pod.as_deref().and_then(|pod| fence(reader, pod, needs_policy)),
-            seeding: seeding(container, &name.name, pod.as_deref()),
+            fence: machine.and_then(|it| it.fence(needs_policy)),
+            seeding: seeding(container, [&name.name, service], lacks_address),
             creation: (pod.is_none() && !claims.is_empty()).then(|| creation(&set, name)).flatten(),
             ..Home::default()
         };
@@ -165,7 +173,7 @@ fn creation(set: &StatefulSet, pod: &PodName) -> Option<String> {
     let volumes: Vec<_> =
         spec.volume_claim_templates.iter().flatten().map(|it| volume(it.name_any())).collect();
     let patch = json!({
-        "metadata": {"name": pod.name, "labels": {REVISION: revision, "statefulset.kubernetes.io/pod-name": pod.name}},
+        "metadata": {"name": pod.name, "labels": {REVISION: revision, NAME_LABEL: pod.name}},
         "spec": {"hostname": pod.name, "subdomain": spec.service_name, "volumes": volumes},
     });
     let [namespace, set, template, patch] =
@@ -177,23 +185,56 @@ fn creation(set: &StatefulSet, pod: &PodName) -> Option<String> {
     ))
 }
 
-/// A person who has deleted a Node, or has marked it as out of service, has vouched that it is off.
-fn fence(reader: &Reader, pod: &Pod, needs_policy: bool) -> Option<Fence> {
-    let name = pod.spec.as_ref()?.node_name.as_ref()?;
-    let policy = needs_policy.then_some(Fence::Policy);
-    let Ok(node) = reader.cluster_caches.kubernetes_nodes.get(None, name) else { return policy };
-    let node = node.filter(|node| {
-        node.spec.iter().flat_map(|it| &it.taints).flatten().all(|it| it.key != OUT_OF_SERVICE)
-    })?;
-    let mut conditions = node.status.iter().flat_map(|it| &it.conditions).flatten();
-    if conditions.any(|it| it.type_ == "Ready" && it.status == "Unknown") {
-        Some(Fence::Machine(name.clone()))
-    } else {
-        policy
+/// The Kubernetes node of a pod.
+enum Machine {
+    /// The pod is not scheduled.
+    None,
+    /// A person has deleted the Node, or has marked it as out of service, and so has vouched that it is
+    /// off. Kubernetes deletes the pod within a minute.
+    Off,
+    Silent(String),
+    /// It works, or cannot be read.
+    Other,
+}
+
+impl Machine {
+    fn of(node: Option<&Node>) -> Self {
+        let is_in_service = |node: &&Node| {
+            node.spec.iter().flat_map(|it| &it.taints).flatten().all(|it| it.key != OUT_OF_SERVICE)
+        };
+        let Some(node) = node.filter(is_in_service) else { return Self::Off };
+        let mut conditions = node.status.iter().flat_map(|it| &it.conditions).flatten();
+        if conditions.any(|it| it.type_ == "Ready" && it.status == "Unknown") {
+            Self::Silent(node.name_any())
+        } else {
+            Self::Other
+        }
+    }
+
+    fn fence(self, needs_policy: bool) -> Option<Fence> {
+        match self {
+            Self::None | Self::Off => None,
+            Self::Silent(name) => Some(Fence::Machine(name)),
+            Self::Other => needs_policy.then_some(Fence::Policy),
+        }
     }
 }
 
-fn seeding(container: &Container, name: &str, pod: Option<&Pod>) -> Option<Seeding> {
+fn machine(reader: &Reader, pod: &Pod) -> Machine {
+    let Some(name) = pod.spec.as_ref().and_then(|it| it.node_name.as_ref()) else {
+        return Machine::None;
+    };
+    let node = reader.cluster_caches.kubernetes_nodes.get(None, name);
+    node.map_or(Machine::Other, |it| Machine::of(it.as_deref()))
+}
+
+/// The address of a pod on a machine that is off would vanish in the middle of a recovery.
+fn lacks_address((pod, machine): (&Pod, &Machine)) -> bool {
+    address(pod).is_none() || matches!(machine, Machine::Off)
+}
+
+/// `names` are those that can resolve to the pod's own address: its own, and that of its headless Service.
+fn seeding(container: &Container, names: [&str; 2], lacks_address: bool) -> Option<Seeding> {
     let variables = container
         .env
         .iter()
@@ -209,14 +250,14 @@ fn seeding(container: &Container, name: &str, pod: Option<&Pod>) -> Option<Seedi
         .collect();
     let text = text.join(" ").to_lowercase();
     if text.contains("--nodes-broadcast-address-type=podip") {
-        return pod.filter(|pod| address(pod).is_none()).map(|_| Seeding::NoAddress);
+        return lacks_address.then_some(Seeding::NoAddress);
     }
     let lists = text.split("seeds").skip(1).filter_map(|rest| {
         rest.trim_start_matches(['=', ' ', '"', '\'']).split([' ', '\n', '"', '\'']).next()
     });
     lists
         .flat_map(|it| it.split(','))
-        .any(|seed| seed.split('.').next() == Some(name))
+        .any(|seed| seed.split('.').next().is_some_and(|it| names.contains(&it)))
         .then_some(Seeding::InTemplate)
 }
 
@@ -232,16 +273,38 @@ mod tests {
     use serde_json::Value;
 
     #[test]
+    fn the_fence_takes_the_address_of_a_pod_that_still_shows_one() {
+        let pod = serde_json::from_value(json!({"status": {"podIP": "10.0.0.1"}})).unwrap();
+        let silent = json!({"conditions": [{"type": "Ready", "status": "Unknown"}]});
+        let out = json!({"taints": [{"key": OUT_OF_SERVICE, "effect": "NoExecute"}]});
+        for (node, is_lacking, fence) in [
+            (json!({}), false, Some(Fence::Policy)),
+            (
+                json!({"metadata": {"name": "m"}, "status": silent}),
+                false,
+                Some(Fence::Machine("m".into())),
+            ),
+            (json!({"spec": out, "status": silent}), true, None),
+            (Value::Null, true, None),
+        ] {
+            let node: Option<Node> = serde_json::from_value(node).unwrap();
+            let machine = Machine::of(node.as_ref());
+            assert_eq!((lacks_address((&pod, &machine)), machine.fence(true)), (is_lacking, fence));
+        }
+    }
+
+    #[test]
     fn the_template_shows_which_pod_is_needed_as_a_seed() {
         let of = |container: Value| {
-            seeding(&serde_json::from_value(container).unwrap(), "db-1", Some(&Pod::default()))
+            seeding(&serde_json::from_value(container).unwrap(), ["db-1", "db"], true)
         };
         assert_eq!(of(json!({"args": ["--seeds", "db-0.db,db-1.db"]})), Some(Seeding::InTemplate));
         assert_eq!(
             of(json!({"env": [{"name": "SEEDS", "value": "db-1"}]})),
             Some(Seeding::InTemplate)
         );
-        assert_eq!(of(json!({"args": ["--seeds=db-10.db", "db-1"]})), None);
+        assert_eq!(of(json!({"args": ["--seeds=db.shop.svc"]})), Some(Seeding::InTemplate));
+        assert_eq!(of(json!({"args": ["--seeds=db-10.db,db-seed", "db-1"]})), None);
         assert_eq!(
             of(json!({"command": ["sidecar --nodes-broadcast-address-type=PodIP"]})),
             Some(Seeding::NoAddress)

@@ -26,6 +26,8 @@ mod platform;
 mod pod;
 
 pub(crate) mod homes;
+#[doc(hidden)]
+pub mod replacement;
 pub mod requests;
 mod scylla;
 pub(crate) mod scylla_operator;

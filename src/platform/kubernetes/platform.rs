@@ -6,15 +6,13 @@ use super::{
     caches::{Caches, ClusterCaches},
     event, group0, homes,
     observed::{Cached, Reader},
-    pod, requests, scylla, scylla_operator, set, settings,
+    pod,
+    replacement::{Replacement, announce},
+    requests, scylla, scylla_operator, set, settings,
 };
 use crate::{
     dialect::Observed,
-    dialect::scylla::{
-        recovery::writes::REPLACE_KEY,
-        roll::terms::GOSSIP_KEY,
-        settings::{edited, with_seed},
-    },
+    dialect::scylla::{recovery::writes::REPLACE_KEY, roll::terms::GOSSIP_KEY, settings::edited},
     engine::act::Platform,
     model::{
         act::{Event, Failure, Order, Stored},
@@ -204,31 +202,26 @@ impl KubernetesPlatform {
             cluster.ok_or_else(|| Failure::Refused("the object has not been read".into()))?;
         let set = self.reader.set(cluster.stateful_sets.get(node.rack).map_or("", String::as_str));
         let set = set.map_err(Failure::Refused)?;
+        if key == REPLACE_KEY {
+            let begun = match value {
+                Some(host) => Some(Replacement { host, survivor: self.recovery_leader()? }),
+                None => None,
+            };
+            return announce(&self.client, (&set, cluster), &node.name, begun).await;
+        }
         let place = settings::place(&set, cluster).map_err(|why| Failure::Refused(why.into()))?;
         let maps = Api::namespaced(self.client.clone(), &self.reader.namespace);
-        let is_managed = scylla_operator::manages(&set);
-        if key != REPLACE_KEY {
-            return settings::configure(&maps, &place, is_managed, |text| edited(text, key, value))
-                .await;
-        } else if is_managed {
-            // Release 0.2 has put the key into the ConfigMap.
-            settings::configure(&maps, &place, true, |text| edited(text, key, None)).await?;
-            let services = Api::namespaced(self.client.clone(), &self.reader.namespace);
-            return scylla_operator::set_replaced(&services, &node.name, value).await;
-        }
+        let is_optional = scylla_operator::manages(&set);
+        settings::configure(&maps, &place, is_optional, |text| edited(text, key, value)).await
+    }
+
+    /// Returns the pod of the leader that the approved plan names.
+    fn recovery_leader(&self) -> Result<&str, Failure> {
         let journal = self.object.as_ref().and_then(|it| it.status.as_ref()?.journal.as_ref());
-        let seed = journal.and_then(|it| {
-            self.scylla.address_of(it.database_recovery.as_ref()?.led.as_ref()?.leader)
-        });
-        let seed = value
-            .map(|_| {
-                seed.ok_or_else(|| {
-                    Failure::Refused("the leader of the recovery does not answer".into())
-                })
-            })
-            .transpose()?;
-        settings::configure(&maps, &place, false, |text| edited(&with_seed(text, seed), key, value))
-            .await
+        let pod =
+            journal.and_then(|it| it.pod_of(it.database_recovery.as_ref()?.led.as_ref()?.leader));
+        pod.map(|it| it.name.as_str())
+            .ok_or_else(|| Failure::Refused("the journal has no pod for the leader".into()))
     }
 
     /// Gives the pod of a lost ScyllaDB node an empty disk. Once the pod has other claims than these, it

@@ -225,15 +225,6 @@ impl Nodes {
         }
     }
 
-    /// Returns the address that a host announces to the others, if it answers in a pod.
-    pub(super) fn address_of(&self, host: HostId) -> Option<IpAddr> {
-        self.followed.all().find_map(|polled| {
-            let last = polled.follow.last();
-            let facts = &last.known().filter(|it| it.facts.host_id == host.0)?.facts;
-            Some(facts.members.iter().find(|it| it.host_id == Some(host.0))?.peer)
-        })
-    }
-
     /// Carries out an action that is a request to this node.
     pub async fn perform(&mut self, node: &PodName, action: &Action) -> Result<(), Failure> {
         let access = self.access.as_ref().map_err(|why| Failure::Refused(why.clone()))?;

@@ -57,6 +57,15 @@ pub(super) fn place(
     of_mount.ok_or(NO_MAP)
 }
 
+/// Returns the text of `scylla.yaml`, which is empty if the file is missing.
+pub(super) async fn read(
+    maps: &Api<ConfigMap>,
+    (name, file): &(String, String),
+) -> Result<String, Failure> {
+    let map = maps.get_opt(name).await.map_err(|error| failure(&error))?;
+    Ok(map.and_then(|it| it.data?.remove(file)).unwrap_or_default())
+}
+
 /// Changes the text of `scylla.yaml`. `is_optional` says that the file only adds to other
 /// settings, and is created if it is missing. Fails if somebody else changes the ConfigMap meanwhile.
 pub(super) async fn configure(

@@ -71,25 +71,8 @@ pub(super) fn stranded(input: &PlanInput<'_>) -> Option<Plan> {
                 .nodes
                 .keys()
                 .any(|it| it.rack == name.rack && it.ordinal < name.ordinal && is_silent(it));
-            let is_seed = recovery.seed.zip(input.pod(name)).is_some_and(|((seed, since), pod)| {
-                home.traces.addresses.contains(&seed)
-                    && match pod.state {
-                        PodState::Running => pod.since > since,
-                        PodState::Down(_) | PodState::Broken(_) => true,
-                        PodState::Changing | PodState::Ending | PodState::Hanging(_) => false,
-                    }
-            });
-            let creation =
-                home.creation.clone().filter(|_| is_held_back).map(|it| (DueKind::CreatePod, it));
-            let (kind, command) = creation.or_else(|| {
-                is_seed.then(|| {
-                    (
-                        DueKind::DeletePod,
-                        format!("kubectl delete pod -n {} {name}", due::namespace(input)),
-                    )
-                })
-            })?;
-            Some(DueCommand { kind, pod: name.name.clone(), command })
+            let command = home.creation.clone().filter(|_| is_held_back)?;
+            Some(DueCommand { kind: DueKind::CreatePod, pod: name.name.clone(), command })
         },
     )?;
     Some(waiting(input, Blocker::RecoveryNeedsCommand { why: STRANDED }, Some(due)))

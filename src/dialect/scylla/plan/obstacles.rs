@@ -5,12 +5,14 @@ use crate::{
     dialect::scylla::{
         cluster::{facts::Migration, release::Behavior},
         node::PlanInput,
-        recovery::refusal::{self, Refusal, RestartedPod},
+        recovery::{
+            pods::NAME_LABEL,
+            refusal::{self, Refusal, RestartedPod},
+        },
     },
     model::{
         finding::RefusalCode,
         observe::{Part, PodName, Seeding},
-        text::shell_word,
         timing::fresh,
     },
 };
@@ -69,7 +71,7 @@ pub(super) fn of(input: &PlanInput<'_>, lost: &BTreeSet<Uuid>) -> Vec<Refusal> {
     found
 }
 
-/// Returns a refusal for each lost pod without which a survivor or a new node finds no seed.
+/// Returns the refusals for seeds with which a survivor or a new node would not start.
 fn of_seeds(input: &PlanInput<'_>, lost: &BTreeSet<Uuid>) -> Vec<Refusal> {
     // The advice deletes data, so it needs every silent member to be declared lost.
     let survivors: BTreeSet<_> = input.observed.all_answers().map(|it| it.facts.host_id).collect();
@@ -82,27 +84,43 @@ fn of_seeds(input: &PlanInput<'_>, lost: &BTreeSet<Uuid>) -> Vec<Refusal> {
     let is_lost = |name: &PodName| {
         is_declared && input.journal.node(name).host.is_none_or(|it| !survivors.contains(&it.0))
     };
-    let namespace = shell_word(&input.observed.object.namespace);
     let is_alone = input.observed.nodes.keys().filter(|it| !is_lost(it)).count() == 1;
-    let lost = input.observed.reach.hosting.homes.iter().filter(|(name, _)| is_lost(name));
-    lost.filter_map(|(name, home)| {
-        let message = match home.seeding? {
-            Seeding::InTemplate => format!(
-                "The template names this lost pod as a seed, and a seed cannot replace a \
-                 node. Name only a survivor there, and set updateStrategy.type to OnDelete: \
-                 kubectl edit -n {namespace} statefulset/{}. Then delete the pods of the \
-                 survivors, one after the other.",
-                input.set_of(name.rack).ok()?.name
-            ),
-            Seeding::NoAddress if is_alone => format!(
-                "The only survivor would not start again: scylla-operator takes the \
-                 address of this lost pod as its seed, and the pod has none. Give up its \
-                 data, so that it runs elsewhere: {} pod/{name}",
-                due::deletion(input, &name.name, &home.claims).command
-            ),
-            Seeding::NoAddress => return None,
-        };
-        Some(Refusal::new(RefusalCode::NoSeed, vec![name.name.clone()], message))
-    })
-    .collect()
+    let pods = |seeding| {
+        input.observed.reach.hosting.homes.iter().filter(move |it| it.1.seeding == Some(seeding))
+    };
+    let stranding = pods(Seeding::NoAddress).filter(|it| is_alone && is_lost(it.0));
+    let stranding = stranding.map(|(name, home)| {
+        let message = format!(
+            "The only survivor would not start again: scylla-operator takes the address of this \
+             lost pod as its seed, and the pod has none, or loses it with its Node. Give up its data, so that it runs \
+             elsewhere: {} pod/{name}",
+            due::deletion(input, &name.name, &home.claims).command
+        );
+        Refusal::new(RefusalCode::NoSeed, vec![name.name.clone()], message)
+    });
+    // A surviving seed only risks a crash, which is no reason to halt a recovery that has begun.
+    let is_new = is_declared && input.journal.active_database_recovery().is_none();
+    let seeds = pods(Seeding::InTemplate).map(|it| it.0).filter(|it| is_new || is_lost(it));
+    let survivor = input.observed.nodes.keys().find(|it| !is_lost(it));
+    stranding
+        .chain(survivor.and_then(|it| in_template(input, &seeds.collect::<Vec<_>>(), it)))
+        .collect()
+}
+
+/// ScyllaDB refuses to start as its own seed while the shared `scylla.yaml` names a host to replace.
+fn in_template(input: &PlanInput<'_>, seeds: &[&PodName], survivor: &PodName) -> Option<Refusal> {
+    let (set, namespace) = (&input.set_of(seeds.first()?.rack).ok()?.name, due::namespace(input));
+    let message = format!(
+        "The template names a pod as a seed. A seed does not start during a replacement, neither \
+         as the new node nor after a crash. Create a Service that leads to a survivor: kubectl \
+         expose -n {namespace} pod/{survivor} --name {set}-seed --port 7000,7001 --selector \
+         {NAME_LABEL}={survivor}. Make {set}-seed the only seed in each template, and set \
+         updateStrategy.type to OnDelete: kubectl edit -n {namespace} statefulset/{set}. Then \
+         delete the pods of the survivors, one after the other."
+    );
+    Some(Refusal::new(
+        RefusalCode::NoSeed,
+        seeds.iter().map(|it| it.name.clone()).collect(),
+        message,
+    ))
 }

@@ -38,8 +38,6 @@ use uuid::Uuid;
 /// A survivor that has not started after this time is reported like any other node that does not
 /// answer.
 const RESTART_PATIENCE: SignedDuration = SignedDuration::from_hours(1);
-/// A new node with a living seed asks to join within this time.
-const JOINS_WITHIN: SignedDuration = SignedDuration::from_secs(90);
 const OLDER_RELEASE: &str =
     "the procedure with recovery_leader has never run before release 2026.1";
 const NEWER_RELEASE: &str = "the release is newer than this program knows. If its manual has the \
@@ -246,21 +244,14 @@ fn situation(input: &PlanInput<'_>, lost: BTreeSet<Uuid>) -> RecoveryInput {
     situation
 }
 
-/// Returns the error, if the last replacement that was begun has failed, or cannot join.
+/// Returns ScyllaDB's error, if its newest replacement has failed since the last one was begun.
 fn rolled_back(input: &PlanInput<'_>) -> Option<String> {
-    let recovery = input.journal.active_database_recovery()?;
-    let (_, last) = recovery.replacing()?;
-    let home = due::home(input, &last.node.name);
-    if home.iter().flat_map(|it| &it.claims).any(|it| recovery.misled.contains(it))
-        && input.now.duration_since(last.at) > JOINS_WITHIN
-    {
-        return Some("its disk has the leader's former address as its seed".into());
-    }
+    let (_, last) = input.journal.active_database_recovery()?.replacing()?;
     let requests =
         input.observed.answers().flat_map(|it| &it.samples.activity).flat_map(|it| &it.requests);
     let newest =
         requests.filter(|it| Work::read(&it.kind) == Work::Replace).max_by_key(|it| it.began)?;
-    let emptied_at = home.and_then(|home| home.emptied_at);
+    let emptied_at = due::home(input, &last.node.name).and_then(|home| home.emptied_at);
     newest.error.clone().filter(|_| Some(newest.began) >= emptied_at.max(Some(last.at)))
 }
 
@@ -429,8 +420,6 @@ fn begin(
         loss: plan.data.as_deref().map(exposure::bounded),
         done: active.map(DatabaseRecovery::replacements).unwrap_or_default(),
         earlier_hosts,
-        seed: active.and_then(|it| it.seed),
-        misled: active.map(|it| it.misled.clone()).unwrap_or_default(),
         earlier_tables: former
             .filter(|_| !is_dismissed)
             .map(DatabaseRecovery::to_restore)

@@ -11,7 +11,6 @@ use crate::{
         recovery::{
             self,
             steps::{NodeRequest, RecoveryStep, Request, StepKind},
-            writes::REPLACE_KEY,
         },
     },
     model::{
@@ -75,22 +74,6 @@ pub(super) fn plan(
         .served
         .extend(input.observed.answers().filter(|_| plan.led.is_some()).map(NodeFacts::host));
     let mut after = recovery.clone();
-    if recovery
-        .seed
-        .zip(leader_address(input, &recovery))
-        .is_some_and(|((seed, _), now)| seed != now)
-    {
-        let home = recovery.last.as_ref().and_then(|it| due::home(input, &it.node.name));
-        after.misled = home.map(|it| it.claims.clone()).unwrap_or_default();
-        after.reseed(REPLACE_KEY);
-        let mut planned = runner::plan(
-            input,
-            Phase::Recovering,
-            Err(running("make the leader's new address the seed")),
-        );
-        planned.journal.database_recovery = Some(after);
-        return (planned, None);
-    }
     let steps = plan.steps.iter().map(|step| Observed { input, recovery: &recovery, step });
     let turn = match runner::next(steps, &mut after.advance, input.now) {
         Some((Observed { step: RecoveryStep { setback: Some(it), .. }, .. }, Err(wait))) => {
@@ -343,15 +326,10 @@ impl Observed<'_> {
         recovery.is_irreversible |= !self.step.reversible && !can_be_undone;
         match (self.step.kind, task) {
             (StepKind::ReplaceHosts, DatabaseTask::Configure { value: Some(_), .. }) => {
-                let is_plain = due::home(self.input, &node.name).is_some_and(|it| !it.is_managed);
-                recovery.seed = leader_address(self.input, recovery)
-                    .filter(|_| is_plain)
-                    .map(|it| (it, self.input.now));
                 recovery
                     .restarted
                     .extend(self.input.pod(node).map(|pod| (node.clone(), pod.uid.clone())));
             }
-            (StepKind::ReplaceHosts, DatabaseTask::Configure { .. }) => recovery.seed = None,
             (StepKind::ReplaceHosts, _) => {}
             (StepKind::NameLeader | StepKind::ClearLeader, DatabaseTask::RestartPod { uid }) => {
                 recovery.done.insert(self.restart_mark(node, uid));

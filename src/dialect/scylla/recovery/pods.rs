@@ -13,6 +13,9 @@ const MANAGED_FILE: &str = "/mnt/scylla-config/scylla.yaml";
 pub(crate) const REPLACING_LABEL: &str =
     "internal.scylla-operator.scylladb.com/replacing-node-hostid";
 
+/// The label with the name of a StatefulSet's pod.
+pub(crate) const NAME_LABEL: &str = "statefulset.kubernetes.io/pod-name";
+
 /// Returns the script that restarts a container of scylla-operator. A change of the ConfigMap takes a minute
 /// to reach the pod, so it first waits until `recovery_leader` is there, or is gone.
 pub(crate) fn restart_script(has_leader: Option<bool>, drain: &str) -> String {
@@ -54,7 +57,7 @@ pub(crate) fn isolation_by(kubectl: &str, namespace: &str, pod: &str, claims: &[
         if claims.is_empty() { String::new() } else { format!(r#", "ownerReferences": {owners}"#) };
     let name = policy_of(pod);
     let kind = r#""apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy""#;
-    let pods = format!(r#"{{"matchLabels": {{"statefulset.kubernetes.io/pod-name": "{pod}"}}}}"#);
+    let pods = format!(r#"{{"matchLabels": {{"{NAME_LABEL}": "{pod}"}}}}"#);
     let spec = format!(r#"{{"podSelector": {pods}, "policyTypes": ["Ingress", "Egress"]}}"#);
     let policy = format!(r#"{{{kind}, "metadata": {{"name": "{name}"{owners}}}, "spec": {spec}}}"#);
     format!("{kubectl} apply -n {namespace} -f - <<<'{policy}'")

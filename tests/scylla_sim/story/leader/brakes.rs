@@ -5,10 +5,7 @@ use crate::{
     server::{Cluster, FORMER, SECOND},
     world::World,
 };
-use group0_operator::{
-    engine::act::Platform as _,
-    model::crd::{DueKind, RecoveryMode},
-};
+use group0_operator::model::crd::{DueKind, RecoveryMode};
 
 const SEEDS: u64 = 5;
 
@@ -134,23 +131,42 @@ fn the_only_survivor_is_not_restarted_beside_the_pod_of_a_job() {
 }
 
 #[test]
-fn a_survivor_that_cannot_start_by_itself_gets_its_command() {
-    for (first_seed, kind) in [(0, DueKind::DeletePod), (2, DueKind::CreatePod)] {
-        let replacing =
-            |seed| world_at(seed, |it| it.settings.contains_key("replace_node_first_boot"));
-        let mut world = (first_seed..90)
-            .step_by(3)
-            .map(replacing)
-            .find(|it| it.survivors().count() == 1 && it.is_lost(0))
-            .unwrap();
-        let leader = (0..3).find(|it| !world.is_lost(*it)).unwrap();
-        world.cluster.stop(leader, false, world.now);
-        world.api.started.insert(leader, world.now());
-        world.story.deleted = (kind == DueKind::CreatePod).then_some(leader);
-        assert_eq!(world.go_on(), (0, "RecoveryNeedsCommand".into()));
-        let due = &world.api.object.status.as_ref().unwrap().recovery.as_ref().unwrap().due[0];
-        assert_eq!((due.kind, &due.pod), (kind, &format!("db-{leader}")));
+fn a_deleted_survivor_behind_a_lost_pod_gets_the_command_that_creates_it() {
+    let replacing = |seed| world_at(seed, |it| it.settings.contains_key("replace_node_first_boot"));
+    let mut world = (2..90)
+        .step_by(3)
+        .map(replacing)
+        .find(|it| it.survivors().count() == 1 && it.is_lost(0))
+        .unwrap();
+    let leader = (0..3).find(|it| !world.is_lost(*it)).unwrap();
+    world.cluster.stop(leader, false, world.now);
+    world.story.deleted = Some(leader);
+    assert_eq!(world.go_on(), (0, "RecoveryNeedsCommand".into()));
+    let due = &world.api.object.status.as_ref().unwrap().recovery.as_ref().unwrap().due[0];
+    assert_eq!((due.kind, &due.pod), (DueKind::CreatePod, &format!("db-{leader}")));
+}
+
+#[test]
+fn a_seed_in_the_template_is_refused_before_the_first_write_even_if_it_survives() {
+    for is_lost in [true, false] {
+        let mut world = world_at(0, MOMENTS[0]);
+        world.story.seed = (0..6).find(|it| world.is_lost(*it) == is_lost);
+        assert_eq!(world.go_on(), (0, "RecoveryRefused".into()));
+        let survivor = (0..6).find(|it| !world.is_lost(*it)).unwrap();
+        let message = &world.api.object.status.as_ref().unwrap().message;
+        assert!(message.contains(&format!("pod/db-{survivor} --name db-seed")), "{message}");
+        world.story.seed = None;
+        world.follow_recovery(|_| false);
+        assert!(world.has_ended());
     }
+}
+
+#[test]
+fn a_surviving_seed_in_the_template_does_not_halt_a_recovery_that_has_begun() {
+    let mut world = world_at(0, MOMENTS[1]);
+    world.story.seed = (0..6).find(|it| !world.is_lost(*it));
+    world.follow_recovery(|_| false);
+    assert!(world.has_ended());
 }
 
 #[test]

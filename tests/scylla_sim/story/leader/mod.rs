@@ -21,7 +21,7 @@ use group0_operator::{
         act::{Failure, Stored},
         crd::DueKind,
         journal::Action,
-        observe::{Home, HostId, Hosting, Part, Reach, Traces},
+        observe::{Home, HostId, Hosting, Part, Reach, Seeding, Traces},
     },
 };
 use group0_testkit::{dice::Dice, observed::known};
@@ -106,6 +106,8 @@ pub struct Leader {
     job_pods: Vec<String>,
     /// The pod that somebody has deleted.
     deleted: Option<usize>,
+    /// The pod that the template names as a seed.
+    seed: Option<usize>,
     /// Whether the survivors have stored former addresses of their peers.
     has_stale_peers: bool,
 }
@@ -128,6 +130,7 @@ fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
             is_cut_off: false,
             job_pods: Vec::new(),
             deleted: None,
+            seed: None,
             has_stale_peers: false,
             is_managed: seed % 3 == 2,
         },
@@ -252,6 +255,7 @@ impl Story for Leader {
                     claims,
                     traces,
                     creation,
+                    seeding: (world.story.seed == Some(of)).then_some(Seeding::InTemplate),
                     is_managed: world.story.is_managed,
                     ..Home::default()
                 },
