@@ -43,7 +43,10 @@ def shipped(program: str) -> Path:
 
 
 def text(program: str, changes: dict[str, Any]) -> str:
-    result = shipped(program).read_text()
+    return changed(shipped(program).read_text(), changes)
+
+
+def changed(result: str, changes: dict[str, Any]) -> str:
     for key, value in changes.items():
         line, found = f"{key}: {json.dumps(value)}", re.search(rf"^(?: *- )?({key}:.*)", result, re.MULTILINE)
         result = result[:found.start(1)] + line + result[found.end():] if found else f"{result}\n{line}\n"

@@ -11,7 +11,7 @@ ROOT = Path(__file__).resolve().parents[3]
 sys.path.append(str(ROOT / "tests/real"))
 from cluster import SALTED, SUPERUSER, record, until  # noqa: E402
 from loss import ROWS, exposure, read, write  # noqa: E402
-from settings import SMALL  # noqa: E402
+from settings import SMALL, changed  # noqa: E402
 
 SETTINGS = SMALL | {"authenticator": "PasswordAuthenticator", "authorizer": "CassandraAuthorizer",
                     "auth_superuser_name": SUPERUSER[0], "auth_superuser_salted_password": SALTED}
@@ -21,6 +21,10 @@ FORCED = "force_gossip_topology_changes: true\n"
 TABLETS = "'enabled': true, 'initial': 8"
 SPREAD = {"podAntiAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 100, "podAffinityTerm": {
     "topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": "scylla"}}}}]}}
+
+# The layouts that a recovery refuses at first.
+AWKWARD = {"automaticOrphanedNodeCleanup": True, "exposeOptions": {
+    "nodeService": {"type": "Headless"}, "broadcastOptions": {"nodes": {"type": "PodIP"}, "clients": {"type": "PodIP"}}}}
 
 
 def say(text):
@@ -56,8 +60,8 @@ class Database:
     def inside(self, pod, script):
         return self.kubectl("exec", pod, "-c", "scylla", "--", "bash", "-c", script)
 
-    def configure(self, more=""):
-        self.settings = "".join(f"{key}: {json.dumps(value)}\n" for key, value in SETTINGS.items()) + more
+    def configure(self, text=""):
+        self.settings = changed(text, SETTINGS)
         self.apply("v1", "ConfigMap", "scylla-config", data={"scylla.yaml": self.settings})
         self.apply("v1", "Secret", "login", stringData=dict(zip(["username", "password"], SUPERUSER, strict=True)))
 
@@ -67,18 +71,20 @@ class Database:
     def managed(self, agent, is_on_gossip):
         self.configure(FORCED + "tablets_mode_for_new_keyspaces: disabled\n" if is_on_gossip else "")
         (repository, version), (agents, agent_version) = self.image.rsplit(":", 1), agent.rsplit(":", 1)
+        # Seastar keeps 1.5 GiB of the limit back.
         rack = {"members": 3 // len(self.racks), "storage": {"capacity": "1Gi"}, "placement": SPREAD,
-                "resources": {"limits": {"cpu": 1, "memory": "2Gi"}, "requests": {"cpu": "100m", "memory": "1Gi"}}}
-        self.apply("scylla.scylladb.com/v1", "ScyllaCluster", "db", spec={
+                "resources": {"limits": {"cpu": 1, "memory": "3Gi"}, "requests": {"cpu": "100m", "memory": "1Gi"}}}
+        self.apply("scylla.scylladb.com/v1", "ScyllaCluster", "db", spec=(AWKWARD if len(self.racks) > 1 else {}) | {
             "repository": repository, "version": version, "agentRepository": agents, "agentVersion": agent_version,
             "developerMode": True, "scyllaArgs": OPTIONS, "datacenter": {"name": "dc", "racks": [rack | {"name": it} for it in self.racks]}})
         self.ready()
 
     def plain(self):
-        """Pod 0 is the only seed, and each container keeps the scylla.yaml of its start."""
-        self.configure("endpoint_snitch: GossipingPropertyFileSnitch\nseed_provider:\n"
-                       "- class_name: org.apache.cassandra.locator.SimpleSeedProvider\n  parameters:\n"
-                       f"  - seeds: db-0.db.{self.namespace}.svc.cluster.local\n")
+        """Pod 0 is the only seed, and each container keeps the scylla.yaml of its start. That is the file of the image."""
+        self.kubectl("run", "shipped", f"--image={self.image}", "--restart=Never", "--command", "--", "cat", "/etc/scylla/scylla.yaml")
+        self.kubectl("wait", "pod/shipped", "--for=jsonpath={.status.phase}=Succeeded", "--timeout=10m")
+        own = {"endpoint_snitch": "GossipingPropertyFileSnitch", "seeds": f"db-0.db.{self.namespace}.svc.cluster.local"}
+        self.configure(changed(self.kubectl("logs", "shipped"), own))
         labels = {"app": "scylla"}
         self.apply("v1", "Service", "db", spec={"clusterIP": "None", "selector": labels, "publishNotReadyAddresses": True})
         start = ("printf 'dc=dc\\nrack=a\\n' >/etc/scylla/cassandra-rackdc.properties; SCYLLA_CONF=/etc/scylla exec scylla --smp=1 "
@@ -125,9 +131,9 @@ class Database:
                 say(f"{table}: of {len(before)} rows, the {len(doomed)} predicted are missing")
         assert "single.rows" in status["recovery"]["toRestore"] and "RestoreNeeded" in self.kubectl("get", "events")
         assert not status.get("silent") and not status["recovery"].get("due"), status
-        assert not re.search("^(recovery_leader|replace_node)", self.inside(survivor, "cat /etc/scylla/scylla.yaml"), re.MULTILINE)
+        assert not re.search("^recovery_leader", self.inside(survivor, "cat /etc/scylla/scylla.yaml"), re.MULTILINE)
         assert self.get("configmap/scylla-config")["data"]["scylla.yaml"] == self.settings
-        assert "replacing-node" not in self.kubectl("get", "services", "--show-labels") and not self.get("networkpolicies")["items"]
+        assert not re.search("replacing-node|g0-seed", self.kubectl("get", "services", "--show-labels")) and not self.get("networkpolicies")["items"]
 
 
 class Client(record.Cql):

@@ -1,5 +1,7 @@
 """Clusters of real pods lose their majority. The administrator runs only what is printed."""
 import json
+import os
+import pty
 import re
 import subprocess
 import time
@@ -10,46 +12,96 @@ MACHINE = ROOT / "tests/cluster/machine"
 CRASH = "pkill -KILL -x scylla"
 
 
-def recover(database, interrupt_at=None):
-    line = [*database.plugin, "recover", "--credentials-secret", "login", "--yes", "--lost", ",".join(database.pods[:2])]
+def recover(database, interrupt_at=None, answer=None):
+    """Returns the exit code and the screen. With an `answer`, the command has a terminal, and neither `--yes` nor `--lost`."""
+    line = [*database.plugin, "recover", "--credentials-secret", "login"]
+    keyboard, terminal = pty.openpty()
+    os.write(keyboard, f"{answer}\n".encode())
+    line, given = (line, terminal) if answer else ([*line, "--yes", "--lost", ",".join(database.pods[:2])], subprocess.DEVNULL)
     text = ""
-    with subprocess.Popen(["timeout", "1800", *line], stdout=subprocess.PIPE, stdin=subprocess.DEVNULL, text=True) as process:
+    with subprocess.Popen(["timeout", "1800", *line], stdout=subprocess.PIPE, stdin=given, text=True) as process:
         for printed in process.stdout:
             print(printed, end="", flush=True)
             text += printed
             if interrupt_at and interrupt_at in printed:
                 process.terminate()
+    os.close(keyboard)
+    os.close(terminal)
     return process.returncode, text
 
 
-def one_command(database):
-    """The machines of the pods 0 and 1 are lost, and no Group0Upgrade exists. The command is interrupted once."""
+def lose_machines(database):
+    """The machines of the pods 0 and 1 are lost, and no Group0Upgrade exists."""
     database.fill()
     machines = [database.get(f"pod/{pod}")["spec"]["nodeName"] for pod in database.pods]
     assert len(set(machines)) == 3, machines
     for machine in machines[:2]:
         run(MACHINE, "lose", machine)
     time.sleep(30)
+    return machines[:2]
+
+
+def one_command(database):
+    """The user runs the fence, and gives one answer. The command is interrupted once."""
+    machines = lose_machines(database)
     code, text = recover(database)
     fence = re.findall(r"^    (kubectl .*)", text, re.MULTILINE)
-    assert code == 3 and sorted(fence) == sorted(f"kubectl delete node {it}" for it in machines[:2]), fence
+    assert code == 3 and sorted(fence) == sorted(f"kubectl delete node {it}" for it in machines), fence
     assert not database.get("g0u/db")["spec"]["recovery"].get("confirmDead"), "no declaration is left without an approval"
     health = subprocess.run([*database.plugin, "health"], capture_output=True, text=True).stdout
     say(health)
     assert "QuorumLost" in health and database.pods[0] in health and "systemctl" not in health
     run("bash", "-ec", "\n".join(fence))
-    assert "ClearLeader: " in recover(database, interrupt_at="ClearLeader: ")[1]
+    text = recover(database, interrupt_at="ClearLeader: ", answer="db")[1]
+    assert "ClearLeader: " in text and text.count("To confirm") == 1
     if database.set == "db":
-        until("the leader to be the seed", lambda: "replace_node" in str(database.get("configmap/scylla-config")["data"]))
-        database.inside(database.pods[2], "kill 1")
-    for _ in range(4):
+        crash_the_seed(database)
+    assert recover(database)[0] == 0
+    database.verify(database.pods[2])
+
+
+def provisioner(replicas):
+    run("kubectl", "scale", "-n", "local-path-storage", "deployment/local-path-provisioner", f"--replicas={replicas}")
+
+
+def crash_the_seed(database):
+    """The only survivor loses its pod, and then its container, while the shared file names a host to replace.
+    The new node gets no volume meanwhile, so that the crashes come at a certain moment."""
+    survivor = database.pods[2]
+    provisioner(0)
+    until("the key", lambda: "\nreplace_node_first_boot:" in database.get("configmap/scylla-config")["data"]["scylla.yaml"])
+
+    def has_started(restarts):
+        containers = database.get(f"pod/{survivor}")["status"].get("containerStatuses", [])
+        return any(it["ready"] and it["restartCount"] == restarts for it in containers)
+
+    database.kubectl("delete", "pod", survivor)
+    until("the survivor in a new pod", lambda: has_started(0), 300)
+    assert "\nreplace_node_first_boot:" in database.inside(survivor, "cat /etc/scylla/scylla.yaml")
+    database.inside(survivor, "kill 1")
+    until("the survivor in a new container", lambda: has_started(1), 300)
+    say("the survivor has started twice beside the key")
+    provisioner(1)
+
+
+def refusals(database):
+    """The cluster has orphan cleanup, PodIP broadcast and a leftover label. Each refusal has the command that clears it."""
+    lose_machines(database)
+    database.kubectl("label", "service", database.pods[0], "scylla/replace=")
+    obeyed = ""
+    for _ in range(10):
         code, text = recover(database)
         if code == 0:
             break
-        assert database.set == "db", "only the crash needs a person"
-        run("bash", "-ec", re.findall(r"^    (kubectl .*)", text, re.MULTILINE)[-1])
-        time.sleep(10)
-    assert code == 0
+        # A refusal that was cleared stays in the status for a moment, so only the last message counts.
+        last = re.split(r"(?m)^\d\d:\d\d:\d\d  (?!Remove that cause)", text)[-1]
+        commands = re.findall(r"(?:: |^    )(kubectl (?:patch|label|delete|apply) .*)", last, re.MULTILINE)
+        assert code == 3 and commands and database.get("configmap/scylla-config")["data"]["scylla.yaml"] == database.settings
+        for command in commands:
+            say(f"person: {command}")
+            subprocess.run(["bash", "-c", command])
+            obeyed += command
+    assert code == 0 and all(it in obeyed for it in ("automaticOrphanedNodeCleanup", "scylla/replace-", "delete node", "pvc/")), obeyed
     database.verify(database.pods[2])
 
 
