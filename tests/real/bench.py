@@ -13,17 +13,26 @@ from user import User
 DELAY = 60
 
 
+def await_port(node: Node) -> None:
+    for _ in range(3000):
+        with socket.socket() as link:
+            if link.connect_ex((node.address, 9042)) == 0:
+                return
+        time.sleep(0.1)
+    raise TimeoutError(f"{node.address} does not listen")
+
+
 def loop(user: User) -> None:
     for node in user.cluster.nodes:
         subprocess.run(["ssh", "-F", user.cluster.ssh_config, node.address, "sudo systemctl restart scylla-server"], check=True)
-        # The unit returns once the server listens.
-        socket.create_connection((node.address, 9042)).close()
+        await_port(node)
 
 
 def outage(node: Node) -> tuple[float, float]:
-    """Returns when its last stop began, and when its start ended. All machines share this clock."""
-    stop, start = (int(node.run(f"systemctl show -P Active{it}TimestampMonotonic scylla-server")) / 1e6 for it in ("Exit", "Enter"))
-    return stop, start
+    """Returns when its last stop began, and when it served CQL again. All machines share this clock."""
+    stop = int(node.run("systemctl show -P ActiveExitTimestampMonotonic scylla-server")) / 1e6
+    line = node.run("journalctl --sync; journalctl -o short-monotonic | grep 'Starting listening for CQL' | tail -n 1")
+    return stop, float(line.partition("]")[0].strip("[ "))
 
 
 def roll(user: User, program: str) -> None:
@@ -42,9 +51,11 @@ def roll(user: User, program: str) -> None:
     times = {}
     for name, way in ways.items():
         healthy(user)
+        # Each way begins with balanced tablets. Beside migrations, the gate takes a second sample after 5 s.
+        cluster.nodes[0].rest("POST", "/storage_service/quiesce_topology")
         began = time.monotonic()
         way()
         times[name] = time.monotonic() - began
         gaps = [round(later[0] - earlier[1], 1) for earlier, later in pairwise(sorted(map(outage, cluster.nodes))) if later[0] > earlier[1]]
-        user.say(f"{name}: {times[name]:.0f} s; seconds from the end of a start to the next stop: {gaps}")
+        user.say(f"{name}: {times[name]:.0f} s; seconds from an open port to the next stop: {gaps}")
     user.say("; ".join(f"{name}: {it / times['loop']:.2f} x the loop" for name, it in times.items()))
