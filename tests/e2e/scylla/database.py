@@ -131,7 +131,9 @@ class Database:
                 say(f"{table}: of {len(before)} rows, the {len(doomed)} predicted are missing")
         assert "single.rows" in status["recovery"]["toRestore"] and "RestoreNeeded" in self.kubectl("get", "events")
         assert not status.get("silent") and not status["recovery"].get("due"), status
-        assert not re.search("^recovery_leader", self.inside(survivor, "cat /etc/scylla/scylla.yaml"), re.MULTILINE)
+        # A plain pod that has started during the replacements keeps that file. A member ignores the key.
+        keys = "recovery_leader" if self.set == "db" else "recovery_leader|replace_node"
+        assert not re.search(f"^({keys})", self.inside(survivor, "cat /etc/scylla/scylla.yaml"), re.MULTILINE)
         assert self.get("configmap/scylla-config")["data"]["scylla.yaml"] == self.settings
         assert not re.search("replacing-node|g0-seed", self.kubectl("get", "services", "--show-labels")) and not self.get("networkpolicies")["items"]
 
