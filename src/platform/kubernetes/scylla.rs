@@ -58,6 +58,8 @@ pub struct Nodes {
     remedies: (BTreeMap<String, String>, Option<Instant>),
     /// Read together with `remedies`. `None` while every pod answers.
     pub(super) network: Option<Network>,
+    /// The generation of the spec that was last observed.
+    generation: Option<i64>,
     /// The node of each pod.
     followed: Followed<ScyllaNode, (Route, Refuses)>,
     /// Each member without a pod, with the addresses at which it is sought.
@@ -78,6 +80,7 @@ impl Nodes {
             followed: Followed::default(),
             remote: BTreeMap::new(),
             network: None,
+            generation: None,
             changed,
             focus: Focus::default(),
             job: Job::default(),
@@ -97,6 +100,10 @@ impl Nodes {
         let settings = (cluster.scylla.clone().unwrap_or_default(), limit);
         if self.settings != settings {
             (self.settings, self.secret_data) = (settings, None);
+        }
+        // `recover` changes the spec at each run. It must not demand what its user has just done.
+        if self.generation != object.metadata.generation {
+            (self.generation, self.remedies.1) = (object.metadata.generation, None);
         }
         if self.secret_data.as_ref().is_none_or(|(_, at)| at.elapsed() >= READ_EVERY) {
             self.take(Stored::read(client, namespace, cluster).await, cluster, limit);

@@ -69,9 +69,9 @@ pub(super) fn restart(input: &PlanInput<'_>, order: &NodeRequest) -> Option<DueC
 
 /// The operator deletes the pod afterwards, which frees the claims.
 pub(super) fn deletion(input: &PlanInput<'_>, pod: &str, claims: &[Claim]) -> DueCommand {
-    let names: Vec<_> = claims.iter().map(|it| shell_word(&format!("pvc/{}", it.name))).collect();
-    let command =
-        format!("kubectl delete -n {} --wait=false {}", namespace(input), names.join(" "));
+    let names = claims.iter().flat_map(|it| [" ".into(), shell_word(&format!("pvc/{}", it.name))]);
+    let names: String = names.collect();
+    let command = format!("kubectl delete -n {} --wait=false{names}", namespace(input));
     DueCommand { kind: DueKind::DeleteClaims, pod: pod.into(), command }
 }
 
