@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     cli::{
-        check::source::Purpose,
+        check::{args::GAP, source::Purpose},
         machines::events::{self, instruct, say},
     },
     dialect::scylla::{
@@ -228,13 +228,14 @@ impl<'s, 'a> Restarts<'s, 'a> {
     async fn await_return(&mut self) -> Result<(), End> {
         let (began, mut probed, mut hurries_until) =
             (Instant::now(), Instant::now(), Instant::now());
+        let mut rest_ends = None;
         loop {
             match timeout(SHOW_AFTER, self.requests.join_next()).await {
                 Ok(Some(Ok((host, Err(Failure::Refused(why)))))) => self.fail(host, why),
                 Ok(Some(_)) => hurries_until = Instant::now() + PROBE_EVERY,
                 Ok(None) => {
-                    sleep(if Instant::now() < hurries_until { RETURN_EVERY } else { ASK_EVERY })
-                        .await;
+                    let hurries = Instant::now() < hurries_until || rest_ends.is_some();
+                    sleep(if hurries { RETURN_EVERY } else { ASK_EVERY }).await;
                 }
                 Err(_) => {}
             }
@@ -257,9 +258,20 @@ impl<'s, 'a> Restarts<'s, 'a> {
                 probed = Instant::now();
             }
             self.record()?;
-            if is_over {
+            if is_over && !self.awaits_rest(&view, &mut rest_ends) {
                 return Ok(());
             }
         }
+    }
+
+    /// Whether another reading may find the cluster at rest. The return of a node often sets a change off,
+    /// beside which the gate would wait for a second sample, even if that change ends at once.
+    fn awaits_rest(&self, view: &View<'_>, end: &mut Option<Instant>) -> bool {
+        let roll = &self.job.roll;
+        !view.survey.is_quiet()
+            && !roll.is_done()
+            && roll.in_stage(TurnStage::Restarting).next().is_none()
+            && view.members.iter().all(|it| it.failure.is_none())
+            && Instant::now() < *end.get_or_insert_with(|| Instant::now() + GAP)
     }
 }
