@@ -92,8 +92,8 @@ fn of_seeds(input: &PlanInput<'_>, lost: &BTreeSet<Uuid>) -> Vec<Refusal> {
     let stranding = stranding.map(|(name, home)| {
         let message = format!(
             "The only survivor would not start again: scylla-operator takes the address of this \
-             lost pod as its seed, and the pod has none, or loses it with its Node. Give up its data, so that it runs \
-             elsewhere: {} pod/{name}",
+             lost pod as its seed, and the pod has none, or loses it with its Node. Give up its \
+             data, so that it runs elsewhere: {} pod/{name}",
             due::deletion(input, &name.name, &home.claims).command
         );
         Refusal::new(RefusalCode::NoSeed, vec![name.name.clone()], message)
