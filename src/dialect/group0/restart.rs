@@ -189,16 +189,20 @@ pub(super) fn recreate_corrected(input: &PlanInput<'_>, phase: Phase) -> Option<
             && set.settled
             && set.template_hash != pod.template_hash
     };
-    let present = Some(input.template_hash()).filter(|hash| !hash.contains('?'))?;
     let (name, view) = input.observed.nodes.iter().find(is_correctable)?;
-    // The new hash is stored only for the template of this pod's StatefulSet. The templates of the
-    // other StatefulSets may have changed as well, and nobody has checked those changes.
-    let former = input.journal.template_hash.as_deref().unwrap_or(&present).split(' ');
-    let corrected = former.zip(present.split(' ')).enumerate();
-    let hashes =
-        corrected.map(|(rack, (former, present))| if rack == name.rack { present } else { former });
     let mut plan = recreate(input, phase, name, view);
-    plan.journal.template_hash = Some(hashes.collect::<Vec<_>>().join(" "));
+    plan.journal.template_hash = Some(hash_with_correction(input, name.rack)?);
     plan.journal.halted = None;
     Some(plan)
+}
+
+/// Returns the journal's hash of the templates, with the present template of this rack. The templates of
+/// the other racks may have changed as well, and nobody has checked those changes.
+pub(super) fn hash_with_correction(input: &PlanInput<'_>, corrected: usize) -> Option<String> {
+    let present = Some(input.template_hash()).filter(|hash| !hash.contains('?'))?;
+    let former = input.journal.template_hash.as_deref().unwrap_or(&present).split(' ');
+    let both = former.zip(present.split(' ')).enumerate();
+    let hashes =
+        both.map(|(rack, (former, present))| if rack == corrected { present } else { former });
+    Some(hashes.collect::<Vec<_>>().join(" "))
 }

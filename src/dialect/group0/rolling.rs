@@ -35,6 +35,8 @@ pub(super) fn next(input: &PlanInput<'_>) -> Plan {
     if let Some(plan) = restart::recreate_corrected(input, Phase::Rolling) {
         return plan;
     }
+    let corrected = after_correction(input);
+    let input = &input.with(corrected.as_ref().unwrap_or(input.journal));
     let verdicts = guard::evaluate(input, |guard| guard.timing() == GuardTiming::EachRestart);
     let next = restart::next_pod(input, |pod| !(pod.flag && pod.hold));
     let mut waiting = gate::blockers(input, next.map(|(name, _)| name), &[UpgradeState::PreRaft]);
@@ -97,6 +99,16 @@ fn halted(input: &PlanInput<'_>) -> Option<Plan> {
     let halt = Halt { node: canary.clone(), why, generation: input.observed.object.generation };
     let journal = Journal { halted: Some(halt.clone()), ..journal.clone() };
     Some(roll_back(&input.with(&journal), &halt))
+}
+
+/// Returns the journal without its halt, if a person has changed the template of the failed canary. The
+/// status has asked for that change, so it is no `TemplateChanged`.
+fn after_correction(input: &PlanInput<'_>) -> Option<Journal> {
+    let rack = input.journal.halted.as_ref()?.node.rack;
+    input.set_of(rack).ok().filter(|set| set.settled)?;
+    let template_hash = Some(restart::hash_with_correction(input, rack)?);
+    let is_changed = template_hash != input.journal.template_hash;
+    is_changed.then(|| Journal { template_hash, halted: None, ..input.journal.clone() })
 }
 
 fn roll_back(input: &PlanInput<'_>, halt: &Halt) -> Plan {
