@@ -6,6 +6,7 @@ use crate::{
     kubelet::scylla_nodes,
     scene::{Scene, uids},
 };
+use group0_operator::model::crd::Group0UpgradeStatus as Status;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use serde_json::json;
 
@@ -20,6 +21,10 @@ async fn its_topology_moves_after_approval_and_no_pod_is_touched() {
     let remedy = "set automaticOrphanedNodeCleanup: false in ScyllaCluster db";
     assert!(unsafe_now.message.contains(remedy), "{}", unsafe_now.message);
     scene.replace_nodes(false).await;
+    // After a change of the spec, the operator demands nothing that a person has done before it.
+    scene.edit(json!({"pacing": {"bakeSeconds": 1}})).await;
+    let is_new = |status: &Status| status.observed_generation > unsafe_now.observed_generation;
+    assert_ne!(scene.until("to see the change", is_new).await.blocked_by, "NodesReplaced");
     let waiting =
         scene.until("to wait for approval", |status| status.blocked_by == "AwaitingApproval").await;
     assert!(waiting.message.contains("or run a repair"), "{}", waiting.message);
