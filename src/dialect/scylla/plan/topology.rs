@@ -80,7 +80,7 @@ impl Step for Observed<'_> {
             Stage::Check => has_begun(input) || obstacles(input, verdict).is_empty(),
             Stage::Request => has_begun(input),
             Stage::Follow => verdict.outcome == Outcome::Ready,
-            Stage::Settle => settled_at(input) <= input.now,
+            Stage::Settle => was_on_raft(input) || settled_at(input) <= input.now,
         }
     }
 
@@ -353,6 +353,11 @@ fn awaited(input: &PlanInput<'_>, verdict: &Verdict) -> Vec<Blocker> {
         waiting.push(Blocker::TopologyRequested { until });
     }
     waiting
+}
+
+/// A recovery with a leader begins on Raft topology, and has itself changed the membership since.
+fn was_on_raft(input: &PlanInput<'_>) -> bool {
+    input.journal.database_recovery.as_ref().is_some_and(|it| it.led.is_some())
 }
 
 fn settled_at(input: &PlanInput<'_>) -> Timestamp {
