@@ -109,7 +109,7 @@ codes! {
         MissingRights, SurvivorStarting, SurvivorUnstable, SurvivorsApart, UnknownRelease,
         MixedReleases, TopologyDiffers, Tablets, GroupsDiffer, TemplatePending, OrderedPods,
         NodesReplaced, SurvivorUnreadable, NoLeader, UnknownState, NoView,
-        WouldNotStart, NoSeed,
+        WouldNotStart, NoSeed, WriteRefused,
     }
 }
 

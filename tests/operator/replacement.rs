@@ -5,13 +5,16 @@ use crate::{
     scene::{SET, Scene},
     scylla_operator,
 };
-use group0_operator::platform::kubernetes::replacement::{Replacement, announce};
+use group0_operator::platform::kubernetes::replacement::{Replacement, announce, rehearse};
 use group0_testkit::observed::scylla_spec;
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
     core::v1::{ConfigMap, Service},
 };
-use kube::{Client, ResourceExt as _, api::ListParams};
+use kube::{
+    Client, ResourceExt as _,
+    api::{ListParams, Patch, PatchParams},
+};
 use serde_json::{Value, from_value, json};
 
 const SETTINGS: &str =
@@ -24,7 +27,7 @@ async fn stateful_set(scene: &Scene, is_managed: bool) -> StatefulSet {
     let labels = json!({"app": SET});
     let mounts = json!([{"name": "scylla-config-volume", "mountPath": "/etc/scylla"}]);
     let pod = json!({
-        "containers": [{"name": "scylla", "image": "scylla", "volumeMounts": mounts}],
+        "containers": [{"name": "scylla", "image": "scylla", "args": ["--ssl-storage-port", "7101"], "volumeMounts": mounts}],
         "volumes": [{"name": "scylla-config-volume", "configMap": {"name": "scylla-config"}}],
     });
     let mut set = json!({"metadata": {"name": SET}, "spec": {
@@ -46,6 +49,10 @@ async fn announce_twice(
     for _ in 0..2 {
         announce(client, (set, &scylla_spec().cluster_ref), "db-0", replacement).await.unwrap();
     }
+    stored(scene).await
+}
+
+async fn stored(scene: &Scene) -> (String, Vec<Service>) {
     let map = scene.api::<ConfigMap>().get("scylla-config").await.unwrap();
     let services = scene.api::<Service>().list(&ListParams::default()).await.unwrap();
     (map.data.unwrap().remove("scylla.yaml").unwrap(), services.items)
@@ -54,7 +61,7 @@ async fn announce_twice(
 #[tokio::test(flavor = "multi_thread")]
 async fn the_seed_of_plain_pods_is_one_address_that_no_node_has() {
     let scene = Scene::empty().await;
-    let (set, client) = (stateful_set(&scene, false).await, scylla_client(&scene).await);
+    let (set, client) = (stateful_set(&scene, false).await, scylla_client(&scene, &[]).await);
     let mut seeds = Vec::new();
     for (host, survivor) in [("a", "db-2"), ("b", "db-3")] {
         let (text, services) =
@@ -67,7 +74,7 @@ async fn the_seed_of_plain_pods_is_one_address_that_no_node_has() {
             json!(service.cluster_ip)
         );
         assert_eq!(service.selector.unwrap()["statefulset.kubernetes.io/pod-name"], survivor);
-        assert!(service.ports.unwrap().iter().map(|it| it.port).eq([7001, 7100]));
+        assert!(service.ports.unwrap().iter().map(|it| it.port).eq([7001, 7100, 7101]));
         seeds.push(service.cluster_ip);
     }
     assert_eq!(seeds[0], seeds[1], "a new node keeps its first seed on its disk");
@@ -77,14 +84,51 @@ async fn the_seed_of_plain_pods_is_one_address_that_no_node_has() {
 #[tokio::test(flavor = "multi_thread")]
 async fn scylla_operator_gets_the_host_from_a_label_and_not_from_the_shared_file() {
     let scene = Scene::empty().await;
-    let (set, client) = (stateful_set(&scene, true).await, scylla_client(&scene).await);
+    let (set, client) = (stateful_set(&scene, true).await, scylla_client(&scene, &[]).await);
     let service = json!({"metadata": {"name": "db-0"}, "spec": {"ports": [{"port": 7000}]}});
     scene.create::<Service>(&from_value(service).unwrap()).await;
+    let before = stored(&scene).await;
+    assert_eq!(rehearsal(&client, &set).await, "");
+    assert_eq!(stored(&scene).await, before, "a dry run changes nothing");
     for host in [Some("a"), None] {
         let replacement = host.map(|host| Replacement { host, survivor: "db-2" });
         let (text, services) = announce_twice((&scene, &client), &set, replacement).await;
         let label =
             services[0].labels().get("internal.scylla-operator.scylladb.com/replacing-node-hostid");
         assert_eq!((text.as_str(), services.len(), label.map(String::as_str)), (SETTINGS, 1, host));
+    }
+}
+
+/// Returns why the dry runs fail, or nothing.
+async fn rehearsal(client: &Client, set: &StatefulSet) -> String {
+    let result = rehearse(client, (set, &scylla_spec().cluster_ref)).await;
+    result.err().map(|it| it.to_string()).unwrap_or_default()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_dry_runs_miss_each_right_to_the_seed() {
+    for verb in ["create", "patch", "delete"] {
+        let scene = Scene::empty().await;
+        let set = stateful_set(&scene, false).await;
+        let why = rehearsal(&scylla_client(&scene, &[verb]).await, &set).await;
+        assert!(why.contains(&format!("cannot {verb} resource")), "{verb}: {why}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_dry_runs_change_nothing_and_find_a_file_that_cannot_be_changed() {
+    let scene = Scene::empty().await;
+    let (set, client) = (stateful_set(&scene, false).await, scylla_client(&scene, &[]).await);
+    assert_eq!(rehearsal(&client, &set).await, "");
+    assert_eq!(stored(&scene).await, (SETTINGS.into(), vec![]));
+    let inline = "seed_provider:\n- parameters: [{seeds: db-0.db}]\n";
+    for (change, expected) in [
+        (json!({"data": {"scylla.yaml": inline}}), "a line of their own"),
+        (json!({"data": {"scylla.yaml": SETTINGS}, "immutable": true}), "immutable"),
+    ] {
+        let (maps, change) = (scene.api::<ConfigMap>(), Patch::Merge(change));
+        maps.patch("scylla-config", &PatchParams::default(), &change).await.unwrap();
+        let why = rehearsal(&client, &set).await;
+        assert!(why.contains(expected) && why.contains("scylla-config"), "{why}");
     }
 }

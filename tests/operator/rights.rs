@@ -127,10 +127,14 @@ fn rules(file: &str) -> Vec<PolicyRule> {
     serde_saphyr::from_str(&fs::read_to_string(path).unwrap()).unwrap()
 }
 
-/// A client with the rights that the chart gives with `scylla.portForward`.
-pub async fn scylla_client(scene: &Scene) -> Client {
+/// A client with the rights that the chart gives with `scylla.portForward`, but without these verbs for
+/// Services.
+pub async fn scylla_client(scene: &Scene, without: &[&str]) -> Client {
     let mut rights = Rights::of_the_chart();
     rights.0[0].extend(rules("scylla"));
+    for rule in rights.0[0].iter_mut().filter(|it| it.resources == Some(vec!["services".into()])) {
+        rule.verbs.retain(|it| !without.contains(&it.as_str()));
+    }
     let config = Kubeconfig::read_from(rights.account(scene).await).unwrap();
     let client = Client::try_from(config).unwrap();
     // A new binding takes effect only after a moment.

@@ -65,6 +65,12 @@ pub(crate) fn has_seeds(text: &str) -> bool {
     with_seed(text, Some(IpAddr::from([0; 4]))) != text
 }
 
+/// Whether this YAML has seeds in a form that [`with_seed`] cannot change.
+pub(crate) fn has_fixed_seeds(text: &str) -> bool {
+    let keys: Value = serde_saphyr::from_str(text).unwrap_or_default();
+    keys["seed_provider"].to_string().contains(r#""seeds":"#) && !has_seeds(text)
+}
+
 /// Returns the ports on which a node with this YAML may listen to its peers.
 pub(crate) fn peer_ports(text: &str) -> BTreeSet<u16> {
     let keys: Value = serde_saphyr::from_str(text).unwrap_or_default();
@@ -117,6 +123,8 @@ mod tests {
         let folded = "seed_provider:\n- parameters:\n  - seeds: >\n      db-0.db\n";
         assert_eq!(with_seed(folded, "::1".parse().ok()), folded);
         assert_eq!([text, &twice, folded, ""].map(has_seeds), [true, true, false, false]);
+        let inline = "seed_provider:\n- parameters: [{seeds: db-0.db}]\n";
+        assert_eq!([text, folded, inline, ""].map(has_fixed_seeds), [false, true, true, false]);
     }
 
     #[test]

@@ -16,6 +16,8 @@ pub struct Hosting {
     pub homes: BTreeMap<PodName, Home>,
     /// The pods of jobs that scylla-operator up to 1.21 takes for nodes when it chooses a seed.
     pub job_pods: Vec<String>,
+    /// Why a change of the settings or of a Service would fail, if a dry run of it has failed.
+    pub refused_write: Option<String>,
     /// Where a person runs printed commands. `None` if the spec says all that is known of it.
     pub workplace: Option<Box<Workplace>>,
 }

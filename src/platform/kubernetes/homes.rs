@@ -4,7 +4,7 @@ use super::{
     observed::{Cached, REVISION, Reader},
     pod::OUT_OF_SERVICE,
     scylla_operator,
-    settings::{container, place},
+    settings::{command_text, container, place, values},
 };
 use crate::{
     dialect::scylla::{
@@ -147,6 +147,7 @@ pub(super) fn hosting(
     }));
     Hosting {
         is_on_machines: false,
+        refused_write: None,
         job_pods: set_of(0)
             .map(|set| {
                 scylla_operator::job_pods(&set, &reader.caches.pods.all().unwrap_or_default())
@@ -235,27 +236,11 @@ fn lacks_address((pod, machine): (&Pod, &Machine)) -> bool {
 
 /// `names` are those that can resolve to the pod's own address: its own, and that of its headless Service.
 fn seeding(container: &Container, names: [&str; 2], lacks_address: bool) -> Option<Seeding> {
-    let variables = container
-        .env
-        .iter()
-        .flatten()
-        .filter_map(|it| Some(format!("{}={}", it.name, it.value.as_ref()?)));
-    let text: Vec<_> = container
-        .command
-        .iter()
-        .chain(&container.args)
-        .flatten()
-        .cloned()
-        .chain(variables)
-        .collect();
-    let text = text.join(" ").to_lowercase();
+    let text = command_text(container);
     if text.contains("--nodes-broadcast-address-type=podip") {
         return lacks_address.then_some(Seeding::NoAddress);
     }
-    let lists = text.split("seeds").skip(1).filter_map(|rest| {
-        rest.trim_start_matches(['=', ' ', '"', '\'']).split([' ', '\n', '"', '\'']).next()
-    });
-    lists
+    values(&text, "seeds")
         .flat_map(|it| it.split(','))
         .any(|seed| seed.split('.').next().is_some_and(|it| names.contains(&it)))
         .then_some(Seeding::InTemplate)

@@ -8,7 +8,8 @@ use super::{
     observed::{Cached, Reader},
     pod,
     replacement::{Replacement, announce},
-    requests, scylla, scylla_operator, set, settings,
+    requests, scylla, set,
+    settings::SharedFile,
 };
 use crate::{
     dialect::Observed,
@@ -209,10 +210,8 @@ impl KubernetesPlatform {
             };
             return announce(&self.client, (&set, cluster), &node.name, begun).await;
         }
-        let place = settings::place(&set, cluster).map_err(|why| Failure::Refused(why.into()))?;
-        let maps = Api::namespaced(self.client.clone(), &self.reader.namespace);
-        let is_optional = scylla_operator::manages(&set);
-        settings::configure(&maps, &place, is_optional, |text| edited(text, key, value)).await
+        let file = SharedFile::of(&self.client, (&set, cluster), false)?;
+        file.change(|text| edited(text, key, value)).await
     }
 
     /// Returns the pod of the leader that the approved plan names.
@@ -359,12 +358,14 @@ impl Platform for KubernetesPlatform {
                 self.scylla
                     .add_replacement(&self.client, &self.reader, &mut cached.sets, is_any_silent)
                     .await;
-                let hosting = homes::hosting(
+                let mut hosting = homes::hosting(
                     &self.reader,
                     &cached,
                     self.scylla.network.as_ref().unwrap_or(&homes::Network::default()),
                     upgrade,
                 );
+                hosting.refused_write =
+                    self.scylla.rehearse(&self.client, &self.reader, upgrade, is_any_silent).await;
                 let (sets, reach) = (cached.sets.clone(), self.scylla.reach(&cached, hosting));
                 Observed::Scylla(Observation { object, sets, budgets, nodes, reach })
             }

@@ -6,24 +6,31 @@
 //! pod, which matters because a new node keeps its first seeds on its disk.
 
 use super::{
-    FIELD_MANAGER,
-    requests::{self, failure},
-    scylla_operator, settings,
+    requests::{failure, patching},
+    scylla_operator,
+    settings::{SharedFile, command_text, container, values},
 };
 use crate::{
     dialect::scylla::{
-        recovery::{pods::NAME_LABEL, writes::REPLACE_KEY},
-        settings::{edited, has_seeds, peer_ports, with_seed},
+        recovery::{
+            pods::NAME_LABEL,
+            writes::{LEADER_KEY, REPLACE_KEY},
+        },
+        settings::{edited, has_fixed_seeds, has_seeds, peer_ports, with_seed},
     },
     model::{act::Failure, crd::ClusterRef},
 };
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Service};
 use kube::{
-    Api, Client, Resource as _, ResourceExt as _,
-    api::{Patch, PatchParams},
+    Api, Client, Error, Resource as _, ResourceExt as _,
+    api::{DeleteParams, Patch},
 };
 use serde_json::json;
-use std::net::IpAddr;
+use std::{collections::BTreeSet, net::IpAddr};
+use uuid::Uuid;
+
+const FIXED_SEEDS: &str = "the operator cannot change its seeds, and a seed does not start during a \
+                           replacement. Write them on a line of their own, as - seeds: \"A,B\"";
 
 /// The start of a replacement.
 #[derive(Clone, Copy, Debug)]
@@ -37,59 +44,104 @@ pub struct Replacement<'a> {
 /// Prepares this pod of this StatefulSet for a replacement. `None` takes all of that back.
 pub async fn announce(
     client: &Client,
-    (set, cluster): (&StatefulSet, &ClusterRef),
+    rack: (&StatefulSet, &ClusterRef),
     pod: &str,
     replacement: Option<Replacement<'_>>,
 ) -> Result<(), Failure> {
-    let namespace = set.namespace().unwrap_or_default();
-    let (maps, services) =
-        (Api::namespaced(client.clone(), &namespace), Api::namespaced(client.clone(), &namespace));
-    let place = settings::place(set, cluster).map_err(|why| Failure::Refused(why.into()))?;
-    let host = replacement.map(|it| it.host);
-    if scylla_operator::manages(set) {
-        // Release 0.2 has put the key into the ConfigMap.
-        settings::configure(&maps, &place, true, |text| edited(text, REPLACE_KEY, None)).await?;
-        return scylla_operator::set_replaced(&services, pod, host).await;
-    }
-    let text = settings::read(&maps, &place).await?;
-    let seed = match replacement.filter(|_| has_seeds(&text)) {
-        Some(it) => Some(offer_seed(&services, set, it.survivor, &text).await?),
-        None => None,
-    };
-    let edit = |text: &str| edited(&with_seed(text, seed), REPLACE_KEY, host);
-    settings::configure(&maps, &place, false, edit).await?;
-    if replacement.is_none() && has_seeds(&text) {
-        requests::delete(&services, &seed_name(set), None).await?;
-    }
-    Ok(())
+    Rack::of(client, rack, false)?.announce(pod, replacement).await
 }
 
-/// The name of a StatefulSet has at most 52 characters, and that of a Service 63.
-fn seed_name(set: &StatefulSet) -> String {
-    format!("g0-seed-{}", set.name_any())
+/// Sends the requests of a recovery for this StatefulSet as dry runs. The replacements come after the point
+/// of no return, which is too late to find a missing right, a full quota or an immutable ConfigMap.
+pub async fn rehearse(
+    client: &Client,
+    (set, cluster): (&StatefulSet, &ClusterRef),
+) -> Result<(), Failure> {
+    let rack = Rack::of(client, (set, cluster), true)?;
+    let (host, pod) = (Uuid::nil().to_string(), format!("{}-0", set.name_any()));
+    rack.file.change(|text| edited(text, LEADER_KEY, Some(&host))).await?;
+    if !scylla_operator::manages(set) && has_fixed_seeds(&rack.file.read().await?) {
+        return Err(rack.file.refusal(FIXED_SEEDS));
+    }
+    rack.announce(&pod, Some(Replacement { host: &host, survivor: &pod })).await?;
+    rack.announce(&pod, None).await
 }
 
-/// Lets a Service lead to this pod, on the ports that this `scylla.yaml` has for peers. Returns its address.
-async fn offer_seed(
-    services: &Api<Service>,
-    set: &StatefulSet,
-    pod: &str,
-    settings: &str,
-) -> Result<IpAddr, Failure> {
-    let name = seed_name(set);
-    let ports = peer_ports(settings).into_iter();
-    let ports: Vec<_> =
-        ports.map(|it| json!({"name": format!("peers-{it}"), "port": it})).collect();
-    let service = json!({
-        "apiVersion": "v1",
-        "kind": "Service",
-        "metadata": {"name": name, "ownerReferences": Vec::from_iter(set.owner_ref(&()))},
-        "spec": {"selector": {NAME_LABEL: pod}, "ports": ports, "publishNotReadyAddresses": true},
-    });
-    let parameters = PatchParams::apply(FIELD_MANAGER).force();
-    let stored = services.patch(&name, &parameters, &Patch::Apply(service)).await;
-    let address = stored.map_err(|error| failure(&error))?.spec.and_then(|it| it.cluster_ip);
-    address
-        .and_then(|it| it.parse().ok())
-        .ok_or_else(|| Failure::Refused(format!("the Service {name} has no address, so delete it")))
+/// A StatefulSet, with the objects that a replacement changes.
+struct Rack<'a> {
+    set: &'a StatefulSet,
+    cluster: &'a ClusterRef,
+    file: SharedFile,
+    services: Api<Service>,
+    dry_run: bool,
+}
+
+impl<'a> Rack<'a> {
+    fn of(
+        client: &Client,
+        (set, cluster): (&'a StatefulSet, &'a ClusterRef),
+        dry_run: bool,
+    ) -> Result<Self, Failure> {
+        let services = Api::namespaced(client.clone(), &set.namespace().unwrap_or_default());
+        let file = SharedFile::of(client, (set, cluster), dry_run)?;
+        Ok(Self { set, cluster, file, services, dry_run })
+    }
+
+    async fn announce(&self, pod: &str, begun: Option<Replacement<'_>>) -> Result<(), Failure> {
+        let host = begun.map(|it| it.host);
+        if scylla_operator::manages(self.set) {
+            // Release 0.2 has put the key into the ConfigMap.
+            self.file.change(|text| edited(text, REPLACE_KEY, None)).await?;
+            return scylla_operator::set_replaced(&self.services, pod, host, self.dry_run).await;
+        }
+        let text = self.file.read().await?;
+        let seed = match begun.filter(|_| has_seeds(&text)) {
+            Some(it) => Some(self.offer_seed(it.survivor, &text).await?),
+            None => None,
+        };
+        self.file.change(|text| edited(&with_seed(text, seed), REPLACE_KEY, host)).await?;
+        if begun.is_none() && has_seeds(&text) { self.withdraw_seed().await } else { Ok(()) }
+    }
+
+    /// The name of a StatefulSet has at most 52 characters, and that of a Service 63.
+    fn seed_name(&self) -> String {
+        format!("g0-seed-{}", self.set.name_any())
+    }
+
+    /// Returns the ports for peers that this `scylla.yaml` or the template names.
+    fn ports(&self, settings: &str) -> BTreeSet<u16> {
+        let command = container(self.set, self.cluster).map(command_text).unwrap_or_default();
+        let given = values(&command, "storage-port").filter_map(|it| it.parse().ok());
+        given.filter(|it| *it != 0).chain(peer_ports(settings)).collect()
+    }
+
+    /// Lets a Service lead to this pod. Returns its address.
+    async fn offer_seed(&self, pod: &str, settings: &str) -> Result<IpAddr, Failure> {
+        let name = self.seed_name();
+        let ports = self.ports(settings).into_iter();
+        let ports: Vec<_> =
+            ports.map(|it| json!({"name": format!("peers-{it}"), "port": it})).collect();
+        let service = json!({
+            "apiVersion": "v1",
+            "kind": "Service",
+            "metadata": {"name": name, "ownerReferences": Vec::from_iter(self.set.owner_ref(&()))},
+            "spec": {"selector": {NAME_LABEL: pod}, "ports": ports, "publishNotReadyAddresses": true},
+        });
+        let parameters = patching(self.dry_run).force();
+        let stored = self.services.patch(&name, &parameters, &Patch::Apply(service)).await;
+        let address = stored.map_err(|error| failure(&error))?.spec.and_then(|it| it.cluster_ip);
+        // A dry run need not allocate an address.
+        let unallocated = self.dry_run.then_some(IpAddr::from([0; 4]));
+        address.and_then(|it| it.parse().ok()).or(unallocated).ok_or_else(|| {
+            Failure::Refused(format!("the Service {name} has no address, so delete it"))
+        })
+    }
+
+    async fn withdraw_seed(&self) -> Result<(), Failure> {
+        let parameters = DeleteParams { dry_run: self.dry_run, ..DeleteParams::default() };
+        match self.services.delete(&self.seed_name(), &parameters).await {
+            Err(Error::Api(status)) if status.is_not_found() => Ok(()),
+            deleted => deleted.map(drop).map_err(|error| failure(&error)),
+        }
+    }
 }

@@ -45,6 +45,11 @@ pub fn failure(error: &Error) -> Failure {
     }
 }
 
+/// Returns the parameters of a patch in the operator's name.
+pub(super) fn patching(dry_run: bool) -> PatchParams {
+    PatchParams { dry_run, ..PatchParams::apply(FIELD_MANAGER) }
+}
+
 fn done<T>(result: Result<T, Error>) -> Result<(), Failure> {
     result.map(drop).map_err(|error| failure(&error))
 }

@@ -6,7 +6,9 @@ use super::{
     followed::Followed,
     homes::Network,
     observed::{Cached, Member, Reader},
+    replacement::rehearse,
     scylla_operator::replacement,
+    settings::place,
 };
 use crate::{
     dialect::{
@@ -41,7 +43,7 @@ use tokio::sync::Notify;
 /// The time between two reads of the Secrets. A changed Secret is used after this time at the
 /// latest.
 const READ_EVERY: Duration = Duration::from_mins(1);
-/// The time between two reads of the owners of the StatefulSets.
+/// The time between two reads of the owners of the StatefulSets, and between two rehearsals.
 const READ_OWNER_EVERY: Duration = Duration::from_secs(10);
 
 /// The ScyllaDB nodes of one cluster, which are polled for their state.
@@ -58,6 +60,8 @@ pub struct Nodes {
     remedies: (BTreeMap<String, String>, Option<Instant>),
     /// Read together with `remedies`. `None` while every pod answers.
     pub(super) network: Option<Network>,
+    /// When the writes of a recovery were last sent as dry runs, and why one has failed.
+    rehearsal: Option<(Instant, Option<String>)>,
     /// The generation of the spec that was last observed.
     generation: Option<i64>,
     /// The node of each pod.
@@ -80,6 +84,7 @@ impl Nodes {
             followed: Followed::default(),
             remote: BTreeMap::new(),
             network: None,
+            rehearsal: None,
             generation: None,
             changed,
             focus: Focus::default(),
@@ -103,7 +108,8 @@ impl Nodes {
         }
         // `recover` changes the spec at each run. It must not demand what its user has just done.
         if self.generation != object.metadata.generation {
-            (self.generation, self.remedies.1) = (object.metadata.generation, None);
+            self.generation = object.metadata.generation;
+            (self.remedies.1, self.rehearsal) = (None, None);
         }
         if self.secret_data.as_ref().is_none_or(|(_, at)| at.elapsed() >= READ_EVERY) {
             self.take(Stored::read(client, namespace, cluster).await, cluster, limit);
@@ -212,6 +218,33 @@ impl Nodes {
                 value.replaces_nodes = known.get(&value.name).cloned();
             }
         }
+    }
+
+    /// Returns why a write of a recovery would fail. Sends dry runs only while one may be about to begin.
+    pub async fn rehearse(
+        &mut self,
+        client: &Client,
+        reader: &Reader,
+        object: &Group0Upgrade,
+        is_any_silent: bool,
+    ) -> Option<String> {
+        let (cluster, wish) = (&object.spec.cluster_ref, &object.spec.recovery);
+        let journal = object.status.as_ref().and_then(|it| it.journal.as_ref());
+        let has_begun = journal.is_some_and(|it| it.active_database_recovery().is_some());
+        if has_begun || !wish.carry_out || (!is_any_silent && wish.confirm_dead.is_empty()) {
+            self.rehearsal = None;
+        } else if self.rehearsal.as_ref().is_none_or(|it| it.0.elapsed() >= READ_OWNER_EVERY) {
+            let mut refused = None;
+            for name in &cluster.stateful_sets {
+                let Ok(set) = reader.set(name) else { continue };
+                let has_pods = set.spec.as_ref().is_some_and(|it| it.replicas != Some(0));
+                if refused.is_none() && has_pods && place(&set, cluster).is_ok() {
+                    refused = rehearse(client, (&set, cluster)).await.err();
+                }
+            }
+            self.rehearsal = Some((Instant::now(), refused.map(|it| it.reason().into())));
+        }
+        self.rehearsal.as_ref()?.1.clone()
     }
 
     /// Returns why pods cannot be read, and the answers of the members without a pod.

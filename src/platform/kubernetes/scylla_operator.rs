@@ -1,6 +1,6 @@
 //! Describes scylla-operator and the objects that it creates.
 
-use super::{FIELD_MANAGER, requests::failure};
+use super::requests::{failure, patching};
 use crate::{
     dialect::scylla::recovery::pods::REPLACING_LABEL,
     model::{act::Failure, error::api_error_text},
@@ -14,7 +14,7 @@ use k8s_openapi::{
 };
 use kube::{
     Api, Client, Error, ResourceExt as _,
-    api::{ApiResource, DynamicObject, GroupVersionKind, Patch, PatchParams},
+    api::{ApiResource, DynamicObject, GroupVersionKind, Patch},
 };
 use std::sync::Arc;
 
@@ -115,11 +115,10 @@ pub(super) async fn set_replaced(
     services: &Api<Service>,
     pod: &str,
     host: Option<&str>,
+    dry_run: bool,
 ) -> Result<(), Failure> {
     let patch = Patch::Merge(serde_json::json!({"metadata": {"labels": {REPLACING_LABEL: host}}}));
-    let parameters =
-        PatchParams { field_manager: Some(FIELD_MANAGER.into()), ..PatchParams::default() };
-    services.patch(pod, &parameters, &patch).await.map(drop).map_err(|error| failure(&error))
+    services.patch(pod, &patching(dry_run), &patch).await.map(drop).map_err(|error| failure(&error))
 }
 
 /// Returns the pods of this StatefulSet's cluster that belong to a job, such as a cleanup.

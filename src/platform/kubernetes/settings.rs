@@ -1,7 +1,10 @@
 //! Finds the `scylla.yaml` of ScyllaDB pods, and changes it in its ConfigMap. A container reads it at its
 //! next start.
 
-use super::{FIELD_MANAGER, requests::failure, scylla_operator};
+use super::{
+    requests::{failure, patching},
+    scylla_operator,
+};
 use crate::{
     dialect::scylla::CONTAINER,
     model::{act::Failure, crd::ClusterRef},
@@ -11,8 +14,8 @@ use k8s_openapi::api::{
     core::v1::{ConfigMap, Container},
 };
 use kube::{
-    Api, ResourceExt as _,
-    api::{ObjectMeta, Patch, PatchParams, PostParams},
+    Api, Client, ResourceExt as _,
+    api::{ObjectMeta, Patch, PostParams},
 };
 use serde_json::json;
 
@@ -57,51 +60,77 @@ pub(super) fn place(
     of_mount.ok_or(NO_MAP)
 }
 
-/// Returns the text of `scylla.yaml`, which is empty if the file is missing.
-pub(super) async fn read(
-    maps: &Api<ConfigMap>,
-    (name, file): &(String, String),
-) -> Result<String, Failure> {
-    let map = maps.get_opt(name).await.map_err(|error| failure(&error))?;
-    Ok(map.and_then(|it| it.data?.remove(file)).unwrap_or_default())
+/// Returns the command, the arguments and the literal variables of a container, in lower case.
+pub(super) fn command_text(container: &Container) -> String {
+    let variables = container.env.iter().flatten();
+    let variables = variables.filter_map(|it| Some(format!("{}={}", it.name, it.value.as_ref()?)));
+    let words = container.command.iter().chain(&container.args).flatten().cloned();
+    words.chain(variables).collect::<Vec<_>>().join(" ").to_lowercase()
 }
 
-/// Changes the text of `scylla.yaml`. `is_optional` says that the file only adds to other
-/// settings, and is created if it is missing. Fails if somebody else changes the ConfigMap meanwhile.
-pub(super) async fn configure(
-    maps: &Api<ConfigMap>,
-    (name, file): &(String, String),
+/// Returns the word after each `name` in a [`command_text`].
+pub(super) fn values<'a>(text: &'a str, name: &'a str) -> impl Iterator<Item = &'a str> {
+    text.split(name).skip(1).filter_map(|rest| {
+        rest.trim_start_matches(['=', ' ', '"', '\'']).split([' ', '\n', '"', '\'']).next()
+    })
+}
+
+/// The `scylla.yaml` that the pods of one StatefulSet share.
+pub(super) struct SharedFile {
+    maps: Api<ConfigMap>,
+    map: String,
+    key: String,
+    /// Whether the file only adds to other settings, and is created if it is missing.
     is_optional: bool,
-    edit: impl Fn(&str) -> Result<String, &'static str>,
-) -> Result<(), Failure> {
-    let map = maps.get_opt(name).await.map_err(|error| failure(&error))?;
-    let text = map.as_ref().and_then(|map| map.data.as_ref()?.get(file)).map(String::as_str);
-    let text = text.or(is_optional.then_some(""));
-    let edited = text.ok_or("it does not exist").and_then(edit);
-    let edited =
-        edited.map_err(|why| Failure::Refused(format!("{file} in the ConfigMap {name}: {why}")))?;
-    if Some(edited.as_str()) == text {
-        return Ok(());
+    dry_run: bool,
+}
+
+impl SharedFile {
+    /// With `dry_run`, the API server checks each change, and stores none.
+    pub fn of(
+        client: &Client,
+        (set, cluster): (&StatefulSet, &ClusterRef),
+        dry_run: bool,
+    ) -> Result<Self, Failure> {
+        let (map, key) = place(set, cluster).map_err(|why| Failure::Refused(why.into()))?;
+        let maps = Api::namespaced(client.clone(), &set.namespace().unwrap_or_default());
+        Ok(Self { maps, map, key, is_optional: scylla_operator::manages(set), dry_run })
     }
-    let Some(map) = map else {
-        let metadata = ObjectMeta { name: Some(name.clone()), ..ObjectMeta::default() };
-        let map = ConfigMap {
-            metadata,
-            data: Some([(file.clone(), edited)].into()),
-            ..ConfigMap::default()
+
+    /// Returns the text, which is empty if the file is missing.
+    pub async fn read(&self) -> Result<String, Failure> {
+        let map = self.maps.get_opt(&self.map).await.map_err(|error| failure(&error))?;
+        Ok(map.and_then(|it| it.data?.remove(&self.key)).unwrap_or_default())
+    }
+
+    pub fn refusal(&self, why: &str) -> Failure {
+        Failure::Refused(format!("{} in the ConfigMap {}: {why}", self.key, self.map))
+    }
+
+    /// Changes the text. Fails if somebody else changes the ConfigMap meanwhile.
+    pub async fn change(
+        &self,
+        edit: impl Fn(&str) -> Result<String, &'static str>,
+    ) -> Result<(), Failure> {
+        let Self { maps, map: name, key, is_optional, dry_run } = self;
+        let map = maps.get_opt(name).await.map_err(|error| failure(&error))?;
+        let text = map.as_ref().and_then(|map| map.data.as_ref()?.get(key)).map(String::as_str);
+        let text = text.or(is_optional.then_some(""));
+        let edited = text.ok_or("it does not exist").and_then(edit);
+        let edited = edited.map_err(|why| self.refusal(why))?;
+        if Some(edited.as_str()) == text {
+            return Ok(());
+        }
+        let written = if let Some(map) = map {
+            let version = map.resource_version();
+            let patch = json!({"metadata": {"resourceVersion": version}, "data": {key: edited}});
+            maps.patch(name, &patching(*dry_run), &Patch::Merge(patch)).await
+        } else {
+            let metadata = ObjectMeta { name: Some(name.clone()), ..ObjectMeta::default() };
+            let data = Some([(key.clone(), edited)].into());
+            let parameters = PostParams { dry_run: *dry_run, ..PostParams::default() };
+            maps.create(&parameters, &ConfigMap { metadata, data, ..ConfigMap::default() }).await
         };
-        return maps
-            .create(&PostParams::default(), &map)
-            .await
-            .map(drop)
-            .map_err(|error| failure(&error));
-    };
-    let patch =
-        json!({"metadata": {"resourceVersion": map.resource_version()}, "data": {file: edited}});
-    let parameters =
-        PatchParams { field_manager: Some(FIELD_MANAGER.into()), ..PatchParams::default() };
-    maps.patch(name, &parameters, &Patch::Merge(patch))
-        .await
-        .map(drop)
-        .map_err(|error| failure(&error))
+        written.map(drop).map_err(|error| failure(&error))
+    }
 }

@@ -322,6 +322,7 @@ impl Platform for Machines {
         let refusing =
             self.all.iter().filter(|(_, it)| it.refuses.get()).map(|(name, _)| name.clone());
         let hosting = Hosting {
+            refused_write: None,
             is_on_machines: true,
             job_pods: Vec::new(),
             workplace: Some(self.commands.0.clone().into()),

@@ -60,6 +60,7 @@ pub(super) fn of(input: &PlanInput<'_>, lost: &BTreeSet<Uuid>) -> Vec<Refusal> {
         sets.filter_map(|it| Some((it.name.clone(), it.replaces_nodes.clone()?))),
     ));
     found.extend(of_seeds(input, lost).into_iter().filter(|_| is_led));
+    found.extend(of_writes(input).filter(|_| is_led));
     let denied = input.observed.answers().find_map(|node| node.rehearsal.as_ref()?.denial());
     found.extend(denied.map(|why| {
         Refusal::new(
@@ -69,6 +70,15 @@ pub(super) fn of(input: &PlanInput<'_>, lost: &BTreeSet<Uuid>) -> Vec<Refusal> {
         )
     }));
     found
+}
+
+fn of_writes(input: &PlanInput<'_>) -> Option<Refusal> {
+    let why = input.observed.reach.hosting.refused_write.as_ref()?;
+    let message = format!(
+        "The recovery would fail at one of its writes: {why}. Remove that cause. If the operator \
+         lacks a right, upgrade its chart, with scylla.portForward=true."
+    );
+    Some(Refusal::new(RefusalCode::WriteRefused, vec![], message))
 }
 
 /// Returns the refusals for seeds with which a survivor or a new node would not start.
@@ -112,11 +122,11 @@ fn in_template(input: &PlanInput<'_>, seeds: &[&PodName], survivor: &PodName) ->
     let (set, namespace) = (&input.set_of(seeds.first()?.rack).ok()?.name, due::namespace(input));
     let message = format!(
         "The template names a pod as a seed. A seed does not start during a replacement, neither \
-         as the new node nor after a crash. Create a Service that leads to a survivor: kubectl \
-         expose -n {namespace} pod/{survivor} --name {set}-seed --port 7000,7001 --selector \
-         {NAME_LABEL}={survivor}. Make {set}-seed the only seed in each template, and set \
-         updateStrategy.type to OnDelete: kubectl edit -n {namespace} statefulset/{set}. Then \
-         delete the pods of the survivors, one after the other."
+         as the new node nor after a crash. Make the Service {set}-seed the only seed in each \
+         template, and set updateStrategy.type to OnDelete. Then delete the pods of the survivors, \
+         one after the other. This lets that Service lead to a survivor, and opens the template: \
+         kubectl expose -n {namespace} pod/{survivor} --name {set}-seed --port 7000,7001 \
+         --selector {NAME_LABEL}={survivor}; kubectl edit -n {namespace} statefulset/{set}"
     );
     Some(Refusal::new(
         RefusalCode::NoSeed,

@@ -5,7 +5,7 @@ use crate::{
     server::{Cluster, FORMER, SECOND},
     world::World,
 };
-use group0_operator::model::crd::{DueKind, RecoveryMode};
+use group0_operator::model::crd::{DueKind, Phase, RecoveryMode};
 
 const SEEDS: u64 = 5;
 
@@ -159,6 +159,33 @@ fn a_seed_in_the_template_is_refused_before_the_first_write_even_if_it_survives(
         world.follow_recovery(|_| false);
         assert!(world.has_ended());
     }
+}
+
+#[test]
+fn a_failed_dry_run_keeps_an_approved_recovery_from_its_first_write() {
+    let mut world = world_at(0, MOMENTS[0]);
+    world.story.refused_write = Some("exceeded quota".into());
+    assert_eq!(world.go_on(), (0, "RecoveryRefused".into()));
+    let message = &world.api.object.status.as_ref().unwrap().message;
+    assert!(message.contains("one of its writes: exceeded quota"), "{message}");
+    world.story.refused_write = None;
+    world.follow_recovery(|_| false);
+    assert!(world.has_ended());
+}
+
+#[test]
+fn an_object_that_has_recovered_a_cluster_on_raft_does_not_wait_for_a_move() {
+    let mut world = world_at(0, MOMENTS[0]);
+    world.follow_recovery(|_| false);
+    assert!(world.has_ended());
+    let journal = world.api.object.status.as_mut().unwrap().journal.as_mut().unwrap();
+    (journal.completed_at, journal.gate_held_since) = (None, None);
+    for _ in 0..5 {
+        world.reconcile();
+        world.pass(SECOND);
+    }
+    let status = world.api.object.status.as_ref().unwrap();
+    assert_eq!(status.phase, Phase::Complete, "{}", status.message);
 }
 
 #[test]

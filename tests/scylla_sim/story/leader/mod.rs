@@ -108,6 +108,8 @@ pub struct Leader {
     deleted: Option<usize>,
     /// The pod that the template names as a seed.
     seed: Option<usize>,
+    /// Why a dry run of a write fails.
+    refused_write: Option<String>,
     /// Whether the survivors have stored former addresses of their peers.
     has_stale_peers: bool,
 }
@@ -131,6 +133,7 @@ fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
             job_pods: Vec::new(),
             deleted: None,
             seed: None,
+            refused_write: None,
             has_stale_peers: false,
             is_managed: seed % 3 == 2,
         },
@@ -263,6 +266,7 @@ impl Story for Leader {
         };
         let hosting = Hosting {
             job_pods: world.story.job_pods.clone(),
+            refused_write: world.story.refused_write.clone(),
             homes: hosts().map(home).collect(),
             ..Hosting::default()
         };
