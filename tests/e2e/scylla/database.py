@@ -42,7 +42,7 @@ class Database:
     def __init__(self, namespace, image, program):
         self.namespace, self.image = namespace, image
         self.plugin = [program, "kubectl", "-n", namespace]
-        self.set = "db" if namespace.endswith("plain") else "db-dc-a"
+        self.set = "db" if namespace.endswith(("plain", "seeded")) else "db-dc-a"
         self.pods = [f"{self.set}-{ordinal}" for ordinal in range(3)]
         self.racks = "abc" if namespace.endswith("racks") else "a"
         if len(self.racks) > 1:
@@ -79,16 +79,18 @@ class Database:
             "developerMode": True, "scyllaArgs": OPTIONS, "datacenter": {"name": "dc", "racks": [rack | {"name": it} for it in self.racks]}})
         self.ready()
 
-    def plain(self):
+    def plain(self, is_seed_in_template):
         """Pod 0 is the only seed, and each container keeps the scylla.yaml of its start. That is the file of the image."""
         self.kubectl("run", "shipped", f"--image={self.image}", "--restart=Never", "--command", "--", "cat", "/etc/scylla/scylla.yaml")
         self.kubectl("wait", "pod/shipped", "--for=jsonpath={.status.phase}=Succeeded", "--timeout=10m")
-        own = {"endpoint_snitch": "GossipingPropertyFileSnitch", "seeds": f"db-0.db.{self.namespace}.svc.cluster.local"}
+        seed = f"db-0.db.{self.namespace}.svc.cluster.local"
+        own = {"endpoint_snitch": "GossipingPropertyFileSnitch"} | ({} if is_seed_in_template else {"seeds": seed})
         self.configure(changed(self.kubectl("logs", "shipped"), own))
         labels = {"app": "scylla"}
         self.apply("v1", "Service", "db", spec={"clusterIP": "None", "selector": labels, "publishNotReadyAddresses": True})
         start = ("printf 'dc=dc\\nrack=a\\n' >/etc/scylla/cassandra-rackdc.properties; SCYLLA_CONF=/etc/scylla exec scylla --smp=1 "
                  f"--overprovisioned --developer-mode=1 --listen-address=$IP --rpc-address=0.0.0.0 --broadcast-rpc-address=$IP {OPTIONS}")
+        start += f" --seed-provider-parameters=seeds={seed}" if is_seed_in_template else ""
         container = {"name": "scylla", "image": self.image, "command": ["bash", "-c", start], "readinessProbe": {"tcpSocket": {"port": 9042}},
                      "env": [{"name": "IP", "valueFrom": {"fieldRef": {"fieldPath": "status.podIP"}}}],
                      "volumeMounts": [{"name": "data", "mountPath": "/var/lib/scylla"},

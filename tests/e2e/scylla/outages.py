@@ -105,6 +105,30 @@ def refusals(database):
     database.verify(database.pods[2])
 
 
+def seed_in_template(database):
+    """The template names the lost pod 0 as the seed, and a quota allows only the Service of the advice."""
+    database.apply("v1", "ResourceQuota", "few", spec={"hard": {"services": "2"}})
+    machines = lose_machines(database)
+
+    def refused():
+        code, text = recover(database)
+        assert code == 3 and database.get("configmap/scylla-config")["data"]["scylla.yaml"] == database.settings
+        return text
+
+    advice = re.findall(r"kubectl expose .*", refused())[-1]
+    editor = "sed -i -E -e 's/seeds=db-0[^ ]*/seeds=db-seed/' -e 's/type: RollingUpdate/type: OnDelete/' -e '/ (rollingUpdate|partition):/d'"
+    say(f"person: {advice}")
+    subprocess.run(["bash", "-c", advice], env=os.environ | {"KUBE_EDITOR": editor}, check=True)
+    database.kubectl("delete", "pod", database.pods[2])
+    until("the survivor", lambda: database.kubectl("wait", "--for=condition=Ready", f"pod/{database.pods[2]}"), 300)
+    assert "exceeded quota" in refused()
+    database.kubectl("delete", "resourcequota", "few")
+    assert sorted(re.findall(r"kubectl delete node (.*)", refused())) == sorted(machines)
+    run("kubectl", "delete", "node", *machines)
+    assert recover(database)[0] == 0
+    database.verify(database.pods[2])
+
+
 def kubectl_alone(database):
     """The same object loses the disks of the pods 0 and 2. The leader crashes before and after it forgets its group,
     its pod is deleted, and a new node crashes while it rebuilds."""
