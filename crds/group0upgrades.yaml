@@ -1090,7 +1090,9 @@ spec:
                 properties:
                   blockedBy:
                     default: []
-                    description: The safety checks that forbid the recovery, each with its reason.
+                    description: >-
+                      The safety checks that forbid the recovery, each with its reason. A long one
+                      continues in the next item.
                     items:
                       maxLength: 512
                       type: string

@@ -199,9 +199,14 @@ fn bounded(text: &str) -> String {
 }
 
 /// Returns the first characters of a text. Control codes become escapes, because `kubectl get` shows
-/// the status on a terminal.
+/// the status on a terminal. A part of a command could do something else, so it is left out.
 fn cut(text: &str, chars: usize) -> String {
-    crate::model::text::printable(text).chars().take(chars).collect()
+    let text = crate::model::text::printable(text);
+    let Some((end, _)) = text.char_indices().nth(chars) else { return text };
+    let kept = &text[..end];
+    let sentence = kept.rfind(". ").unwrap_or_default();
+    let command = kept[sentence..].find("kubectl ");
+    command.map_or_else(|| kept.into(), |start| format!("{}…", &kept[..sentence + start]))
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ use crate::model::{
     outline::{Line, command},
     plan::Plan,
     report::ClusterReport,
+    text::printable,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 
@@ -22,7 +23,7 @@ const MAX_BLOCKED: usize = 32;
 pub(super) fn shown(plan: &Plan, cluster: &ClusterReport) -> Option<RecoveryStatus> {
     let recovery = cluster.recovery.as_ref()?;
     let refusals = plan.report.blockers.iter().filter(|blocker| blocker.refuses_recovery());
-    let text = |blocker: &Blocker| cut(&format!("{}: {blocker}", blocker.reason()), MAX_LINE_CHARS);
+    let text = |blocker: &Blocker| pieces(blocker.reason(), &blocker.to_string());
     let mut lines: Vec<_> = recovery.lines.iter().map(|line| fitted(line)).collect();
     if lines.len() > MAX_LINES {
         lines.truncate(MAX_LINES - 1);
@@ -35,7 +36,7 @@ pub(super) fn shown(plan: &Plan, cluster: &ClusterReport) -> Option<RecoveryStat
         step: recovery.step.clone(),
         plan: lines,
         plan_hash: recovery.hash.clone(),
-        blocked_by: refusals.map(text).take(MAX_BLOCKED).collect(),
+        blocked_by: refusals.flat_map(text).take(MAX_BLOCKED).collect(),
         started_at: recovery.started_at.map(Time),
         frozen: None,
         due: recovery.due.iter().take(MAX_DUE).cloned().collect(),
@@ -55,5 +56,36 @@ fn fitted(line: &str) -> String {
             command("# this command does not fit here: group0-operator recovery-plan prints it")
         }
         _ => cut(line, MAX_LINE_CHARS),
+    }
+}
+
+/// Returns a refusal as lines within the limit, each with its reason. A long one is divided after a sentence
+/// or before a command.
+fn pieces(reason: &str, text: &str) -> Vec<String> {
+    let (text, room) = (printable(text), MAX_LINE_CHARS - reason.len() - ": ".len());
+    let (mut rest, mut lines) = (text.as_str(), Vec::new());
+    while let Some((end, _)) = rest.char_indices().nth(room)
+        && let Some(at) = rest[..end].rfind(". ").max(rest[..end].rfind(": kubectl "))
+    {
+        lines.push(&rest[..=at]);
+        rest = &rest[at + 2..];
+    }
+    lines.into_iter().chain([rest]).map(|it| format!("{reason}: {}", cut(it, room))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refusal_of_any_length_has_its_command_whole_or_not_at_all() {
+        let command = |words| format!("kubectl delete{}", " pvc/data-db-10".repeat(words));
+        for count in 0..600 {
+            let why = "ü".repeat(count % 300) + ". " + &"x".repeat(count / 2);
+            let lines = pieces("NoSeed", &format!("{why}: {}", command(20)));
+            assert!(lines.iter().all(|it| it.chars().count() <= MAX_LINE_CHARS), "{lines:?}");
+            assert!(lines.last().unwrap().ends_with(&command(20)), "{lines:?}");
+        }
+        assert_eq!(pieces("NoSeed", &format!("Do: {}", command(40))), ["NoSeed: Do:", "NoSeed: …"]);
     }
 }

@@ -178,7 +178,7 @@ pub struct RecoveryStatus {
     /// The hash of the plan. To approve the plan, copy the hash to spec.recovery.approvedPlanHash.
     #[schemars(length(max = 128))]
     pub plan_hash: String,
-    /// The safety checks that forbid the recovery, each with its reason.
+    /// The safety checks that forbid the recovery, each with its reason. A long one continues in the next item.
     #[serde(default)]
     #[schemars(length(max = 32), inner(length(max = 512)))]
     pub blocked_by: Vec<String>,
