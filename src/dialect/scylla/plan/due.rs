@@ -17,6 +17,7 @@ use crate::{
         text::shell_word,
     },
 };
+use std::collections::BTreeSet;
 
 /// Returns the writer of commands for this cluster.
 pub(super) fn commands(input: &PlanInput<'_>) -> Commands {
@@ -46,6 +47,15 @@ pub(super) fn fence(input: &PlanInput<'_>, pod: &str) -> Option<DueCommand> {
         ),
     };
     Some(DueCommand { kind, pod: pod.into(), command })
+}
+
+/// The same for several pods. Those on one machine need its command only once.
+pub(super) fn fences<'a>(
+    input: &PlanInput<'_>,
+    pods: impl Iterator<Item = &'a str>,
+) -> Vec<DueCommand> {
+    let mut seen = BTreeSet::new();
+    pods.filter_map(|pod| fence(input, pod)).filter(|it| seen.insert(it.command.clone())).collect()
 }
 
 /// With no other ready node, scylla-operator 1.21 takes the pod of a job for a seed, and the container fails at

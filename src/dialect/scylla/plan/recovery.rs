@@ -320,7 +320,7 @@ fn follow(
     let step = plan.steps.iter().find(is_open);
     let fates = plan.led.iter().flat_map(|led| led.fates.values()).filter(|_| active.is_none());
     let mut report = DatabaseRecoveryReport {
-        due: fates.filter_map(|fate| due::fence(input, &fate.node)).collect(),
+        due: due::fences(input, fates.map(|fate| fate.node.as_str())),
         to_restore: Vec::new(),
         step: step.map_or(StepKind::AwaitSurvivors, |step| step.kind).name(),
         lines: text::status_lines(plan, &commands(input, plan)),

@@ -5,7 +5,10 @@ use crate::{
     server::{Cluster, FORMER, SECOND},
     world::World,
 };
-use group0_operator::model::crd::{DueKind, Phase, RecoveryMode};
+use group0_operator::model::{
+    crd::{DueKind, Phase, RecoveryMode},
+    observe::Fence,
+};
 
 const SEEDS: u64 = 5;
 
@@ -158,6 +161,21 @@ fn a_seed_in_the_template_is_refused_before_the_first_write_even_if_it_survives(
         world.story.seed = None;
         world.follow_recovery(|_| false);
         assert!(world.has_ended());
+    }
+}
+
+#[test]
+fn the_fence_is_due_before_the_approval_and_names_a_machine_once() {
+    let mut world = world_at(0, MOMENTS[0]);
+    let lost = (0..world.cluster.hosts.len()).filter(|it| world.is_lost(*it)).count();
+    for (fence, expected) in [
+        (Fence::Machine("m".into()), vec![DueKind::DeleteNode]),
+        (Fence::Policy, vec![DueKind::IsolatePod; lost]),
+    ] {
+        world.story.fence = Some(fence);
+        assert_eq!(world.go_on(), (0, "AwaitingApproval".into()));
+        let due = &world.api.object.status.as_ref().unwrap().recovery.as_ref().unwrap().due;
+        assert_eq!(due.iter().map(|it| it.kind).collect::<Vec<_>>(), expected);
     }
 }
 

@@ -21,7 +21,7 @@ use group0_operator::{
         act::{Failure, Stored},
         crd::DueKind,
         journal::Action,
-        observe::{Home, HostId, Hosting, Part, Reach, Seeding, Traces},
+        observe::{Fence, Home, HostId, Hosting, Part, Reach, Seeding, Traces},
     },
 };
 use group0_testkit::{dice::Dice, observed::known};
@@ -108,6 +108,8 @@ pub struct Leader {
     deleted: Option<usize>,
     /// The pod that the template names as a seed.
     seed: Option<usize>,
+    /// What keeps each lost pod out, unless a person has done that.
+    fence: Option<Fence>,
     /// Why a dry run of a write fails.
     refused_write: Option<String>,
     /// Whether the survivors have stored former addresses of their peers.
@@ -133,6 +135,7 @@ fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
             job_pods: Vec::new(),
             deleted: None,
             seed: None,
+            fence: None,
             refused_write: None,
             has_stale_peers: false,
             is_managed: seed % 3 == 2,
@@ -232,9 +235,11 @@ impl Story for Leader {
         world.cluster.rebuild_takes = world.up_to(&[30, 300]);
     }
 
-    /// A person approves each plan that the status shows.
+    /// A person approves each plan that the status shows, once the fence stands.
     fn read(world: &mut World<Self>) -> Stored {
-        world.api.approve_recovery();
+        if world.story.fence.is_none() {
+            world.api.approve_recovery();
+        }
         world.api.read()
     }
 
@@ -258,6 +263,7 @@ impl Story for Leader {
                     claims,
                     traces,
                     creation,
+                    fence: world.story.fence.clone().filter(|_| world.is_lost(of)),
                     seeding: (world.story.seed == Some(of)).then_some(Seeding::InTemplate),
                     is_managed: world.story.is_managed,
                     ..Home::default()
