@@ -1,4 +1,4 @@
-"""A ScyllaDB cluster of three pods in its own namespace, with a login and some rows."""
+"""A ScyllaDB cluster of three or five pods in its own namespace, with a login and some rows."""
 import contextlib
 import json
 import re
@@ -43,10 +43,12 @@ class Database:
         self.namespace, self.image = namespace, image
         self.plugin = [program, "kubectl", "-n", namespace]
         self.set = "db" if namespace.endswith(("plain", "seeded")) else "db-dc-a"
-        self.pods = [f"{self.set}-{ordinal}" for ordinal in range(3)]
+        self.pods = [f"{self.set}-{ordinal}" for ordinal in range(5 if namespace.endswith("five") else 3)]
         self.racks = "abc" if namespace.endswith("racks") else "a"
         if len(self.racks) > 1:
             self.pods = [f"db-dc-{rack}-0" for rack in self.racks]
+        self.lost = self.pods[:2]
+        self.access = ["--credentials-secret", "login"]
 
     def kubectl(self, *words, given=None):
         return run("kubectl", "-n", self.namespace, *words, given=given and json.dumps(given))
@@ -66,13 +68,13 @@ class Database:
         self.apply("v1", "Secret", "login", stringData=dict(zip(["username", "password"], SUPERUSER, strict=True)))
 
     def ready(self):
-        until("three ready pods", lambda: sum(it["status"].get("readyReplicas", 0) for it in self.get("sts")["items"]) == 3, 1200)
+        until("ready pods", lambda: sum(it["status"].get("readyReplicas", 0) for it in self.get("sts")["items"]) == len(self.pods), 1200)
 
     def managed(self, agent, is_on_gossip):
         self.configure(FORCED + "tablets_mode_for_new_keyspaces: disabled\n" if is_on_gossip else "")
         (repository, version), (agents, agent_version) = self.image.rsplit(":", 1), agent.rsplit(":", 1)
         # Seastar keeps 1.5 GiB of the limit back.
-        rack = {"members": 3 // len(self.racks), "storage": {"capacity": "1Gi"}, "placement": SPREAD,
+        rack = {"members": len(self.pods) // len(self.racks), "storage": {"capacity": "1Gi"}, "placement": SPREAD,
                 "resources": {"limits": {"cpu": 1, "memory": "3Gi"}, "requests": {"cpu": "100m", "memory": "1Gi"}}}
         self.apply("scylla.scylladb.com/v1", "ScyllaCluster", "db", spec=(AWKWARD if len(self.racks) > 1 else {}) | {
             "repository": repository, "version": version, "agentRepository": agents, "agentVersion": agent_version,
@@ -121,7 +123,7 @@ class Database:
                 write(client, f"{name}.rows", range(ROWS), "ALL")
                 self.tokens[f"{name}.rows"] = read(client, f"{name}.rows")
 
-    def verify(self, survivor):
+    def verify(self, *survivors):
         """The cluster is healthy, exactly the predicted rows are missing, and nothing of the recovery is left."""
         self.ready()
         until("a healthy cluster", lambda: run(*self.plugin, "health"), 180)
@@ -135,7 +137,7 @@ class Database:
         assert not status.get("silent") and not status["recovery"].get("due"), status
         # A plain pod that has started during the replacements keeps that file. A member ignores the key.
         keys = "recovery_leader" if self.set == "db" else "recovery_leader|replace_node"
-        assert not re.search(f"^({keys})", self.inside(survivor, "cat /etc/scylla/scylla.yaml"), re.MULTILINE)
+        assert not any(re.search(f"^({keys})", self.inside(it, "cat /etc/scylla/scylla.yaml"), re.MULTILINE) for it in survivors)
         assert self.get("configmap/scylla-config")["data"]["scylla.yaml"] == self.settings
         assert not re.search("replacing-node|g0-seed", self.kubectl("get", "services", "--show-labels")) and not self.get("networkpolicies")["items"]
 

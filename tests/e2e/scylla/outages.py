@@ -14,10 +14,10 @@ CRASH = "pkill -KILL -x scylla"
 
 def recover(database, interrupt_at=None, answer=None):
     """Returns the exit code and the screen. With an `answer`, the command has a terminal, and neither `--yes` nor `--lost`."""
-    line = [*database.plugin, "recover", "--credentials-secret", "login"]
+    line = [*database.plugin, "recover", *database.access]
     keyboard, terminal = pty.openpty()
     os.write(keyboard, f"{answer}\n".encode())
-    line, given = (line, terminal) if answer else ([*line, "--yes", "--lost", ",".join(database.pods[:2])], subprocess.DEVNULL)
+    line, given = (line, terminal) if answer else ([*line, "--yes", "--lost", ",".join(database.lost)], subprocess.DEVNULL)
     text = ""
     with subprocess.Popen(["timeout", "1800", *line], stdout=subprocess.PIPE, stdin=given, text=True) as process:
         for printed in process.stdout:
@@ -58,6 +58,25 @@ def one_command(database):
         crash_the_seed(database)
     assert recover(database)[0] == 0
     database.verify(database.pods[2])
+
+
+def two_survivors(database):
+    """Only a machine with two of the five pods is left. The operator connects with the certificates of scylla-operator."""
+    database.access += ["--cql-port", "9142", "--tls-secret", "db-local-user-admin", "--ca-config-map", "db-local-serving-ca"]
+    database.fill()
+    machines = {pod: database.get(f"pod/{pod}")["spec"]["nodeName"] for pod in database.pods}
+    left = next(it for it in reversed(machines.values()) if list(machines.values()).count(it) == 2)
+    database.lost = [pod for pod, machine in machines.items() if machine != left]
+    say(f"lost: {database.lost}")
+    for machine in set(machines.values()) - {left}:
+        run(MACHINE, "lose", machine)
+    time.sleep(30)
+    code, text = recover(database)
+    fence = re.findall(r"^    (kubectl .*)", text, re.MULTILINE)
+    assert code == 3 and sorted(fence) == sorted({f"kubectl delete node {machines[it]}" for it in database.lost}), fence
+    run("bash", "-ec", "\n".join(fence))
+    assert recover(database)[0] == 0
+    database.verify(*(machines.keys() - database.lost))
 
 
 def provisioner(replicas):
