@@ -24,7 +24,7 @@ use crate::{
         crd::{Phase, RecoveryMode},
         finding::RefusalCode,
         journal::{DatabaseRecovery, DatabaseTask, Journal, TableLoss, approval_hash},
-        observe::{GroupId, HostId},
+        observe::{GroupId, HostId, PodState},
         outline,
         plan::{DatabaseRecoveryReport, Plan},
         text::shell_word,
@@ -270,6 +270,7 @@ fn refused(input: &PlanInput<'_>, refusals: Vec<Refusal>) -> Outcome {
         .filter(|last| input.now.duration_since(last.at) < RESTART_PATIENCE)
         .filter(|last| {
             is_unread
+                || input.pod(&last.node).is_some_and(|it| it.state == PodState::Ending)
                 || input
                     .observed
                     .nodes

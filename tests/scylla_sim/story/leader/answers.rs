@@ -19,6 +19,9 @@ impl World<Leader> {
         }
         let mut answer = self.cluster.answer(of, self.now, false).unwrap().ok()?;
         answer.rehearsal = Some(Rehearsal { is_denied: false, role: None, has_tablets: Ok(true) });
+        if self.story.ending == Some(of) {
+            answer.api.mode = Some("DRAINING".into());
+        }
         let (facts, details) =
             (&mut answer.facts, answer.details.insert(self.cluster.details(of, self.now)));
         for peer in facts.peers.iter_mut().filter(|_| self.story.has_stale_peers) {

@@ -7,6 +7,7 @@ use crate::{
 };
 use group0_operator::model::{
     crd::{DueKind, Phase, RecoveryMode},
+    journal::DatabaseTask,
     observe::Fence,
 };
 
@@ -177,6 +178,19 @@ fn the_fence_is_due_before_the_approval_and_names_a_machine_once() {
         let due = &world.api.object.status.as_ref().unwrap().recovery.as_ref().unwrap().due;
         assert_eq!(due.iter().map(|it| it.kind).collect::<Vec<_>>(), expected);
     }
+}
+
+#[test]
+fn a_survivor_that_answers_while_its_pod_ends_is_reported_as_restarting() {
+    let mut world = world_at(0, MOMENTS[0]);
+    let restarted = (0..100).find_map(|_| {
+        world.reconcile();
+        world.pass(SECOND);
+        let last = world.api.recovery()?.last.clone()?;
+        matches!(last.task, DatabaseTask::RestartPod { .. }).then_some(last.node.ordinal as usize)
+    });
+    world.story.ending = Some(restarted.unwrap());
+    assert_eq!(world.go_on(), (0, "RecoveryStepRunning".into()));
 }
 
 #[test]

@@ -21,7 +21,7 @@ use group0_operator::{
         act::{Failure, Stored},
         crd::DueKind,
         journal::Action,
-        observe::{Fence, Home, HostId, Hosting, Part, Reach, Seeding, Traces},
+        observe::{Fence, Home, HostId, Hosting, Part, PodState, Reach, Seeding, Traces},
     },
 };
 use group0_testkit::{dice::Dice, observed::known};
@@ -106,6 +106,8 @@ pub struct Leader {
     job_pods: Vec<String>,
     /// The pod that somebody has deleted.
     deleted: Option<usize>,
+    /// The pod that is being deleted, and whose node still answers.
+    ending: Option<usize>,
     /// The pod that the template names as a seed.
     seed: Option<usize>,
     /// What keeps each lost pod out, unless a person has done that.
@@ -134,6 +136,7 @@ fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
             is_cut_off: false,
             job_pods: Vec::new(),
             deleted: None,
+            ending: None,
             seed: None,
             fence: None,
             refused_write: None,
@@ -248,7 +251,11 @@ impl Story for Leader {
         let hosts = || world.cluster.hosts.iter().enumerate().filter(|(_, it)| it.has_pod);
         let pods = hosts().map(|(of, _)| {
             let refused = || Part::Unknown("connection refused".into());
-            (of, world.api.pod(of), world.shown(of).map_or_else(refused, known))
+            let mut pod = world.api.pod(of);
+            if world.story.ending == Some(of) {
+                pod.state = PodState::Ending;
+            }
+            (of, pod, world.shown(of).map_or_else(refused, known))
         });
         let home = |(of, host): (usize, &Host)| {
             let claims = vec![tasks::claim(of, host.id)];
