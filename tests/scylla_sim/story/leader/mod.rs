@@ -110,7 +110,7 @@ pub struct Leader {
     ending: Option<usize>,
     /// The pod that the template names as a seed.
     seed: Option<usize>,
-    /// What keeps each lost pod out, unless a person has done that.
+    /// The fence that each lost pod still needs.
     fence: Option<Fence>,
     /// Why a dry run of a write fails.
     refused_write: Option<String>,
