@@ -20,6 +20,8 @@ mod machines;
 mod mixed;
 mod objects;
 mod paths;
+#[path = "45e9e290/mod.rs"]
+mod r45e9e290;
 mod record;
 mod release;
 #[expect(deprecated, reason = "it uses the names of former releases")]

@@ -36,19 +36,26 @@ impl Code {
             Some(TokenTree::Group(_)) | None => String::new(),
             Some(token) => token.to_string(),
         };
-        let mut is_test = false;
+        let (mut is_test, mut file) = (false, None);
         for (at, token) in tokens.iter().enumerate() {
             let back = |steps| word(at.wrapping_sub(steps));
             match (token, word(at).as_str()) {
                 (TokenTree::Group(group), _) if back(1) == "#" => {
                     let first = paths("", group.stream()).into_iter().next();
                     is_test |= matches!(first.as_deref(), Some("test" | "tokio::test"));
+                    if first.as_deref() == Some("path") {
+                        let text = group.stream().to_string();
+                        file = text.split('"').nth(1).map(|it| it.replace("/mod.rs", ""));
+                    }
                 }
                 (TokenTree::Group(group), _) if back(2) == "mod" => {
                     self.items(&format!("{folder}{}/", back(1)), group.stream());
                 }
                 (TokenTree::Group(group), _) => self.items(folder, group.stream()),
-                (_, ";") if back(2) == "mod" => self.modules.push(format!("{folder}{}", back(1))),
+                (_, ";") if back(2) == "mod" => {
+                    let name = file.take().unwrap_or_else(|| back(1));
+                    self.modules.push(format!("{folder}{name}"));
+                }
                 (_, "fn") if std::mem::take(&mut is_test) => self.tests.push(word(at + 1)),
                 (_, "use") => {
                     let tree = tokens[at + 1..].iter().take_while(|it| it.to_string() != ";");
