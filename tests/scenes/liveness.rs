@@ -48,3 +48,17 @@ fn one_peer_that_sees_a_node_up_is_enough() {
     assert_eq!(replay.verdict(1, &WITHOUT_REST), "2 NoAnswer");
     assert_eq!(replay.run("health", 1, &WITHOUT_REST).0, 2);
 }
+
+#[test]
+fn members_that_have_just_frozen_neither_take_part_nor_join() {
+    // Their joins have only just ended, and the first node still sees them up.
+    let scene = Scene::load(HEALTHY).set(
+        "system.topology_requests",
+        ALL,
+        "end_time",
+        &4_000_000_000_000_i64.into(),
+    );
+    let replay = scene.closed(&[2, 3], "hangs").serve();
+    replay.expect("check --timeout 2", '2', &["!take part", "!joins the cluster"]);
+    replay.expect("health --timeout 2", '2', &["1 of 3 take part; unknown: 2", "!join"]);
+}

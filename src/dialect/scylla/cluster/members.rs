@@ -286,13 +286,19 @@ impl<'a> Judge<'a> {
         let began = since.unwrap_or(survey.at);
         let is_prompt = liveness == Liveness::Alive
             || member.heard.is_none_or(|at| began.duration_since(at) < RESTART_MAX);
+        // A node that still joins has not opened its CQL port yet, and sends heartbeats.
+        let has_fallen_silent = probe == Some(&Probe::Silent)
+            || survey.earlier.contains_key(&host)
+            || (probe.is_none() && survey.pulses.get(&host).is_some_and(|it| !it.is_alive));
         match (member.mode, liveness) {
             (Some(Mode::Bootstrapping), _) => State::Joining,
             (Some(Mode::Starting), _) if is_prompt && self.is_within(Some(began), START_MAX) => {
                 State::Restarting
             }
             (_, Liveness::Dead) if probe == Some(&Probe::Silent) => State::Frozen,
-            (_, Liveness::Alive | Liveness::Unknown) if self.is_new(host, liveness) => {
+            (_, Liveness::Alive | Liveness::Unknown)
+                if self.is_new(host, liveness) && !has_fallen_silent =>
+            {
                 State::Joining
             }
             (Some(Mode::Normal), _) if is_prompt && self.is_within(since, RESTART_MAX) => {

@@ -47,6 +47,11 @@ impl Member {
         }
     }
 
+    /// Whether it has shown that itself. Its peers see a frozen or dead node up for another 20 s.
+    fn is_seen_to_take_part(&self) -> bool {
+        self.takes_part() && (self.failure.is_none() || self.state == State::Closed)
+    }
+
     /// Whether neither it nor another node says if it takes part.
     pub fn is_in_doubt(&self) -> bool {
         self.failure.is_some()
@@ -87,11 +92,11 @@ impl View<'_> {
     }
 
     pub fn voters(&self) -> Option<VoterCount> {
-        let quorum = self.count(Member::takes_part);
+        let quorum = self.count(Member::is_seen_to_take_part);
         let critical = |place: fn(&Member) -> String| {
             let places: BTreeSet<_> = self.members.iter().map(place).collect();
             if quorum.is_majority() && places.len() > 1 {
-                self.critical(place, Member::takes_part)
+                self.critical(place, Member::is_seen_to_take_part)
             } else {
                 Vec::new()
             }
@@ -99,7 +104,11 @@ impl View<'_> {
         (quorum.voters > 0).then(|| VoterCount {
             up: quorum.up,
             total: quorum.voters,
-            unknown: self.those(|it| it.voter && it.is_in_doubt()).len(),
+            unknown: self
+                .those(|it| {
+                    it.voter && (it.is_in_doubt() || it.takes_part()) && !it.is_seen_to_take_part()
+                })
+                .len(),
             is_lost: self.is_quorum_lost(),
             may_fail: quorum.spare(),
             critical_data_centers: critical(data_center),
@@ -110,6 +119,12 @@ impl View<'_> {
     /// Returns `None` without a group 0, or if its majority depends on voters of which nothing is known.
     pub fn quorum(&self) -> Option<Quorum> {
         let least = self.count(Member::takes_part);
+        (least.is_majority() || self.is_quorum_lost()).then_some(least)
+    }
+
+    /// The same for a report, which counts only the voters that were read.
+    pub fn read_quorum(&self) -> Option<Quorum> {
+        let least = self.count(Member::is_seen_to_take_part);
         (least.is_majority() || self.is_quorum_lost()).then_some(least)
     }
 
