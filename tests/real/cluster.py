@@ -70,6 +70,8 @@ class Node(Machine):
 
     def start(self, program: str, needs_login: bool = True) -> None:
         def serves() -> bool:
+            if self.is_on() and int(self.run("systemctl show -P NRestarts scylla-server")):
+                self.stop(signal.SIGKILL)
             if not self.runs():
                 lines = self.log().splitlines()
                 errors = [line for line in lines if "Startup failed" in line or "Aborting" in line]
@@ -88,7 +90,11 @@ class Node(Machine):
 
     def stop(self, how: int = signal.SIGTERM) -> None:
         if self.runs():
-            self.run(f"systemctl kill -s {int(how)} scylla-server || true; systemctl stop scylla-server")
+            # systemd would start a killed server again.
+            once = "/run/units/scylla-server.service.d"
+            self.run(f"mkdir -p {once}; printf '[Service]\\nRestart=no\\n' >{once}/once.conf; systemctl daemon-reload;"
+                     f"systemctl kill -s {int(how)} scylla-server || true; systemctl stop scylla-server;"
+                     f"rm -r {once}; systemctl daemon-reload")
 
     def successor(self) -> "Node":
         """Returns an empty node in this one's rack. If the seed is lost, the administrator gives it another."""
