@@ -2,9 +2,12 @@
 
 pub mod args;
 pub mod check;
+mod driver;
 pub mod health;
 pub mod kubectl;
 pub mod local;
 pub mod machines;
 pub mod roll;
+#[cfg(feature = "simulation")]
+pub mod simulation;
 pub mod terminal;

@@ -7,7 +7,7 @@ use crate::model::{
     blocker::Blocker,
     crd::{Group0Upgrade, Group0UpgradeStatus, HealthFinding, HealthStatus, Phase},
     finding::{Code, Severity},
-    journal::{Action, Contradiction, FailedAction, Intent, Journal},
+    journal::{Action, Contradiction, FailedAction, Intent, Journal, Turn},
     observe::Observation,
     plan::Plan,
     rules::Rules,
@@ -264,6 +264,16 @@ impl Decision {
             if !matches!(outcome, Err(Failure::Unknown(_) | Failure::Running)) {
                 journal.intents.retain(|intent| intent.action != *action);
             }
+            if let (Action::Maintain { node, task }, Some(run)) = (action, &mut journal.maintenance)
+                && *outcome != Err(Failure::Running)
+            {
+                run.settle(
+                    journal.roll.as_mut(),
+                    node,
+                    task,
+                    outcome.as_ref().err().map(Failure::reason),
+                );
+            }
             match outcome {
                 Ok(()) => record_success(journal, action),
                 // After a refused eviction, restore the journal's record of the previous restart,
@@ -313,6 +323,9 @@ impl Decision {
 /// stores a minimum resource version, just above that of the evicted pod. The planner can then
 /// ignore a stale cache entry that still shows the evicted pod.
 fn record_success(journal: &mut Journal, action: &Action) {
+    if action.can_be_reverted() {
+        *journal.changes.entry(action.to_string()).or_default() += 1;
+    }
     match action {
         Action::Backup { node } => journal.nodes.entry(node.clone()).or_default().backed_up = true,
         Action::Recreate { node, version, .. } => {
@@ -334,8 +347,10 @@ fn record_success(journal: &mut Journal, action: &Action) {
         Action::RecoverDatabase { node, task } => {
             journal.database_recovery.iter_mut().for_each(|it| it.complete(&node.name, task));
         }
-        Action::RemoveForcedGossip { node } => {
-            journal.roll.iter_mut().for_each(|roll| roll.has_prepared(|it| it.node == node.name));
+        // In pods, this is all that a node needs before its stop.
+        Action::RemoveForcedGossip { node } if journal.maintenance.is_none() => {
+            let turns = journal.roll.iter_mut().flat_map(|it| &mut it.turns);
+            turns.filter(|it| it.node == node.name).for_each(Turn::has_prepared);
         }
         Action::TouchSet { set, .. } => {
             journal.intents.retain(|intent| intent.action != Action::lost_template(set));

@@ -1,8 +1,9 @@
-//! The text format of a plan. Each dialect writes this format, the status stores it, and
-//! `cli::terminal::plan` lays it out for every command.
+//! A plan for people: a list of [`Section`]s.
 //!
-//! A plan is a list of lines, and the indentation of a line says what it is. Former releases stored
-//! their plans with the same indentation.
+//! The status and the JSON field `lines` keep the form of former releases: a list of lines, whose
+//! indentation says what each is. `cli::terminal::plan` lays that form out for every command.
+
+use serde::Serialize;
 
 const ITEM: &str = "  ";
 const COMMAND: &str = "    ";
@@ -33,4 +34,72 @@ pub(crate) fn item(text: impl AsRef<str>) -> String {
 /// Returns the text as a [`Line::Command`].
 pub(crate) fn command(text: impl AsRef<str>) -> String {
     [COMMAND, text.as_ref()].concat()
+}
+
+/// One step of a plan, or a remark on all of them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub(crate) struct Section {
+    /// The name of the step, for programs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub step: Option<&'static str>,
+    pub title: String,
+    pub entries: Vec<Entry>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) enum Entry {
+    Heading(String),
+    Item(String),
+    Command(String),
+    /// Nodes that stop together.
+    Batch {
+        nodes: Vec<String>,
+        rack: String,
+        leader: bool,
+    },
+}
+
+impl Entry {
+    pub fn item(text: impl Into<String>) -> Self {
+        Self::Item(text.into())
+    }
+
+    pub fn line(&self) -> String {
+        match self {
+            Self::Heading(text) => text.clone(),
+            Self::Item(text) => item(text),
+            Self::Command(text) => command(text),
+            Self::Batch { nodes, rack, leader } => {
+                let leader = if *leader { ", with the leader" } else { "" };
+                item(format!("{} ({rack}{leader})", nodes.join(", ")))
+            }
+        }
+    }
+}
+
+impl Section {
+    pub fn new(title: impl Into<String>, entries: impl IntoIterator<Item = Entry>) -> Self {
+        Self { step: None, title: title.into(), entries: entries.into_iter().collect() }
+    }
+
+    /// Reads a plan in the stored form.
+    pub fn read(lines: &[String]) -> Vec<Self> {
+        let mut all = Vec::<Self>::new();
+        for line in lines {
+            match (Line::read(line), all.last_mut()) {
+                (Line::Item(text), Some(last)) => last.entries.push(Entry::item(text)),
+                (Line::Command(text), Some(last)) => last.entries.push(Entry::Command(text.into())),
+                _ => all.push(Self::new(line, [])),
+            }
+        }
+        all
+    }
+
+    /// Returns a plan in the stored form.
+    pub fn lines(all: &[Self]) -> Vec<String> {
+        all.iter()
+            .flat_map(|it| [it.title.clone()].into_iter().chain(it.entries.iter().map(Entry::line)))
+            .collect()
+    }
 }

@@ -7,6 +7,8 @@ use super::{
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 
+pub use super::guidance::Guidance;
+
 /// How soon to reconcile again when nothing asks for it earlier.
 pub const RECONCILE_EVERY: SignedDuration = SignedDuration::from_secs(5);
 
@@ -52,6 +54,8 @@ pub struct Report {
     pub health: Option<HealthStatus>,
     /// The paths of the fields that the spec sets, but that mean nothing for its dialect.
     pub without_effect: Vec<&'static str>,
+    /// The part that only a command on machines uses.
+    pub guidance: Guidance,
 }
 
 /// The plan for the recovery of a ScyllaDB cluster, for people.
@@ -107,6 +111,7 @@ impl Report {
             database_recovery: None,
             health: None,
             without_effect: Vec::new(),
+            guidance: Guidance::default(),
         }
     }
 }

@@ -37,6 +37,8 @@ pub struct Workplace {
     pub(crate) claims: BTreeMap<String, Vec<String>>,
     /// The `Group0Upgrade` whose status lists the commands that are due.
     pub(crate) upgrade: Option<String>,
+    /// The systemd unit of the server, if the user has named one.
+    pub(crate) unit: Option<String>,
 }
 
 /// The options of `cqlsh`. Paths are absolute.

@@ -60,6 +60,7 @@ fn begun() -> (Group0UpgradeSpec, Journal) {
     spec.recovery.approved_plan_hash = Some(hash(&begun));
     let group = group(&lost("r0-majority-lost"));
     let recovery = DatabaseRecovery {
+        without_group: [].into(),
         plan_hash: hash(&begun),
         group,
         lost: LOST.map(|host| HostId(host.parse().unwrap())).into(),

@@ -3,12 +3,12 @@
 
 use crate::release::{Programs, Release};
 use flate2::read::GzDecoder;
-use group0_operator::model::crd::Group0Upgrade;
+use group0_operator::{cli::simulation, model::crd::Group0Upgrade};
 use serde::Deserialize;
 use serde_json::Value;
 use std::{fs, process::Command};
 
-/// One run of `recover` or `move-topology`.
+/// One run of a command on machines.
 #[derive(Deserialize)]
 struct Run {
     /// The file of `health --save` before the run.
@@ -50,8 +50,11 @@ fn assert_kept(stored: &Value, today: &Value, path: &str) {
 fn the_journal_of_each_step_opens_whole() {
     let first = serde_json::from_str(include_str!("recover-journal.json")).unwrap();
     for stored in runs().into_iter().flat_map(|run| run.journals).chain([first]) {
-        let object = Group0Upgrade::deserialize(&stored).unwrap();
-        assert_kept(&stored, &serde_json::to_value(object).unwrap(), "");
+        let today = match stored.get("group0Roll") {
+            Some(_) => simulation::reopened(stored.clone()).unwrap(),
+            None => serde_json::to_value(Group0Upgrade::deserialize(&stored).unwrap()).unwrap(),
+        };
+        assert_kept(&stored, &today, "");
     }
 }
 

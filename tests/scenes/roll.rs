@@ -12,7 +12,7 @@ fn a_dry_run_has_the_order_or_what_forbids_it() {
     healthy.expect(
         "upgrade --dry-run --to 2026.2",
         '0',
-        &["1. Install", "The way back ends", "!Move"],
+        &["1. Save the schema", "2. Install", "The way back ends", "!Move"],
     );
     let dead = Scene::load("2026.2.5/one-dead").serve();
     dead.expect("roll --dry-run", '1', &["cannot be read"]);
@@ -22,7 +22,7 @@ fn a_dry_run_has_the_order_or_what_forbids_it() {
 #[test]
 fn an_upgrade_plans_what_is_left_and_only_prints_what_takes_away() {
     for (scene, code, words) in [
-        ("healthy-gossip-a", '0', &["1. Restart 4 nodes", "2. Move", "4. Install"][..]),
+        ("healthy-gossip-a", '0', &["1. Restart 4 nodes", "2. Move", "5. Install"][..]),
         ("upgrade-will-hang-rf-a", '1', &["ALTER KEYSPACE system_distributed"]),
         ("gossip-ghost-a", '1', &["GhostInGroup0"]),
         ("majority-lost-a", '1', &["Only if they are permanently lost", "recover --hosts"]),

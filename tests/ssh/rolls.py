@@ -7,7 +7,7 @@ from case import Case, until
 from replayed import SETTINGS, TESTS
 
 
-class Rolls(Case):
+class ThreeNodes(Case):
     def setUp(self):
         super().setUp()
         self.machines = self.cluster.serve("healthy-3-a", 1, 2, 3)
@@ -19,6 +19,8 @@ class Rolls(Case):
     def files(self):
         return {(it.folder / "scylla.yaml").read_bytes() for it in self.machines}
 
+
+class Rolls(ThreeNodes):
     def test_nothing_changes_without_a_sound_plan_and_a_yes(self):
         self.expect(0, "Restart 3 nodes", "roll", "--dry-run", *self.ssh)
         self.expect(2, "add --ssh", "roll")
@@ -55,18 +57,35 @@ class Rolls(Case):
         self.assertEqual(self.restarts(), [1, 1, 2])
         self.assertEqual([it.whole_log().count("POST /storage_service/snapshots") for it in self.machines], [1, 1, 1])
 
-    def test_a_late_request_spares_the_next_process(self):
+    def test_a_late_request_spares_the_next_process_and_a_changed_file(self):
         def ask(variables):
-            script = (TESTS.parent / "src/platform/machines/service.sh").read_text()
-            return subprocess.check_output(self.machines[0].inside("sh", "-c", f"command= {variables}\n{script}"), text=True)
+            script = (TESTS.parent / "src/platform/machines/host/systemd.sh").read_text()
+            return subprocess.check_output(self.machines[0].inside("sh", "-c", f"command= unit=scylla-server {variables}\n{script}"), encoding="latin-1")
 
-        process = ask("task=state").splitlines()[1]
+        outdated = ask("task=inspect").splitlines()[1]
+        self.machines[0].run("echo >>/etc/scylla/scylla.yaml")
+        ask(f"task=restart expected='{outdated}'")
+        self.assertEqual(self.restarts(), [0, 0, 0])
+        process = ask("task=inspect").splitlines()[1]
         for _ in range(2):
-            ask(f"task=restart process='{process}'")
+            ask(f"task=restart expected='{process}'")
         self.assertEqual(self.restarts(), [0, 0, 1])
 
-    def test_a_journal_of_format_1_is_continued(self):
+    def test_a_journal_of_format_1_is_continued_as_far_as_the_nodes_show_it(self):
         stored = re.sub(r"198\.18\.\d+", self.cluster.net, (TESTS / "ssh/roll.json").read_text())
-        (self.cluster.folder / "group0-roll.json").write_text(stored)
-        self.expect(0, "continues the roll", "roll", "--unset", "num_tokens", *self.yes)
-        self.assertEqual(self.restarts(), [0, 0, 1])
+        journal = self.cluster.folder / "group0-roll.json"
+        # The journal calls two nodes done. At first they lack the change.
+        for restarts in [1, 1, 1], [1, 1, 2]:
+            journal.write_text(stored)
+            self.expect(0, "continues the roll", "roll", "--unset", "num_tokens", *self.yes)
+            self.assertEqual((self.restarts(), self.files()), (restarts, {SETTINGS.removesuffix(b"num_tokens: 256")}))
+        self.assertEqual((journal.stat().st_mode & 0o777, "num_tokens" in journal.read_text()), (0o600, False))
+
+    def test_a_revert_during_the_stop_costs_a_turn_and_a_lasting_one_ends_the_roll(self):
+        machine = self.machines[0]
+        line = ["roll", machine.address, *self.yes, "--set"]
+        (machine.folder / "source").write_bytes(SETTINGS)
+        machine.run("echo 'ExecStopPost=-+mv /etc/scylla/source /etc/scylla/scylla.yaml' >>/run/units/scylla-server.service; systemctl daemon-reload")
+        self.expect(0, "needs another turn", *line, "compaction_static_shares=100")
+        self.expect(2, "keeps reverting", *line, "num_tokens=8", "--prepare", "sed -i /num_tokens/d /etc/scylla/scylla.yaml")
+        self.assertEqual(self.restarts(), [0, 0, 2])

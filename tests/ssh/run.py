@@ -8,6 +8,7 @@ import sys
 import unittest
 
 from case import Case, until
+from machines import Forms, Locks  # noqa: F401
 from replayed import SETTINGS, prepare
 from rolls import Rolls  # noqa: F401
 
@@ -129,6 +130,13 @@ class Recovery(Case):
             self.assertEqual([it.read_bytes() for it in machine.folder.glob("my file.*")], [SETTINGS])
             self.assertEqual(machine.run("stat -c '%U %a' /etc/scylla/my*"), "scylla 640\n" * 2)
         self.expect_nothing_left()
+
+    def test_a_survivor_whose_key_is_removed_during_its_stop_is_started_again(self):
+        for machine in self.survivors:
+            (machine.folder / "source").write_bytes(SETTINGS)
+            machine.run("echo 'ExecStopPost=-+mv /etc/scylla/source /etc/scylla/scylla.yaml' >>/run/units/scylla-server.service; systemctl daemon-reload")
+        self.spawn(*self.recover, "--yes", *self.ssh)
+        until(lambda: any(re.search("ID is not present.*Started scylla-server", it.log(), re.S) for it in self.survivors))
 
 
 if __name__ == "__main__":

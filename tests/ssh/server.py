@@ -5,16 +5,19 @@
     server.py ADDRESS COUNT     so many generated nodes, from this address on
     server.py nodetool ...      prints /etc/scylla/nodetool
 
-Every write is accepted. Only the deletion of the group id has an effect, until the next start.
-Each start has a new generation. The file /etc/scylla/release can name another release.
+Every write is accepted. Only the deletion of the group id has an effect: the next start needs recovery_leader.
+Each start has a new generation, and takes plain keys from scylla.yaml. /etc/scylla/release can name another release.
+Of the generated nodes, each restarts on `POST /restart`, and answers `GET /load` with the counts of all.
 """
 import functools
 import os
+import re
 import socket
 import struct
 import sys
 import threading
 import time
+from collections import Counter
 from pathlib import Path
 
 SCENES = Path(__file__).resolve().parent.parent / "scenes"
@@ -24,6 +27,7 @@ import scale  # noqa: E402
 
 VOID = replay.RESULT, struct.pack(">i", 1)
 RELEASE = Path("/etc/scylla/release")
+FORGOTTEN = Path("/var/tmp/forgotten")
 select = replay.select
 
 
@@ -35,6 +39,7 @@ def execute(served, node, query):
     if "rehearsal" not in query:
         print(f"write: {query}", flush=True)
     if "raft_group0_id" in query:
+        FORGOTTEN.touch()
         table = served.scene["tables"]["system.scylla_local"][node][1]
         table["rows"] = [row for row in table["rows"] if row[0] != "raft_group0_id"]
     return VOID
@@ -47,9 +52,14 @@ def change(served, address, name, column, value):
 
 def serve_one(address, net, name):
     served = replay.Replay(replay.load(SCENES / f"2026.1.11/{name}.json.gz", net, True), 1)
-    settings = served.scene["tables"]["system.config"][address][1]
-    row = next(row for row in settings["rows"] if row[0] == "abort_on_internal_error")
-    row[[name for name, _ in settings["columns"]].index("value")] = "true"
+    given = dict(re.findall(r"^(\w+): (\S+)", Path("/etc/scylla/scylla.yaml").read_text("latin-1"), re.M))
+    rows = served.scene["tables"]["system.config"][address][1]["rows"]
+    rows += [["num_tokens", "default", "integer", "1"], ["compaction_static_shares", "default", "float", "0"]]
+    for row in rows:
+        if value := ({"abort_on_internal_error": "true"} | given).get(row[0]):
+            row[1], row[3] = "config", value
+    if FORGOTTEN.exists() and "recovery_leader" not in given:
+        sys.exit("Scylla version 0\nStartup failed: persistent group 0 ID is not present")
     served.scene["rest"]["GET /v2/config/rpc_address"] = {address: [{"status": 200, "body": address}] * 2}
     if b"broken" in Path("/etc/scylla/scylla.yaml").read_bytes():
         sys.exit("Scylla version 0\nStartup failed: a broken value")
@@ -59,20 +69,45 @@ def serve_one(address, net, name):
     for method in "POST", "DELETE":
         served.scene["rest"][f"{method} /storage_service/snapshots"] = {address: [{"status": 200, "body": None}] * 2}
     replay.select = execute
-    for kind, host in [("cql", address), ("rest", "127.0.0.1")]:
+    for kind, host in [("cql", address), ("rest", given.get("api_address", "127.0.0.1"))]:
         port, serve = replay.SERVERS[kind]
         replay.background(served.accept, socket.create_server((host, port)), kind, address, serve)
 
 
-def main(address, what, *_):
+def serve_many(net, count):
+    served, cached = replay.Replay(scale.generated(net, count, 100, is_healthy=True), 1), functools.cache(select)
+    load = {"requests": Counter(), "logins": Counter()}
+    for route, body in ("POST /restart", None), ("GET /load", load):
+        served.scene["rest"][route] = {it: [{"status": 200, "body": body}] * 2 for it in served.scene["nodes"]}
+
+    def answer(it, node, query):
+        load["requests"][node] += 1
+        return select(it, node, query) if "gossip_generation" in query else cached(it, node if "system.local" in query else f"{net}.1", query)
+
+    def report(node, request):
+        load["requests"][node] += not request.startswith("SELECT")
+        if "/restart" in request:
+            change(served, node, "system.local", "gossip_generation", int(time.monotonic() * 10))
+
+    def log_in(it, node, file):
+        load["logins"][node] += bool(file.peek(1))
+        yield from replay.serve_cql(it, node, file)
+
+    replay.select, replay.report, replay.SERVERS["cql"] = answer, report, (9042, log_in)
+    served.show(1)
+
+
+def main(address, what="", *_):
+    if address == "--version":
+        print(RELEASE.read_text() if RELEASE.exists() else "2026.1.11")
+        return
     if address == "nodetool":
         print(Path("/etc/scylla/nodetool").read_text())
         return
     net = address.rpartition(".")[0]
     replay.report = lambda node, request: ("upgrade" in request or "snapshots" in request) and "POST" in request and print(request, flush=True)
     if what.isdigit():
-        replay.select = functools.cache(select)
-        replay.Replay(scale.generated(net, int(what), 100, is_healthy=True), 1).show(1)
+        serve_many(net, int(what))
     else:
         serve_one(address, net, what)
     socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM).sendto(b"READY=1", os.environ["NOTIFY_SOCKET"])

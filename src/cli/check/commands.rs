@@ -31,5 +31,6 @@ pub(super) fn of(settings: &Settings, Cluster { found, survey, .. }: &Cluster) -
         config_maps: found.config_maps.clone(),
         claims: claims.collect(),
         upgrade: None,
+        unit: None,
     })
 }

@@ -15,6 +15,7 @@ use crate::{
         client::{
             ask::Access,
             sample::{Depth, Sampler},
+            sessions::Sessions,
             ssh::Ssh,
         },
         cluster::{
@@ -70,6 +71,8 @@ pub(crate) struct Source {
     /// the nodes refuse a plain connection: the file may be meant for another cluster.
     fallback: Option<Result<Settings, Error>>,
     pub ssh: Option<Ssh>,
+    /// Set by a command that reads often.
+    pub sessions: Option<Sessions>,
     pub warnings: Warnings,
     /// Decides which advice `health` gives, and so what it must read.
     pub stuck_after: SignedDuration,
@@ -113,6 +116,7 @@ impl Source {
             warnings,
             gap: arguments.gap,
             stuck_after: STUCK_AFTER,
+            sessions: None,
             save: None,
         }
         .saving(arguments.save.as_deref())
@@ -135,6 +139,7 @@ impl Source {
             warnings: Warnings::default(),
             gap: GAP,
             stuck_after: STUCK_AFTER,
+            sessions: None,
             save: None,
         }
     }
@@ -200,7 +205,8 @@ impl Source {
             }
             _ => Depth::AllViews,
         };
-        let sampler = Sampler::new(&self.settings.access, depth);
+        let mut sampler = Sampler::new(&self.settings.access, depth);
+        sampler.sessions.clone_from(&self.sessions);
         let all = match &self.place {
             Place::File(path) => return saved::read(path),
             Place::Hosts(hosts) => {

@@ -2,7 +2,7 @@
 
 use crate::{
     cli::check::args::{CheckArguments, Lost},
-    platform::machines::hooks::Hooks,
+    platform::machines::host::hooks::{Hooks, unit},
 };
 use clap::{Arg, Args};
 use std::path::PathBuf;
@@ -18,7 +18,7 @@ pub struct RecoverArguments {
     /// The host ids of the permanently lost nodes, separated by commas. Without this option, the
     /// command lists the members that do not answer.
     #[arg(long, visible_alias = "confirm-dead", value_name = "HOST_ID")]
-    pub(super) lost: Vec<Lost>,
+    pub(in crate::cli) lost: Vec<Lost>,
     /// The file that keeps the approved plan, the loss and the progress.
     #[arg(long, value_name = "FILE", default_value = "group0-recovery.json")]
     pub(super) journal: PathBuf,
@@ -49,6 +49,14 @@ pub struct RecoverArguments {
     pub(super) cluster: CheckArguments,
     #[command(flatten)]
     pub(super) hooks: Hooks,
+    /// Starts an empty node in the place of the lost $NODE, with replace_node_first_boot: $HOST_ID
+    /// and seeds: $SEEDS. It runs once for each lost node, also if it fails.
+    #[arg(long, value_name = "COMMAND")]
+    pub(super) replace: Option<String>,
+    /// Runs nodetool $ARGUMENTS on $NODE, and prints its output. Without --ssh, it is used only if
+    /// the REST API cannot be reached from here.
+    #[arg(long, value_name = "COMMAND")]
+    pub(super) nodetool: Option<String>,
 }
 
 /// Arguments of `move-topology`.
@@ -64,6 +72,9 @@ pub struct MoveArguments {
     /// Do not ask. With this you confirm that nobody changes the schema, repairs, or adds nodes.
     #[arg(short, long)]
     pub(super) yes: bool,
+    /// The systemd unit by which --ssh finds scylla.yaml. The default is scylla-server.
+    #[arg(long, value_name = "NAME", value_parser = unit)]
+    pub(super) unit: Option<String>,
     #[command(flatten)]
     pub(super) cluster: CheckArguments,
 }

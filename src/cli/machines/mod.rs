@@ -2,10 +2,7 @@
 //! person at the terminal in place of the `Group0Upgrade`.
 
 pub mod args;
-pub(super) mod events;
 mod routes;
-mod run;
-mod setback;
 
 use super::{
     check::{
@@ -13,45 +10,36 @@ use super::{
         recovery::{among_lost, refused, situation},
         source::{Cluster, Purpose, Source},
     },
+    driver::{
+        FORBIDDEN, NOT_CONFIRMED, STOPPED,
+        console::Console,
+        drive,
+        recovery::{ARE_OFF, Recovery},
+        topology::Move,
+    },
     terminal::Output,
 };
 use crate::{
-    dialect::{
-        profile,
-        scylla::recovery::{self, RecoveryInput},
-    },
+    dialect::scylla::recovery::{self, RecoveryInput},
     model::{
-        blocker::{Approval, Blocker},
-        crd::{ConfirmedDead, Dialect, Group0Upgrade, Phase},
+        crd::{ConfirmedDead, Group0Upgrade},
         error::Error,
-        finding::RefusalCode,
         observe::HostId,
+        outline::Section,
+        progress::{Event, Events},
         text::printable,
     },
     platform::machines::{
-        self,
         file::{JournalFile, beside},
-        hooks::Hooks,
+        host::hooks::Hooks,
+        polled::Machines,
+        standin::new_object,
     },
 };
 use args::{MoveArguments, RecoverArguments};
-use events::{say, show};
 use k8s_openapi::jiff::Timestamp;
-use run::Run;
-use std::{
-    collections::BTreeSet,
-    path::Path,
-    time::{Duration, Instant},
-};
+use std::{collections::BTreeSet, path::Path};
 use uuid::Uuid;
-
-/// Exit code: the person has not confirmed.
-pub(super) const NOT_CONFIRMED: u8 = 3;
-
-const ARE_OFF: &str = "Is every lost node off, so that it can never start again?";
-
-/// Before the approval, a command ends if one reason holds it up for this time.
-const GIVE_UP_AFTER: Duration = Duration::from_secs(30);
 
 /// Recovers a cluster. Returns the exit code.
 pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
@@ -62,9 +50,15 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
     let facts = begun
         .is_none()
         .then(|| beside(&arguments.journal, &format!("facts-{}", Timestamp::now().as_second())));
-    let (mut source, mut cluster) =
-        read(&arguments.cluster, stored.as_ref(), facts.as_deref()).await?;
-    let (access, hooks) = (&source.settings.access, &arguments.hooks);
+    let (source, mut cluster) = read(&arguments.cluster, stored.as_ref(), facts.as_deref()).await?;
+    let mut console = Console::new(arguments.cluster.output, arguments.yes);
+    let (access, events) = (&source.settings.access, console.events.clone());
+    let hooks = &Hooks {
+        replace: arguments.replace.clone(),
+        nodetool: arguments.nodetool.clone(),
+        keeps_output_clean: arguments.cluster.output == Output::Json,
+        ..arguments.hooks.clone()
+    };
     routes::add_views(access, hooks, &mut cluster).await;
     source.write(std::slice::from_ref(&cluster))?;
     let mut lost: BTreeSet<_> =
@@ -81,13 +75,13 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
     situation.begun = begun.cloned();
     situation.skips_repair = arguments.skip_repair;
     situation.to_replace = to_replace(arguments, &situation)?;
-    let ways = match recovery::plan(&situation) {
+    let mut remarks = match recovery::plan(&situation) {
         Ok(plan) => match routes::of_recovery(access, hooks, &cluster, &plan).await {
             Ok(ways) => ways,
             Err(lines) => {
                 drop(facts.map(std::fs::remove_file));
-                show(&lines);
-                return Ok(2);
+                events.show(Section::read(&lines));
+                return Ok(STOPPED);
             }
         },
         // A survivor may be restarting.
@@ -95,15 +89,15 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
         Err(refusals) => {
             drop(facts.map(std::fs::remove_file));
             let (code, text) = refused(&refusals, &source.commands(&cluster));
-            events::refuse(&text);
+            events.emit(Event::Refused { text });
             let ended = journal.and_then(|it| it.database_recovery.as_ref()).filter(|_| code == 1);
             if let Some((ended, led)) = ended.and_then(|it| Some((it, it.led.as_ref()?))) {
-                say("The last recovery is complete. It left this to do:");
-                show(&recovery::leader::afterwards(
+                events.say("The last recovery is complete. It left this to do:");
+                events.show(Section::read(&recovery::leader::afterwards(
                     ended.loss.as_deref(),
                     led,
                     stored.as_ref().is_some_and(|it| it.spec.recovery.skip_repair),
-                ));
+                )));
             }
             return Ok(code);
         }
@@ -114,29 +108,41 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
             "no host is lost; `group0-operator recovery-plan --lost none` says what to do",
         ));
     }
-    let mut object =
-        stored.clone().filter(|_| begun.is_some()).unwrap_or_else(machines::new_object);
+    let (object, was_contradicted) =
+        recovery_object(arguments, stored.clone().filter(|_| begun.is_some()), &lost);
+    let mut site = machines((file, object), &source, cluster, hooks.clone(), events);
+    (site.is_assumed_down, site.to_replace) = (arguments.assume_down, situation.to_replace);
+    if was_contradicted && !console.confirms(ARE_OFF).await {
+        return Ok(NOT_CONFIRMED);
+    }
+    remarks.extend(facts.map(|path| format!("All facts are saved in {}.", path.display())));
+    drive(&mut site, Recovery::with(remarks), console, source.warnings).await
+}
+
+/// Returns the object for these options, and whether ScyllaDB has called a lost host alive before.
+pub(super) fn recovery_object(
+    arguments: &RecoverArguments,
+    begun: Option<Group0Upgrade>,
+    lost: &BTreeSet<Uuid>,
+) -> (Group0Upgrade, bool) {
+    let mut object = begun.unwrap_or_else(new_object);
     let declared =
         |host: &Uuid| ConfirmedDead { host_id: host.to_string(), reason: "--lost".into() };
     (object.spec.recovery.confirm_dead, object.spec.recovery.carry_out) =
         (lost.iter().map(declared).collect(), true);
     object.spec.recovery.skip_repair = arguments.skip_repair;
     object.spec.recovery.allow_newer_release |= arguments.allow_newer_release;
-    let journal = object.status.as_mut().and_then(|it| it.journal.as_mut());
+    let mut journal = object.status.as_mut().and_then(|it| it.journal.as_mut());
+    // The person may have suspended another writer since.
+    if let Some(it) = &mut journal {
+        it.changes.clear();
+    }
     let mut begun = journal.and_then(|it| it.database_recovery.as_mut());
     let contradiction = begun.as_mut().and_then(|it| it.contradiction.take());
     if let Some(begun) = begun.filter(|it| arguments.retry == Some(it.retries + 1)) {
         begun.retry();
     }
-    let mut hooks = arguments.hooks.clone();
-    hooks.keeps_output_clean = arguments.cluster.output == Output::Json;
-    let mut run = Run::new((Some(file), object), &mut source, cluster, hooks, arguments.yes);
-    run.platform.is_assumed_down = arguments.assume_down;
-    run.platform.to_replace = situation.to_replace;
-    if contradiction.is_some() && !run.confirms(ARE_OFF).await {
-        return Ok(NOT_CONFIRMED);
-    }
-    carry_out(run, &ways, facts.as_deref()).await
+    (object, contradiction.is_some())
 }
 
 /// Returns the hosts that the user wants replaced. An approved choice stays unless an option names its host,
@@ -153,139 +159,56 @@ fn to_replace(
     let by_default = situation
         .lost
         .difference(&removed)
-        .filter(|it| approved(**it).unwrap_or(arguments.hooks.replaces()));
+        .filter(|it| approved(**it).unwrap_or(arguments.replace.is_some()));
     Ok(by_default.copied().chain(replaced).collect())
-}
-
-/// Follows a recovery to its end. `ways` says how its steps are carried out, and `facts` is the file
-/// with the facts from before.
-async fn carry_out(mut run: Run, ways: &[String], facts: Option<&Path>) -> Result<u8, Error> {
-    let mut watch = setback::Watch::default();
-    loop {
-        let plan = run.reconcile().await?;
-        let shown = plan.report.database_recovery.as_ref();
-        let lines = shown.map_or(&[][..], |shown| &shown.lines);
-        if plan.journal.database_recovery.as_ref().is_some_and(|it| it.ended_at.is_some()) {
-            say(
-                "The recovery is complete. `group0-operator health` shows the cluster. Left to do:",
-            );
-            show(lines);
-            return Ok(0);
-        }
-        let begun = plan.journal.active_database_recovery();
-        let has_begun = begun.is_some();
-        watch.name_causes(&plan);
-        if watch.has_failed(&plan, &mut run.platform).await {
-            return Ok(2);
-        }
-        match plan.report.blockers.first() {
-            Some(Blocker::AwaitingApproval { of: Approval::DatabaseRecovery { hash, .. } }) => {
-                // The last line repeats the loss, so it stands right before the question.
-                let (steps, summary) = lines.split_at(lines.len().saturating_sub(1));
-                let saved = facts.map(|path| format!("All facts are saved in {}.", path.display()));
-                show(&[steps, ways, saved.as_slice(), summary].concat());
-                if !run.confirms(ARE_OFF).await {
-                    return Ok(NOT_CONFIRMED);
-                }
-                run.platform.object.spec.recovery.approved_plan_hash = Some(hash.clone());
-            }
-            Some(Blocker::RecoveryByHand { why }) if !has_begun => {
-                show(lines);
-                return Err(Error::mistake(format!("{why}. You can follow this plan by hand")));
-            }
-            Some(Blocker::RecoveryRefused { why, .. })
-                if begun.is_some_and(|it| it.contradiction.is_some()) =>
-            {
-                say(why);
-                return Ok(2);
-            }
-            Some(Blocker::RecoveryRefused {
-                code: RefusalCode::NoView | RefusalCode::LostNodeAlive,
-                ..
-            }) => {
-                let waited = run.wait(&plan).await;
-                if waited >= GIVE_UP_AFTER {
-                    say("The recovery has stopped. The same command continues it.");
-                    return Ok(2);
-                }
-            }
-            _ if run.wait(&plan).await >= GIVE_UP_AFTER && !has_begun && shown.is_none() => {
-                return Ok(2);
-            }
-            _ => {}
-        }
-    }
 }
 
 /// Moves the topology of a cluster to Raft. Returns the exit code.
 pub async fn move_topology(arguments: &MoveArguments) -> Result<u8, Error> {
     let (file, stored) = open(&arguments.cluster, &arguments.journal)?;
-    let (mut source, cluster) = read(&arguments.cluster, stored.as_ref(), None).await?;
+    let (source, cluster) = read(&arguments.cluster, stored.as_ref(), None).await?;
     let is_open = |it: &Group0Upgrade| {
         it.status
             .as_ref()
             .is_some_and(|it| it.point_of_no_return_at.is_some() && it.completed_at.is_none())
     };
-    let stored = stored.filter(is_open);
+    let (stored, console) =
+        (stored.filter(is_open), Console::new(arguments.cluster.output, arguments.yes));
     if let Some(why) =
         routes::against_move(&cluster, source.ssh.is_some()).filter(|_| stored.is_none())
     {
-        say(&why);
-        return Ok(1);
+        console.events.say(why);
+        return Ok(FORBIDDEN);
     }
-    let object = stored.unwrap_or_else(machines::new_object);
-    let mut run =
-        Run::new((Some(file), object), &mut source, cluster, Hooks::default(), arguments.yes);
-    loop {
-        let plan = run.reconcile().await?;
-        match plan.report.blockers.first() {
-            _ if plan.report.phase == Phase::Complete => {
-                say("The topology is on Raft. `group0-operator check` says what the next release \
-                     needs.");
-                return Ok(0);
-            }
-            Some(Blocker::AwaitingApproval { of: Approval::Topology { run_id } }) => {
-                show(&[profile(Dialect::ScyllaDb).after_approval.to_owned()]);
-                if !run.confirms("Move the topology now?").await {
-                    return Ok(NOT_CONFIRMED);
-                }
-                run.platform.object.spec.approved_run_id = Some(run_id.clone());
-            }
-            _ if run.wait(&plan).await >= GIVE_UP_AFTER
-                && plan.journal.point_of_no_return_at.is_none() =>
-            {
-                say("Nothing was changed. `group0-operator check` lists all that the move needs.");
-                return Ok(1);
-            }
-            _ => {}
-        }
-    }
+    let hooks = Hooks { unit: arguments.unit.clone(), only_reads: true, ..Hooks::default() };
+    let mut site = machines(
+        (file, stored.unwrap_or_else(new_object)),
+        &source,
+        cluster,
+        hooks,
+        console.events.clone(),
+    );
+    drive(&mut site, Move::default(), console, source.warnings).await
 }
 
-/// Requests the move as `move-topology` does, for a caller that has the approval and follows the move itself.
-/// Returns when a node shows it, or with the reason that has held it up for a while.
-pub(super) async fn request_move(
-    source: &mut Source,
+/// Begins to poll the members of this cluster.
+fn machines(
+    mut journal: (JournalFile, Group0Upgrade),
+    source: &Source,
     cluster: Cluster,
-) -> Result<Option<String>, Error> {
-    let mut run = Run::new((None, machines::new_object()), source, cluster, Hooks::default(), true);
-    let began = Instant::now();
-    loop {
-        let plan = run.reconcile().await?;
-        run.platform.object.spec.approved_run_id = Some(plan.journal.run_id.clone());
-        let is_pending = !plan.actions.is_empty()
-            || matches!(plan.report.blockers.first(), Some(Blocker::TopologyRequested { .. }));
-        if plan.report.phase != Phase::Preflight && !is_pending {
-            return Ok(None);
-        } else if began.elapsed() >= GIVE_UP_AFTER {
-            return Ok(Some(plan.first_obstacle()));
-        } else if matches!(plan.report.blockers.first(), Some(Blocker::NoProofOfLife { .. })) {
-            // The proof always takes some seconds, which is no news.
-            run.platform.changed(Duration::from_secs(1)).await;
-        } else {
-            run.wait(&plan).await;
-        }
-    }
+    hooks: Hooks,
+    events: Events,
+) -> Machines {
+    let mut commands = source.commands(&cluster);
+    commands.0.unit.clone_from(&hooks.unit);
+    let (access, routes) = (source.settings.access.clone(), cluster.found.routes);
+    journal.1.spec.deadlines.rpc = access.limit.into();
+    let members = cluster.survey.nodes.into_iter().filter(|node| node.host_id.is_some());
+    let nodes =
+        members.filter_map(|it| Some((it.name.clone(), routes.get(&it.name)?.clone(), it.host_id)));
+    let mut site = Machines::new(journal, access, nodes.collect(), hooks, events);
+    (site.ssh, site.commands) = (source.ssh.clone(), commands);
+    site
 }
 
 fn open(
@@ -297,7 +220,6 @@ fn open(
             "give the address of a node with --hosts; in Kubernetes, a Group0Upgrade does this",
         ));
     }
-    events::choose(arguments.output);
     JournalFile::open(journal)
 }
 

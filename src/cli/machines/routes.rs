@@ -8,7 +8,10 @@ use crate::{
         recovery::RecoveryPlan,
     },
     model::text::{listed, printable},
-    platform::machines::{hooks::Hooks, preflight, views},
+    platform::machines::{
+        host::hooks::Hooks,
+        polled::{preflight, views},
+    },
 };
 use futures::future::join_all;
 

@@ -6,11 +6,12 @@ use crate::{
         health::args::{GateOptions, code, time},
         machines::args::on_machines,
     },
-    dialect::scylla::{
-        cluster::jump::Target,
-        roll::terms::{Goal, Terms},
+    model::{
+        error::Error,
+        finding::Code,
+        request::{Changes, Request, Settings, Target},
     },
-    model::finding::Code,
+    platform::machines::host::hooks::Hooks,
 };
 use clap::{Arg, Args};
 use k8s_openapi::jiff::SignedDuration;
@@ -18,9 +19,6 @@ use std::{path::PathBuf, time::Duration};
 
 const AFTER_HELP: &str = "After a kill, run the same command again.\n\nExit code: 0 if all is done, or with --dry-run \
     could be done; 1 if something forbids the plan; 2 if it has failed or stopped; 3 if it was not confirmed.";
-
-/// ScyllaDB's upgrade guide checks each node again after this time.
-const RELEASE_PAUSE: Duration = Duration::from_mins(2);
 
 /// Arguments of `roll`.
 #[derive(Args, Debug)]
@@ -43,7 +41,7 @@ pub struct RollArguments {
     #[arg(long, value_name = "KEY", value_parser = key)]
     pub(super) unset: Vec<String>,
     /// Runs as root on each machine, while its node still serves. It must not stop the node, and may run
-    /// again after a kill.
+    /// again after a kill. With --restart or --stop, it runs here, and gets $NODE.
     #[arg(long, value_name = "COMMAND", value_parser = command)]
     pub(super) prepare: Option<String>,
     /// A finding of these nodes whose remedy is this very restart. Voters and replicas still count.
@@ -61,7 +59,8 @@ pub struct UpgradeArguments {
     /// Go on to this release, such as 2026.2 or 2026.2.5.
     #[arg(long, value_name = "RELEASE")]
     pub(super) to: Option<Target>,
-    /// Installs that release. It runs as root on each machine, while its node is stopped.
+    /// Installs that release. It runs as root on each machine, while its node is stopped. With --stop,
+    /// it runs here, and gets $NODE.
     #[arg(long, value_name = "COMMAND", requires = "to", value_parser = command)]
     pub(super) install: Option<String>,
     #[command(flatten)]
@@ -94,22 +93,80 @@ pub(super) struct Options {
     pub gate: GateOptions,
     #[command(flatten)]
     pub cluster: CheckArguments,
+    #[command(flatten)]
+    pub hooks: Hooks,
 }
 
 impl Options {
-    pub fn terms(&self, goal: Goal) -> Terms {
+    fn request(&self, changes: Changes) -> Result<Request, Error> {
+        let (Self { cluster, hooks, dry_run, .. }, means) =
+            (self, self.hooks.means(self.cluster.ssh));
+        let mistakes = [
+            (
+                cluster.hosts.is_empty() && cluster.from.is_none(),
+                "give the address of a node with --hosts; in Kubernetes, a Group0Upgrade with spec.roll does this",
+            ),
+            (
+                !means.can_restart && !dry_run,
+                "add --ssh or --restart, by which the nodes are restarted, or --dry-run to see the plan",
+            ),
+            (
+                changes.install.is_some() && means.has_hooks && hooks.stop.is_none(),
+                "--install runs while the node is stopped, so give --stop and --start",
+            ),
+            (
+                !changes.settings.is_empty() && !means.can_configure,
+                "add --ssh or --configure, by which scylla.yaml is changed",
+            ),
+        ];
+        if let Some((_, why)) = mistakes.into_iter().find(|it| it.0) {
+            return Err(Error::mistake(why));
+        }
         let signed = |time: Duration| {
             time.min(Duration::from_hours(24 * 365)).try_into().unwrap_or(SignedDuration::MAX)
         };
-        let installs = matches!(goal, Goal::Release(_));
-        Terms {
+        Ok(Request {
+            changes,
             levels: self.gate.consistency.clone(),
             ignored: self.gate.ignore_keyspace.clone(),
-            is_parallel: self.parallel && !installs,
-            patience: signed(self.return_within),
-            pause: signed(self.pause.or(installs.then_some(RELEASE_PAUSE)).unwrap_or_default()),
-            ..Terms::new(goal)
+            is_parallel: self.parallel,
+            pause: self.pause.map(signed),
+            return_within: signed(self.return_within),
+            wait: self.gate.wait.filter(|_| cluster.from.is_none()).map(signed),
+            is_dry_run: *dry_run,
+            journal: self.journal.to_string_lossy().into(),
+            means,
+            ..Request::default()
+        })
+    }
+}
+
+impl RollArguments {
+    /// Returns the request for all nodes.
+    pub(in crate::cli) fn request(&self) -> Result<Request, Error> {
+        let mut settings = Settings::new();
+        let set = self.set.iter().map(|(key, value)| (key, Some(value)));
+        for (key, value) in set.chain(self.unset.iter().map(|key| (key, None))) {
+            if settings.insert(key.clone(), value.cloned()).is_some() {
+                return Err(Error::mistake(format!(
+                    "--set and --unset name {key} twice; name it once"
+                )));
+            }
         }
+        let changes = Changes { settings, prepare: self.prepare.clone(), install: None };
+        Ok(Request { allowed: self.allow.clone(), ..self.options.request(changes)? })
+    }
+}
+
+impl UpgradeArguments {
+    pub(in crate::cli) fn request(&self) -> Result<Request, Error> {
+        if self.to.is_some() && self.install.is_none() && !self.options.dry_run {
+            return Err(Error::mistake(
+                "--to needs --install, the command that installs the release on a machine",
+            ));
+        }
+        let changes = Changes { install: self.install.clone(), ..Changes::default() };
+        Ok(Request { is_upgrade: true, target: self.to, ..self.options.request(changes)? })
     }
 }
 

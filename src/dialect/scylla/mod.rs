@@ -9,6 +9,7 @@
 mod audit;
 pub mod client;
 pub(crate) mod cluster;
+mod configuration;
 pub(crate) mod findings;
 pub(crate) mod gate;
 pub(crate) mod health;
@@ -23,11 +24,10 @@ mod report;
 pub(crate) mod roll;
 mod rules;
 pub(crate) mod settings;
-pub(crate) mod upgrade;
+mod upgrade;
 
 pub use cluster::{placement, survey::Samples};
 pub use heartbeats::{Heartbeat, HeartbeatLog, HeartbeatPair, Heartbeats, MIN_READING_DISTANCE};
 pub use node::{NodeView, Observation, ScyllaNode};
-pub(crate) use plan::topology::SETTLING;
 pub(crate) use profile::CONTAINER;
 pub(super) use profile::PROFILE;

@@ -6,9 +6,9 @@ use super::{
     plan::{
         answers, hosts,
         recovery::{self, Outcome},
-        spec, stall, topology,
+        spec, stall,
     },
-    report,
+    report, upgrade,
 };
 use crate::model::{
     crd::{Group0UpgradeSpec, Phase},
@@ -51,7 +51,7 @@ impl Rules for ScyllaNode {
         let mut plan = match recovery::decide(input) {
             Outcome::Recover(plan) => plan,
             Outcome::Continue { journal, blockers, report } => {
-                let mut plan = topology::decide(&input.with(&journal), health.readiness);
+                let mut plan = upgrade::decide(&input.with(&journal), &health.readiness);
                 plan.report.blockers.splice(0..0, blockers);
                 plan.report.database_recovery = report;
                 plan
@@ -62,8 +62,8 @@ impl Rules for ScyllaNode {
         plan
     }
 
-    fn outlook(input: &PlanInput<'_>, plan: &Plan) -> Vec<String> {
-        topology::outlook(input, plan)
+    fn outlook(_: &PlanInput<'_>, plan: &Plan) -> Vec<String> {
+        plan.report.outlook.clone()
     }
 
     fn settle(input: &PlanInput<'_>, mut plan: Plan) -> Plan {
@@ -106,6 +106,7 @@ impl Rules for ScyllaNode {
     ) -> Vec<String> {
         let mut violations = audit::topology::audit(spec, observed, before, plan);
         violations.extend(audit::recovery::audit(spec, observed, plan));
+        violations.extend(audit::maintenance::audit(observed, before, plan));
         violations
     }
 

@@ -34,6 +34,8 @@ pub(super) fn journal<'a>(
     let commit = status.known_commit.as_ref();
     Journal {
         roll: None,
+        changes: std::collections::BTreeMap::new(),
+        maintenance: None,
         run_id: status.run_id.clone(),
         epoch: u64::try_from(status.epoch).unwrap_or_default(),
         started_at: at(status.started_at.as_ref()),

@@ -2,7 +2,7 @@
 //! arriving late, it carries the `resourceVersion`, UID or generation of its target as a
 //! precondition. The action fails if that value has changed since the action was planned.
 
-use super::{DatabaseTask, Write};
+use super::{DatabaseTask, MaintenanceTask, Write};
 use crate::model::observe::{HostId, PodName};
 use group0_types::RecoveryStep;
 use k8s_openapi::jiff::SignedDuration;
@@ -126,10 +126,17 @@ pub enum Action {
         /// The version that the StatefulSet must still have.
         version: u64,
     },
-    /// Remove `force_gossip_topology_changes` from the ConfigMap of a ScyllaDB pod. No pod restarts.
+    /// Remove `force_gossip_topology_changes` from the file or the ConfigMap of a ScyllaDB node. No node restarts.
     RemoveForcedGossip {
         /// The pod.
         node: PodName,
+    },
+    /// Carry out a task of `roll` or `upgrade` on machines.
+    Maintain {
+        /// The node that gets the request.
+        node: PodName,
+        /// The task.
+        task: MaintenanceTask,
     },
 }
 
@@ -153,6 +160,7 @@ impl Action {
             Self::RemoveHost { .. } => "RemoveHost",
             Self::Replace { .. } => "Replace",
             Self::RemoveForcedGossip { .. } => "RemoveForcedGossip",
+            Self::Maintain { .. } => "Maintain",
             Self::UpgradeTopology { .. } => "UpgradeTopology",
             Self::RecoverDatabase { .. } => "RecoverDatabase",
         }
@@ -193,6 +201,7 @@ impl Action {
             | Self::RetryUpgrade { .. }
             | Self::UpgradeTopology { .. }
             | Self::RemoveForcedGossip { .. }
+            | Self::Maintain { .. }
             | Self::RecoverDatabase { .. }
             | Self::Recover { .. } => {}
         }
@@ -251,11 +260,27 @@ impl Action {
             | Self::RetryUpgrade { node }
             | Self::UpgradeTopology { node }
             | Self::RemoveForcedGossip { node }
+            | Self::Maintain { node, .. }
             | Self::RecoverDatabase { node, .. }
             | Self::Recover { node, .. }
             | Self::RemoveHost { node, .. }
             | Self::Replace { node, .. } => Some(node),
         }
+    }
+
+    /// Whether the action makes a change that another writer can revert.
+    pub(crate) const fn can_be_reverted(&self) -> bool {
+        matches!(
+            self,
+            Self::RemoveForcedGossip { .. }
+                | Self::RecoverDatabase { task: DatabaseTask::Configure { .. }, .. }
+                | Self::Maintain {
+                    task: MaintenanceTask::Prepare(_)
+                        | MaintenanceTask::RaiseLogins { .. }
+                        | MaintenanceTask::VersionSchema,
+                    ..
+                }
+        )
     }
 
     /// Whether the action could do harm if it took effect late, after the plan has changed.
@@ -316,8 +341,9 @@ impl fmt::Display for Action {
                 write!(f, "permanently remove host {host} from the cluster, by a request to {node}")
             }
             Self::RemoveForcedGossip { node } => {
-                write!(f, "remove force_gossip_topology_changes from the ConfigMap of {node}")
+                write!(f, "remove force_gossip_topology_changes from scylla.yaml of {node}")
             }
+            Self::Maintain { node, task } => task.describe(f, node),
             Self::UpgradeTopology { node } => write!(f, "ask {node} to move the topology to Raft"),
             Self::RecoverDatabase { node, task } => write_task(f, node, task),
             Self::Replace { node, .. } => {

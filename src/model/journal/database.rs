@@ -274,6 +274,9 @@ pub struct DatabaseRecovery {
     /// The hosts that have served CQL during the recovery. None of them is an unfinished replacement.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub served: BTreeSet<HostId>,
+    /// The survivors that may have no group id. Each starts only with `recovery_leader`.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub without_group: BTreeSet<PodName>,
     /// How far the present step has come.
     pub advance: Option<Advance>,
     /// How often a person has had a replacement begun again.

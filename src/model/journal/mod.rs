@@ -8,6 +8,7 @@
 mod action;
 mod database;
 mod hosts;
+mod maintenance;
 mod recovery;
 mod roll;
 mod stall;
@@ -19,6 +20,8 @@ pub use database::{
 };
 pub use group0_types::{RecoveryPlan, RecoveryStep};
 pub use hosts::{Loss, LossEvidence, UnresponsiveHost};
+pub(crate) use maintenance::Job;
+pub use maintenance::{Maintenance, MaintenanceTask, Preparation};
 pub(crate) use recovery::for_each_step;
 pub use recovery::{
     Donor, MAX_PLAN_BYTES, Recovery, ReplanEvent, ReplanReason, Step, approval_hash, frozen_plan,
@@ -96,8 +99,14 @@ pub struct Journal {
     pub recovery: Option<Recovery>,
     /// The recovery of a ScyllaDB cluster that is under way, or the last one.
     pub database_recovery: Option<DatabaseRecovery>,
-    /// The restarts of ScyllaDB pods before the move.
+    /// The rolling restart of ScyllaDB nodes that is under way, or the last one.
     pub roll: Option<Roll>,
+    /// How often each change was made that another writer can revert.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub changes: BTreeMap<String, u32>,
+    /// The run of a command on machines. It has a file of its own, so no object can supply it.
+    #[serde(skip)]
+    pub maintenance: Option<Box<Maintenance>>,
 }
 
 /// A committed log index.
@@ -236,6 +245,17 @@ impl Journal {
         for timer in progress.chain(self.last_restart.iter_mut().map(|restart| &mut restart.at)) {
             *timer = (*timer).min(now);
         }
+    }
+
+    /// Returns how often this change has succeeded. If it is needed again, somebody has reverted it.
+    pub(crate) fn times_made(&self, action: &Action) -> u32 {
+        self.changes.get(&action.to_string()).copied().unwrap_or_default()
+    }
+
+    /// Whether this change was reverted so often that a further one would only fight another writer.
+    pub(crate) fn is_contested(&self, action: &Action) -> bool {
+        const CHANGES_MAX: u32 = 3;
+        self.times_made(action) >= CHANGES_MAX
     }
 
     /// Returns the record of this node, or an empty record if there is none.

@@ -3,6 +3,7 @@
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;
+use std::collections::BTreeSet;
 use uuid::Uuid;
 
 /// The nodes of one roll. Their order is chosen anew before each stop.
@@ -28,6 +29,12 @@ pub(crate) struct Turn {
     /// Since when the node is back without a break.
     pub back_at: Option<Timestamp>,
     pub error: Option<String>,
+    /// Whether its configuration has lacked the change at some time during its restart.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub was_reverted: bool,
+    /// How often this process has requested the stop.
+    #[serde(skip)]
+    pub requests: u8,
 }
 
 #[derive(Serialize, Deserialize, Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -54,6 +61,12 @@ impl Turn {
         (self.stage, self.error) = (TurnStage::Failed, Some(error));
     }
 
+    pub fn has_prepared(&mut self) {
+        if self.stage == TurnStage::Waiting {
+            self.stage = TurnStage::Prepared;
+        }
+    }
+
     /// Lets the node have its turn again.
     pub fn reset(&mut self) {
         *self = Self { host: self.host, node: std::mem::take(&mut self.node), ..Self::default() };
@@ -73,12 +86,9 @@ impl Roll {
         self.turns.iter().all(|it| it.stage == TurnStage::Done)
     }
 
-    pub(crate) fn has_prepared(&mut self, is_meant: impl Fn(&Turn) -> bool) {
-        for turn in
-            self.turns.iter_mut().filter(|it| it.stage == TurnStage::Waiting && is_meant(it))
-        {
-            turn.stage = TurnStage::Prepared;
-        }
+    /// Whether all other nodes are done.
+    pub(crate) fn ends_with(&self, hosts: &BTreeSet<Uuid>) -> bool {
+        self.turns.iter().all(|it| it.stage == TurnStage::Done || hosts.contains(&it.host))
     }
 
     /// Continues after a person has run the command again: a failed node gets another turn.

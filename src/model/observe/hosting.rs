@@ -1,9 +1,9 @@
-//! The places in which the nodes run, as far as a recovery needs to know them.
+//! The places in which the nodes run, as far as a roll or a recovery needs to know them.
 
-use super::PodName;
+use super::{Inspection, PodName};
 use crate::model::workplace::Workplace;
 use group0_types::HostId;
-use k8s_openapi::jiff::Timestamp;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, net::IpAddr};
 
@@ -20,6 +20,21 @@ pub struct Hosting {
     pub refused_write: Option<String>,
     /// Where a person runs printed commands. `None` if the spec says all that is known of it.
     pub workplace: Option<Box<Workplace>>,
+    /// Whether a place is inspected only when a plan asks for that.
+    pub inspects_on_demand: bool,
+    /// Whether the observation lacks replicas, operations and a second sample, so that it permits no stop.
+    pub is_brief: bool,
+}
+
+impl Hosting {
+    pub(crate) fn inspection(&self, node: &PodName) -> Option<&Inspection> {
+        self.homes.get(node)?.inspection.as_ref()
+    }
+
+    /// Whether a plan must ask for an inspection, in order to have one of at most this age.
+    pub(crate) fn is_outdated(&self, node: &PodName, age: SignedDuration) -> bool {
+        self.inspects_on_demand && self.inspection(node).is_none_or(|it| it.age > age)
+    }
 }
 
 /// The place of one node.
@@ -49,6 +64,8 @@ pub struct Home {
     pub seeding: Option<Seeding>,
     /// The command that creates the pod, if it is missing, has its claims, and starts only after earlier pods.
     pub creation: Option<String>,
+    /// The last inspection, unless the operator has changed the place since.
+    pub inspection: Option<Inspection>,
 }
 
 /// What Kubernetes remembers of the node in a pod.

@@ -7,6 +7,7 @@
 
 mod facts;
 mod hosting;
+mod inspection;
 mod pod;
 mod set;
 
@@ -16,6 +17,7 @@ pub use group0_types::{
     UpgradeState, UpgradeStep, Wait, WaitKind,
 };
 pub use hosting::{Claim, Fence, Home, Hosting, Seeding, Traces};
+pub use inspection::{Configuration, InEffect, Inspection, Service};
 pub use pod::{KubernetesNode, Pod, PodState};
 pub use set::{Owner, Set};
 

@@ -146,8 +146,6 @@ pub(super) fn hosting(
         Some((pod.name.clone(), scylla_operator::config_map(&set)?))
     }));
     Hosting {
-        is_on_machines: false,
-        refused_write: None,
         job_pods: set_of(0)
             .map(|set| {
                 scylla_operator::job_pods(&set, &reader.caches.pods.all().unwrap_or_default())
@@ -155,6 +153,7 @@ pub(super) fn hosting(
             .unwrap_or_default(),
         workplace: Some(place.into()),
         homes: cached.members.keys().filter_map(home).collect(),
+        ..Hosting::default()
     }
 }
 

@@ -26,6 +26,7 @@ mod platform;
 mod pod;
 
 pub(crate) mod homes;
+mod inspection;
 #[doc(hidden)]
 pub mod replacement;
 pub mod requests;

@@ -4,7 +4,7 @@
 use super::{
     backup,
     caches::{Caches, ClusterCaches},
-    event, group0, homes,
+    event, group0, homes, inspection,
     observed::{Cached, Reader},
     pod,
     replacement::{Replacement, announce},
@@ -366,6 +366,7 @@ impl Platform for KubernetesPlatform {
                 );
                 hosting.refused_write =
                     self.scylla.rehearse(&self.client, &self.reader, upgrade, is_any_silent).await;
+                inspection::add(&self.client, &self.reader, upgrade, &mut hosting).await;
                 let (sets, reach) = (cached.sets.clone(), self.scylla.reach(&cached, hosting));
                 Observed::Scylla(Observation { object, sets, budgets, nodes, reach })
             }
@@ -414,9 +415,9 @@ impl Platform for KubernetesPlatform {
             | Action::RemoveHost { node, .. } => {
                 self.group0.admin(node).await?.perform(action, order).await
             }
-            Action::UpgradeTopology { node } | Action::RecoverDatabase { node, .. } => {
-                self.scylla.perform(node, action).await
-            }
+            Action::UpgradeTopology { node }
+            | Action::Maintain { node, .. }
+            | Action::RecoverDatabase { node, .. } => self.scylla.perform(node, action).await,
         }
     }
 

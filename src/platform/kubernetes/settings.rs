@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     dialect::scylla::CONTAINER,
-    model::{act::Failure, crd::ClusterRef},
+    model::{act::Failure, crd::ClusterRef, observe::Configuration},
 };
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
@@ -101,6 +101,16 @@ impl SharedFile {
     pub async fn read(&self) -> Result<String, Failure> {
         let map = self.maps.get_opt(&self.map).await.map_err(|error| failure(&error))?;
         Ok(map.and_then(|it| it.data?.remove(&self.key)).unwrap_or_default())
+    }
+
+    /// Returns `None` if the operator may not read ConfigMaps. Its chart permits that only with `scylla.portForward`.
+    pub async fn configuration(&self) -> Option<Result<Configuration, String>> {
+        let text = match self.maps.get_opt(&self.map).await {
+            Ok(map) => map.and_then(|it| it.data?.remove(&self.key)).unwrap_or_default(),
+            Err(kube::Error::Api(status)) if status.code == 403 => return None,
+            Err(error) => return Some(Err(failure(&error).reason().into())),
+        };
+        Some(Ok(Configuration::new(format!("the ConfigMap {}", self.map), text.into())))
     }
 
     pub fn refusal(&self, why: &str) -> Failure {

@@ -6,6 +6,7 @@ use serde::{Serialize, de::DeserializeOwned};
 use std::{
     fs::{self, File, TryLockError},
     io::{self, Write as _},
+    os::unix::fs::OpenOptionsExt as _,
     path::{Path, PathBuf},
     thread::sleep,
     time::{Duration, Instant},
@@ -64,11 +65,14 @@ fn take(lock: &File) -> Result<(), TryLockError> {
     }
 }
 
-/// Replaces the content of a file, durably and all at once.
+/// Replaces the content of a file, durably and all at once. Only its owner may read it: values and
+/// commands can have passwords.
 pub(crate) fn replace(path: &Path, text: &[u8]) -> Result<(), String> {
     let write = || {
         let new = beside(path, "new");
-        let mut file = File::create(&new)?;
+        // A file that a killed run has left would keep its mode.
+        drop(fs::remove_file(&new));
+        let mut file = File::options().write(true).create_new(true).mode(0o600).open(&new)?;
         file.write_all(text).and_then(|()| file.sync_all())?;
         fs::rename(&new, path)?;
         File::open(std::path::absolute(path)?.parent().unwrap_or(Path::new("/")))?.sync_all()

@@ -271,6 +271,7 @@ impl World {
                 Action::Replace { node, .. } => self.replace(&node),
                 Action::UpgradeTopology { .. }
                 | Action::RemoveForcedGossip { .. }
+                | Action::Maintain { .. }
                 | Action::RecoverDatabase { .. } => {
                     panic!("these nodes have no such request")
                 }

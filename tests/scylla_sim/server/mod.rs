@@ -2,6 +2,7 @@
 //! releases. The behaviour and the times were observed on a real cluster of release 6.0.4.
 
 pub mod leader;
+pub mod machine;
 mod recovery;
 mod tables;
 
@@ -128,6 +129,7 @@ pub struct Host {
     pub key_in_file: Option<Uuid>,
     /// The host whose tablets it rebuilds.
     pub replaces: Option<Uuid>,
+    pub machine: machine::Machine,
 }
 
 /// A process of a node.
@@ -190,6 +192,12 @@ pub struct Cluster {
     pub tablets: Vec<Vec<Uuid>>,
     /// The time that a replacement needs to rebuild its tablets.
     pub rebuild_takes: Millis,
+    pub needs_login: bool,
+    /// Whether `system_auth` has new replicas that no repair has filled.
+    pub has_empty_auth: bool,
+    pub lacks_schema_version: bool,
+    /// Whether all members have run without the forced gossip. None starts with it then.
+    pub has_left_gossip: bool,
     /// The harm that was done.
     pub harm: Vec<String>,
 }
@@ -218,6 +226,7 @@ impl Host {
             key: None,
             key_in_file: None,
             replaces: None,
+            machine: machine::Machine::default(),
         }
     }
 
@@ -321,6 +330,7 @@ impl Cluster {
         for host in self.hosts.iter_mut().filter(|host| host.is_normal(now)) {
             host.joined.get_or_insert(now);
         }
+        self.manage_services(now);
         self.continue_recovery(now);
         self.continue_with_leader(now);
         let Topology::Building(since) = self.topology else { return };
@@ -339,6 +349,9 @@ impl Cluster {
 
     /// Whether the gossip of node `by` considers node `of` up.
     pub fn is_seen_up(&self, by: usize, of: usize, now: Millis) -> bool {
+        // The next node in the list is the last to notice a return.
+        let lag =
+            if by == (of + 1) % self.hosts.len() { self.hosts[of].machine.seen_after } else { 0 };
         let (by, of) = (&self.hosts[by], &self.hosts[of]);
         let met_since = by.process.normal_at + OTHERS_KNOW;
         match of.ended {
@@ -352,7 +365,7 @@ impl Cluster {
                     && of.former.1 >= met_since
                     && now - of.former.1 < DEATH_NOTICED
             }
-            None => now >= met_since.max(of.process.normal_at + OTHERS_KNOW),
+            None => now >= met_since.max(of.process.normal_at + OTHERS_KNOW + lag),
             // If `by` has had no contact with `of` since its own start, it considers `of` down.
             Some(ended) => ended >= met_since && now - ended < DEATH_NOTICED,
         }

@@ -1,6 +1,6 @@
 //! Simulates the rows of a node's system tables, which the operator's own code reads.
 
-use super::{Cluster, FORMER, Family, Millis, Role, Topology, leader, number};
+use super::{Cluster, FORMER, Family, Millis, Role, Topology, leader, machine::GOSSIP_KEY, number};
 use group0_operator::dialect::scylla::{
     ScyllaNode,
     readiness::{
@@ -77,7 +77,9 @@ impl Cluster {
         own.push(
             json!({"key": "enabled_features", "value": "SUPPORTS_CONSISTENT_TOPOLOGY_CHANGES"}),
         );
-        own.push(json!({"key": "group0_schema_version", "value": Uuid::from_u128(9)}));
+        if !self.lacks_schema_version {
+            own.push(json!({"key": "group0_schema_version", "value": Uuid::from_u128(9)}));
+        }
         if let Topology::Done(at) = self.topology {
             own.push(json!({"key": "auth_version", "value": "2"}));
             own.push(json!({"key": "service_level_version", "value": "2"}));
@@ -87,7 +89,7 @@ impl Cluster {
         }
         let peers = others().filter(|other| self.hosts[*other].joined.is_some()).map(|other| {
             json!({"peer": address(other), "rpc_address": address(other),
-                "host_id": self.hosts[other].id, "data_center": "dc1", "rack": "r1"})
+                "host_id": self.hosts[other].id, "data_center": "dc1", "rack": self.hosts[other].machine.rack()})
         });
         let statuses = self.members().map(|(other, _)| {
             json!({"peer": address(other), "host_id": self.hosts[other].id,
@@ -100,9 +102,10 @@ impl Cluster {
             Role::Member(group) => (group, self.new_groups[&group].clone()),
             _ => (FORMER, BTreeSet::new()),
         };
+        let takes_part = |id: &Uuid| self.hosts.iter().any(|it| it.id == *id && it.votes());
         let voters = servers
             .iter()
-            .map(|id| json!({"group_id": group, "server_id": id, "can_vote": *id != GHOST}));
+            .map(|id| json!({"group_id": group, "server_id": id, "can_vote": takes_part(id)}));
         let in_topology = self.members().filter(|(_, it)| state == Some("done") && !it.is_left_out);
         let excluded = (group != FORMER).then_some(&self.excluded);
         let copies = |keyspace: &str, copies: usize| {
@@ -110,13 +113,22 @@ impl Cluster {
             let replication = json!({"class": class, "replication_factor": copies.to_string()});
             json!({"keyspace_name": keyspace, "replication": replication})
         };
-        let forces = (self.forces_gossip_elsewhere && !host.has_pod).to_string();
+        let forces = ((self.forces_gossip_elsewhere && !host.has_pod)
+            || host.machine.loaded.contains_key(GOSSIP_KEY))
+        .to_string();
+        let authenticator =
+            if self.needs_login { "PasswordAuthenticator" } else { "AllowAllAuthenticator" };
+        let config = [
+            (GOSSIP_KEY, json!(forces)),
+            (leader::KEY, json!(host.key)),
+            ("authenticator", json!(authenticator)),
+        ];
         [
-            (Table::Versions, vec![json!({"version": self.family.version()})]),
+            (Table::Versions, vec![json!({"version": host.machine.release.unwrap_or(self.family).version()})]),
             (
                 Table::Local,
                 vec![json!({"cluster_name": "c", "host_id": host.id, "broadcast_address": address(of),
-                "data_center": "dc1", "rack": "r1", "schema_version": host.log.history()})],
+                "data_center": "dc1", "rack": host.machine.rack(), "schema_version": host.log.history()})],
             ),
             (Table::Peers, peers.collect()),
             (Table::ScyllaLocal, own),
@@ -132,7 +144,7 @@ impl Cluster {
             ),
             (Table::RaftState, voters.collect()),
             (Table::Gossip, statuses.collect()),
-            (Table::Config, vec![json!({"name": "force_gossip_topology_changes", "value": forces}), json!({"name": leader::KEY, "value": host.key})]),
+            (Table::Config, config.map(|(name, value)| json!({"name": name, "value": value})).into()),
             (Table::TopologyExcluded, vec![json!({"ignore_nodes": excluded})]),
             (Table::RaftLog, vec![json!({"group_id": group, "commit_idx": host.log.committed})]),
             (

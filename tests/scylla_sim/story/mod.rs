@@ -3,6 +3,7 @@
 mod leader;
 mod recovery;
 mod topology;
+mod upgrade;
 
 use crate::{server::Millis, world::World};
 use group0_operator::{

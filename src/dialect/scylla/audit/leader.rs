@@ -12,6 +12,29 @@ use crate::{
     },
 };
 
+fn starts_with_key(observed: &Observation, led: &LeaderPlan, node: &PodName) -> bool {
+    super::would_start(observed, node, |it| it.has(LEADER_KEY, Some(&led.leader.to_string())))
+}
+
+/// Whether this task gives a silent survivor without a group id the start that was meant for it.
+pub(super) fn is_rescue(
+    observed: &Observation,
+    recovery: &DatabaseRecovery,
+    node: &PodName,
+    task: &DatabaseTask,
+) -> bool {
+    let is_silent = observed.nodes.get(node).is_some_and(|it| it.node.known().is_none());
+    let led = recovery.led.as_ref().filter(|led| led.fates.values().all(|it| it.node != node.name));
+    led.filter(|_| is_silent && recovery.without_group.contains(node)).is_some_and(|led| match task
+    {
+        DatabaseTask::Configure { key, value } => {
+            key == LEADER_KEY && *value == Some(led.leader.to_string())
+        }
+        DatabaseTask::RestartPod { .. } => starts_with_key(observed, led, node),
+        _ => false,
+    })
+}
+
 /// Whether this task on this node can do no harm now.
 pub(super) fn is_harmless(
     spec: &Group0UpgradeSpec,
@@ -76,6 +99,7 @@ pub(super) fn is_harmless(
                 && match write {
                     Write::ForgetMembership if own.facts.group != Some(former) => false,
                     Write::ForgetMembership if is_in_pods && !has_key(own) => false,
+                    Write::ForgetMembership if !starts_with_key(observed, led, node) => false,
                     Write::ForgetMembership if leads => is_furthest && recovery.loss.is_some(),
                     Write::ForgetMembership => is_new(leader) && agree(),
                     Write::ClearLeader | Write::DeleteLog => have_joined,
@@ -83,7 +107,7 @@ pub(super) fn is_harmless(
                 }
         }
         (DatabaseTask::RestartPod { .. }, Some(own)) => match own.facts.group {
-            None => leads || is_new(leader),
+            None => (leads || is_new(leader)) && starts_with_key(observed, led, node),
             Some(group) if group == former => is_in_pods && !has_key(own),
             Some(_) => is_in_pods && have_joined && own.facts.recovery_leader.is_some(),
         },

@@ -1,6 +1,23 @@
 //! The safety rules for plans on ScyllaDB. They use none of the planner's conclusions.
 
 mod leader;
+pub(super) mod maintenance;
 pub(super) mod recovery;
 pub(super) mod roll;
 pub(super) mod topology;
+
+use super::node::Observation;
+use crate::model::observe::{Configuration, PodName};
+use k8s_openapi::jiff::SignedDuration;
+
+/// Whether this very observation shows a fitting configuration, or the platform can read none.
+fn would_start(
+    observed: &Observation,
+    node: &PodName,
+    fits: impl Fn(&Configuration) -> bool,
+) -> bool {
+    let hosting = &observed.reach.hosting;
+    let file = hosting.inspection(node).and_then(|it| it.configuration.as_ref());
+    !hosting.is_outdated(node, SignedDuration::ZERO)
+        && file.is_none_or(|it| it.as_deref().is_ok_and(fits))
+}

@@ -40,6 +40,10 @@ pub(in crate::dialect::scylla) fn audit(
         return vec!["to recover the cluster without a recovery in the journal".into()];
     };
     let audit = Audit { spec, observed, recovery };
+    if super::leader::is_rescue(observed, recovery, node, task) {
+        // The silent node may be the only witness.
+        return audit.approved().into_iter().chain(audit.lost_are_silent()).collect();
+    }
     let harmless = match &recovery.led {
         Some(led) => super::leader::is_harmless(spec, observed, (recovery, led), node, task),
         None => audit.is_harmless(node, task),

@@ -83,3 +83,35 @@ fn keeps_replicas(
         })
     })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{dialect::scylla::roll, model::request::Goal};
+    use serde::Deserialize as _;
+
+    #[test]
+    fn the_audit_refuses_without_the_gate() {
+        let file: serde_json::Value =
+            serde_json::from_str(include_str!("../../../../examples/dead-node.json")).unwrap();
+        let survey = crate::dialect::scylla::cluster::survey::Survey::deserialize(
+            &file["clusters"][0]["survey"],
+        )
+        .unwrap();
+        let placement =
+            serde_json::from_value(file["clusters"][0]["placement"]["Ok"].clone()).unwrap();
+        let view = View { placement: Ok(&placement), ..View::of(&survey).unwrap() };
+        for (node, words) in
+            [("10.0.0.3", "is down"), ("10.0.0.2", "majority"), ("10.0.0.4", "replicas")]
+        {
+            let (hosts, mut record) =
+                ([view.those(|it| it.node == node)[0].host_id].into(), Roll::default());
+            roll::include(&mut record, &view, &hosts);
+            assert!(
+                stop(&record, &view, &Terms::new(Goal::Restart), &hosts)
+                    .unwrap_err()
+                    .contains(words)
+            );
+        }
+    }
+}

@@ -1,6 +1,7 @@
 //! Checks plans for ScyllaDB clusters. The operator may only restart pods for `spec.roll`, move the topology
 //! to Raft, and carry out a recovery. This file checks that a person has approved the first two, and that
-//! every member is alive for the move. `roll.rs` checks each stop, and `recovery.rs` the recovery.
+//! every member is alive for the move. `roll.rs` checks each stop, `recovery.rs` the recovery, and
+//! `maintenance.rs` the commands on machines.
 
 use crate::{
     dialect::scylla::{
@@ -10,7 +11,7 @@ use crate::{
     model::{
         crd::{Dialect, Group0UpgradeSpec},
         journal::{Action, Journal, TurnStage},
-        observe::{HostId, Part},
+        observe::{HostId, Part, PodName},
         plan::Plan,
     },
 };
@@ -41,16 +42,22 @@ pub(in crate::dialect::scylla) fn audit(
         && plan.actions.len() == 1;
     let is_allowed = |action: &&Action| {
         let is_of_roll = match action {
-            Action::Recreate { uid, .. } => plan
-                .journal
-                .roll
-                .iter()
-                .flat_map(|it| it.in_stage(TurnStage::Restarting))
-                .map(|it| it.pod.as_ref())
-                .eq([Some(uid)]),
+            Action::Recreate { node, uid, .. } => {
+                starts_without_gossip(observed, node)
+                    && plan
+                        .journal
+                        .roll
+                        .iter()
+                        .flat_map(|it| it.in_stage(TurnStage::Restarting))
+                        .map(|it| it.pod.as_ref())
+                        .eq([Some(uid)])
+            }
             other => matches!(other, Action::RemoveForcedGossip { .. }),
         };
+        let is_of_command =
+            matches!(action, Action::Maintain { .. } | Action::RemoveForcedGossip { .. });
         (may_roll && is_of_roll)
+            || (before.maintenance.is_some() && is_of_command)
             || matches!(
                 action,
                 Action::Own { .. }
@@ -71,6 +78,10 @@ pub(in crate::dialect::scylla) fn audit(
     forbidden.into_iter().chain(rash).collect()
 }
 
+fn starts_without_gossip(observed: &Observation, node: &PodName) -> bool {
+    super::would_start(observed, node, |it| !it.forces_gossip())
+}
+
 fn is_ready(facts: &Facts) -> bool {
     let is_before = facts.schema == Migration::Raft && facts.topology == Migration::NotYet;
     is_before && !facts.forces_gossip && facts.unread.is_empty()
@@ -83,7 +94,8 @@ fn rash(
     before: &Journal,
     requests: usize,
 ) -> Option<String> {
-    if spec.cancel || spec.approved_run_id.as_ref() != Some(&before.run_id) {
+    let is_approved = spec.approved_run_id.as_ref() == Some(&before.run_id);
+    if spec.cancel || (before.maintenance.is_none() && !is_approved) {
         return Some(
             "to move the topology to Raft without approval, or after spec.cancel was set".into(),
         );
@@ -96,8 +108,9 @@ fn rash(
         let is_up = it.api.mode.as_deref() == Some("NORMAL");
         is_up && is_ready(&it.facts)
     };
-    let unready =
-        observed.nodes.iter().find(|(_, view)| !answer(view).is_some_and(|it| is_waiting(&it)));
+    let unready = observed.nodes.iter().find(|(name, view)| {
+        !answer(view).is_some_and(|it| is_waiting(&it)) || !starts_without_gossip(observed, name)
+    });
     if let Some((name, _)) = unready {
         return Some(format!("to move the topology to Raft while {name} is not ready for it"));
     }

@@ -91,8 +91,12 @@ impl Access {
 
     /// Connects and logs in.
     pub async fn open(&self, route: &Route) -> Result<Session, ReadFailure> {
-        let (cql, (rest, is_rest_local)) =
+        let (cql, (mut rest, mut is_rest_local)) =
             tokio::try_join!(self.open_cql(route), async { Ok(self.open_rest(route).await) })?;
+        // A server opens its REST API before CQL.
+        if rest.is_err() && route.ssh().is_some_and(|it| it.expect_open(self.api_port)) {
+            (rest, is_rest_local) = Box::pin(self.open_rest(route)).await;
+        }
         let user = self.login.as_ref().map_or("anonymous", |login| &login.user).to_owned();
         Ok(Session {
             cql,
@@ -138,10 +142,19 @@ impl Access {
         })
     }
 
+    /// Whether the CQL port accepts a connection. That costs the server no login.
+    pub(crate) async fn is_listening(&self, route: &Route) -> bool {
+        route.open(route.cql_port().unwrap_or(self.cql_port), self.limit).await.is_ok()
+    }
+
     async fn connect_cql(&self, route: &Route, port: u16) -> Result<Stream, Error> {
         let opened = route.open(port, self.limit).await;
         let (Err(_), Some(machine)) = (&opened, route.ssh()) else { return opened };
-        // An alias of ssh, or an address behind NAT, means nothing on the machine itself.
+        // An alias of ssh, or an address behind NAT, means nothing on the machine itself. If the machine lists
+        // its sockets, they have been tried.
+        if machine.lists_sockets().await {
+            return opened;
+        }
         let at_own_address = async {
             let address = self.read_on(machine, "/v2/config/rpc_address").await?;
             machine.forward(&address, port).await.ok()

@@ -5,11 +5,19 @@ use super::{
     cql::{Cell, CqlFailure},
     repair::Scope,
     route::Route,
+    sessions::Sessions,
 };
-use crate::{dialect::scylla::placement::AUTH, model::act::Failure};
+use crate::{
+    dialect::scylla::placement::AUTH,
+    model::{act::Failure, observe::InEffect, text::cql_string},
+};
 use cassandra_protocol::consistency::Consistency;
+use k8s_openapi::jiff::Timestamp;
 use serde::de::IgnoredAny;
-use std::time::Duration;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 use tokio::time::{Instant, sleep};
 
 /// The least time for a change of the schema, for its spread, and for its description.
@@ -91,6 +99,33 @@ impl Access {
         let mut rest = self.loopback(route).await?.patient();
         rest.delete(&path).await?;
         Ok(rest.order(&path).await?)
+    }
+}
+
+impl Sessions {
+    /// Returns the values of these keys in the running server.
+    pub(crate) async fn in_effect(
+        &self,
+        access: &Access,
+        route: &Route,
+        keys: &BTreeSet<String>,
+    ) -> Option<InEffect> {
+        let (mut session, mut rows, mut started) =
+            (self.take(access, route).await.ok()?, BTreeMap::new(), None);
+        let names: Vec<_> = keys.iter().map(|it| cql_string(it)).collect();
+        let statement = format!(
+            "SELECT name, source, type, value FROM system.config WHERE name IN ({})",
+            names.join(", ")
+        );
+        let mut note = |row: [Cell<'_>; 4]| {
+            let [name, rest @ ..] = row.map(|it| it.text().unwrap_or_default().to_owned());
+            rows.insert(name, rest);
+        };
+        session.cql.each_row(&statement, &mut note).await.ok()?;
+        let mut note = |[generation]: [Cell<'_>; 1]| started = generation.int();
+        session.cql.each_row("SELECT gossip_generation FROM system.local", &mut note).await.ok()?;
+        self.give_back(route, session);
+        Some(InEffect { started: Timestamp::from_second(started?.into()).ok()?, rows })
     }
 }
 

@@ -19,6 +19,7 @@ mod repair;
 pub mod rest;
 pub mod route;
 pub(crate) mod sample;
+pub(crate) mod sessions;
 pub(crate) mod ssh;
 mod tcp;
 pub mod tls;

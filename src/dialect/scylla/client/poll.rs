@@ -374,7 +374,7 @@ impl Poll {
                 .flatten()
                 .unwrap_or_default();
         }
-        self.samples = Samples { vitals: Some(vitals), earlier, activity, disks };
+        self.samples = Samples { vitals: Some(vitals), earlier, activity, disks, signs: None };
         self.sampled = Some(Instant::now());
     }
 

@@ -51,6 +51,11 @@ impl Connection {
         Ok(Self { sender, task, limit })
     }
 
+    /// Whether it can carry a request now.
+    pub(super) fn is_open(&self) -> bool {
+        self.sender.is_ready() && !self.task.is_finished()
+    }
+
     /// Sends `GET path` and returns the JSON answer, with long strings cut.
     pub(crate) async fn read(&mut self, path: &str) -> Result<Value, Error> {
         let body = self.answer(Method::GET, path, Splitter::default(), |_| Ok(())).await?;

@@ -6,6 +6,7 @@ use super::{
     gossip,
     placement::PlacementError,
     route::Route,
+    sessions::Sessions,
 };
 use crate::{
     dialect::scylla::{
@@ -80,6 +81,8 @@ struct Notes {
 /// Asks nodes, and keeps their vitals.
 pub(crate) struct Sampler<'a> {
     pub access: &'a Access,
+    /// Without these, each connection closes after its use.
+    pub sessions: Option<Sessions>,
     depth: Depth,
     began: Instant,
     notes: Mutex<Notes>,
@@ -87,11 +90,21 @@ pub(crate) struct Sampler<'a> {
 
 impl<'a> Sampler<'a> {
     pub fn new(access: &'a Access, depth: Depth) -> Self {
-        Self { access, depth, began: Instant::now(), notes: Mutex::default() }
+        Self { access, sessions: None, depth, began: Instant::now(), notes: Mutex::default() }
     }
 
     fn notes(&self) -> MutexGuard<'_, Notes> {
         self.notes.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    async fn open(&self, route: &Route) -> Result<Session, ReadFailure> {
+        Box::pin(self.sessions.clone().unwrap_or_default().take(self.access, route)).await
+    }
+
+    fn close(&self, route: &Route, session: Session) {
+        if let Some(sessions) = &self.sessions {
+            sessions.give_back(route, session);
+        }
     }
 
     /// Takes the first sample of the node on this route.
@@ -120,7 +133,7 @@ impl<'a> Sampler<'a> {
         is_witness: impl FnOnce() -> bool,
     ) -> (Node, Option<Reading>) {
         let read = async {
-            let mut session = self.access.open(route).await?;
+            let mut session = self.open(route).await?;
             session.wants_view = true;
             let (is_witness, mut unreachable) = (is_witness(), None);
             let mut facts =
@@ -134,6 +147,7 @@ impl<'a> Sampler<'a> {
             let (at, api) = (Instant::now(), session.api(&facts).await);
             let vitals = Vitals { unreachable, ..session.vitals(&facts, &api, true).await };
             let heartbeats = gossip::heartbeats(&session.gossip);
+            self.close(route, session);
             Ok((facts, api, Reading { at, vitals, heartbeats }))
         };
         let (answer, api, reading) = match read.await {
@@ -276,22 +290,23 @@ impl<'a> Sampler<'a> {
     }
 
     /// Connects to the node that has applied most of the log of group 0.
-    async fn furthest(
+    async fn furthest<'r>(
         &self,
         survey: &Survey,
-        routes: &BTreeMap<String, Route>,
-    ) -> Result<Session, PlacementError> {
+        routes: &'r BTreeMap<String, Route>,
+    ) -> Result<(Session, &'r Route), PlacementError> {
         let host = survey.furthest().map(|(host, _)| host);
         let node = survey.nodes.iter().find(|node| host.is_some() && node.host_id == host);
         let route = node.and_then(|node| routes.get(&node.name)).ok_or(PlacementError::NoNode)?;
-        self.access.open(route).await.map_err(PlacementError::Node)
+        Ok((self.open(route).await.map_err(PlacementError::Node)?, route))
     }
 
     /// Adds the operations, from one node.
     pub async fn add_activity(&self, survey: &mut Survey, routes: &BTreeMap<String, Route>) {
-        let Ok(mut session) = self.furthest(survey, routes).await else { return };
+        let Ok((mut session, route)) = self.furthest(survey, routes).await else { return };
         let Some((_, vitals)) = survey.furthest() else { return };
         survey.activity = session.activity(vitals).await.ok();
+        self.close(route, session);
     }
 
     /// Adds the disks, if group 0 has a leader that can know them.
@@ -299,12 +314,11 @@ impl<'a> Sampler<'a> {
         let can_know = View::of(survey).is_some_and(|it| {
             it.reference.topology == Migration::Raft && it.quorum().is_some_and(Quorum::is_majority)
         });
-        if can_know && let Ok(mut session) = self.furthest(survey, routes).await {
-            survey.disks = timeout(DISKS_MAX, session.disks())
-                .await
-                .ok()
-                .and_then(Result::ok)
-                .unwrap_or_default();
+        if can_know && let Ok((mut session, route)) = self.furthest(survey, routes).await {
+            // A connection whose answer is still to come cannot be used again.
+            let Ok(disks) = timeout(DISKS_MAX, session.disks()).await else { return };
+            survey.disks = disks.unwrap_or_default();
+            self.close(route, session);
         }
     }
 
@@ -314,6 +328,9 @@ impl<'a> Sampler<'a> {
         survey: &Survey,
         routes: &BTreeMap<String, Route>,
     ) -> Result<Placement, PlacementError> {
-        self.furthest(survey, routes).await?.placement().await
+        let (mut session, route) = self.furthest(survey, routes).await?;
+        let placement = session.placement().await?;
+        self.close(route, session);
+        Ok(placement)
     }
 }

@@ -1,15 +1,9 @@
 //! The changes of release that ScyllaDB's guides allow: `docs/upgrade` in its sources.
 
 use super::release::{Behavior, Release};
-use serde::{Deserialize, Serialize};
 use std::{fmt, str::FromStr};
 
-/// A release to install. Without a patch level, any will do.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Target {
-    series: (u32, u32),
-    patch: Option<u32>,
-}
+pub(crate) use crate::model::request::Target;
 
 /// Returns the series that may follow this one, the newest last. From 2025.4 on, minor releases may be skipped.
 const fn successors(series: (u32, u32)) -> &'static [(u32, u32)] {

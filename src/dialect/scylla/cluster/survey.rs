@@ -1,7 +1,12 @@
 //! The facts from which the health of a cluster is judged. `--save` writes them to a file, so a
 //! field must keep its name, and a new one needs a default.
 
-use super::{answer::Node, disks::Disk, facts::Facts, quorum};
+use super::{
+    answer::{Node, ReadFailure},
+    disks::Disk,
+    facts::Facts,
+    quorum,
+};
 use crate::{dialect::scylla::heartbeats::HeartbeatPair, model::observe::HostId};
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -165,6 +170,19 @@ pub struct Samples {
     pub(crate) activity: Option<Activity>,
     /// Only the leader of a recovery is asked for these, while an excluded host is a member.
     pub(crate) disks: BTreeMap<Uuid, Disk>,
+    /// One node carries these if all nodes were read together.
+    pub(crate) signs: Option<Box<Signs>>,
+}
+
+/// The findings of a reading that belong to no answer.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Signs {
+    /// Why each address gives no facts.
+    pub failures: BTreeMap<String, ReadFailure>,
+    pub probes: BTreeMap<String, Probe>,
+    pub pulses: BTreeMap<Uuid, Pulse>,
+    /// Why the replicas are not known.
+    pub placement_failure: Option<String>,
 }
 
 impl Survey {

@@ -51,7 +51,7 @@ impl Cluster<'_> {
         let dead: Vec<_> = dead.map(|member| member.host_id).collect();
         let first_up = self.in_state(State::Up).into_iter().next();
         let can_exclude = self.reference.has(Behavior::ExcludeNode)
-            && self.voters().is_some_and(|voters| voters.may_fail.is_some());
+            && self.quorum().is_some_and(crate::model::quorum::Quorum::is_majority);
         if let Some(on) = first_up.filter(|_| can_exclude && !dead.is_empty()) {
             let exclude = Remedy::Exclude(dead);
             finding.operations.push((on.node.clone(), exclude));

@@ -3,14 +3,7 @@
 use crate::model::quorum::Quorum;
 use serde::Serialize;
 
-/// A consistency level that clients must keep.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Consistency {
-    Quorum,
-    LocalQuorum,
-    One,
-    LocalOne,
-}
+pub(crate) use crate::model::request::Consistency;
 
 impl Consistency {
     pub const ALL: [Self; 4] = [Self::Quorum, Self::LocalQuorum, Self::One, Self::LocalOne];

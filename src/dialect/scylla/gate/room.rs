@@ -108,7 +108,7 @@ fn space(placement: &Placement, own: &Member, mut takers: Vec<&Member>, ruling: 
     }
 }
 
-fn gigabytes(bytes: u64) -> String {
+pub(crate) fn gigabytes(bytes: u64) -> String {
     let tenths = bytes / 100_000_000;
     format!("{}.{} GB", tenths / 10, tenths % 10)
 }

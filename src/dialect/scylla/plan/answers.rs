@@ -5,13 +5,15 @@ use crate::{
         cluster::{
             answer::{Api, Node, ReadFailure},
             identity::{add_remote, keep_strangers_out, unlisted},
-            survey::{Probe, Samples, Survey},
+            release::Behavior,
+            survey::{Probe, Samples, Signs, Survey},
+            view::View,
         },
         findings::STUCK_AFTER,
         health::{Health, assess},
         node::{NodeView, PlanInput, ScyllaNode},
     },
-    model::observe::{HostId, Part, Pod, PodName, PodState, RemoteNode},
+    model::observe::{Configuration, HostId, Inspection, Part, Pod, PodName, PodState, RemoteNode},
 };
 use k8s_openapi::jiff::SignedDuration;
 use std::collections::BTreeSet;
@@ -25,7 +27,7 @@ const REMOTE_ANSWER_MAX: SignedDuration = SignedDuration::from_secs(30);
 
 /// Converts the observed nodes into the input of the rules. An outdated answer counts as none. Every
 /// member is in the result, also one that has no pod and was not read.
-pub(super) fn nodes(input: &PlanInput<'_>) -> Vec<Node> {
+pub(in crate::dialect::scylla) fn nodes(input: &PlanInput<'_>) -> Vec<Node> {
     let node =
         |name: String, host: Option<HostId>, answer: Result<&ScyllaNode, String>, refuses| {
             let why =
@@ -62,7 +64,9 @@ pub(super) fn nodes(input: &PlanInput<'_>) -> Vec<Node> {
 }
 
 /// Returns the answer of a member without a pod, unless it is outdated.
-pub(super) fn remote_answer(remote: &RemoteNode<ScyllaNode>) -> Result<&ScyllaNode, String> {
+pub(in crate::dialect::scylla) fn remote_answer(
+    remote: &RemoteNode<ScyllaNode>,
+) -> Result<&ScyllaNode, String> {
     match &remote.node {
         Part::Known { value, age } if *age <= REMOTE_ANSWER_MAX => Ok(value),
         Part::Known { age, .. } => Err(format!("its last answer is too old ({} s)", age.as_secs())),
@@ -75,12 +79,15 @@ pub(in crate::dialect::scylla) fn health(input: &PlanInput<'_>) -> Health {
     assess(&survey(input), None, STUCK_AFTER)
 }
 
-pub(super) fn survey(input: &PlanInput<'_>) -> Survey {
+pub(in crate::dialect::scylla) fn survey(input: &PlanInput<'_>) -> Survey {
     let mut survey = Survey { at: input.now, nodes: nodes(input), ..Survey::default() };
     let answering = survey.nodes.iter().filter(|node| node.answer.is_ok());
     let answering: BTreeSet<_> = answering.filter_map(|node| node.host_id).collect();
     for node in input.observed.all_answers().filter(|it| answering.contains(&it.facts.host_id)) {
-        let Samples { vitals, earlier, activity, disks } = node.samples.clone();
+        let Samples { vitals, earlier, activity, disks, signs } = node.samples.clone();
+        if let Some(signs) = signs {
+            add_signs(&mut survey, *signs);
+        }
         survey.disks.extend(disks);
         survey.vitals.extend(vitals.map(|it| (node.facts.host_id, it)));
         survey.earlier.extend(earlier.map(|it| (node.facts.host_id, it)));
@@ -101,4 +108,56 @@ pub(super) fn survey(input: &PlanInput<'_>) -> Survey {
         survey.probes.extend(pod.map(|pod| (name.name.clone(), starts(pod))));
     }
     survey
+}
+
+fn add_signs(survey: &mut Survey, Signs { failures, probes, pulses, .. }: Signs) {
+    survey.probes.extend(probes);
+    survey.pulses.extend(pulses);
+    for (name, why) in failures {
+        match survey.nodes.iter_mut().find(|it| it.name == name) {
+            Some(node) => node.answer = Err(why),
+            None => survey.nodes.push(Node {
+                name,
+                host_id: None,
+                answer: Err(why),
+                api: Api::default(),
+            }),
+        }
+    }
+}
+
+/// Returns the view with the replicas, as far as these are current.
+pub(in crate::dialect::scylla) fn view<'a>(
+    input: &'a PlanInput<'_>,
+    survey: &'a Survey,
+) -> Option<View<'a>> {
+    let details =
+        input.observed.nodes.values().filter_map(|it| input.fresh(&it.node).ok()?.details.as_ref());
+    let placement = details
+        .filter_map(|it| it.placement.as_deref().filter(|known| known.history == it.history))
+        .next_back();
+    let why = input
+        .observed
+        .answers()
+        .find_map(|it| it.samples.signs.as_ref()?.placement_failure.as_deref());
+    Some(View {
+        placement: placement.ok_or(why.unwrap_or("they are being read")),
+        ..View::of(survey)?
+    })
+}
+
+/// Returns the nodes that run without `force_gossip_topology_changes`, and would start with it.
+pub(in crate::dialect::scylla) fn with_returned_gossip_key<'a>(
+    input: &'a PlanInput<'a>,
+) -> impl Iterator<Item = &'a PodName> {
+    let is_endangered = move |(name, view): &(&PodName, &NodeView)| {
+        let file = input.observed.reach.hosting.inspection(name).and_then(Inspection::file);
+        file.is_some_and(Configuration::forces_gossip)
+            && input.fresh(&view.node).is_ok_and(|it| {
+                it.facts.unread.is_empty()
+                    && !it.facts.forces_gossip
+                    && !it.facts.has(Behavior::StartConditions)
+            })
+    };
+    input.observed.nodes.iter().filter(is_endangered).map(|it| it.0)
 }

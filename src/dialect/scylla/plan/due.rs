@@ -20,7 +20,7 @@ use crate::{
 use std::collections::BTreeSet;
 
 /// Returns the writer of commands for this cluster.
-pub(super) fn commands(input: &PlanInput<'_>) -> Commands {
+pub(in crate::dialect::scylla) fn commands(input: &PlanInput<'_>) -> Commands {
     let by_spec =
         || Commands::in_pods(&input.observed.object.namespace, CONTAINER, &input.spec.cluster_ref);
     input.observed.reach.hosting.workplace.clone().map_or_else(by_spec, |it| Commands(*it))

@@ -5,13 +5,13 @@
 //! The operator carries a plan out only if `spec.recovery.carryOut` is set and a person has approved
 //! it. Otherwise it shows the plan, and people carry it out by hand. [`task`] chooses each task.
 
-use super::{absent, answers, due, obstacles, task};
+use super::{absent, answers, due, obstacles, rescue, task};
 use crate::{
     dialect::scylla::{
         cluster::{facts::Migration, release::Behavior, states::Work},
         node::PlanInput,
         placement::{AUDIT, keyspace_of},
-        procedure::commands::Commands,
+        procedure::{commands::Commands, runner},
         recovery::{
             self, RecoveryInput, exposure,
             refusal::Refusal,
@@ -102,6 +102,7 @@ pub(in crate::dialect::scylla) fn decide(input: &PlanInput<'_>) -> Outcome {
     }
     if let Some(recovery) = &mut journal.database_recovery {
         recovery.contradiction.take_if(|it| it.generation != input.observed.object.generation);
+        rescue::note(input, recovery);
     }
     let input = &input.with(&journal);
     if let Some(it) = journal.active_database_recovery().and_then(|it| it.contradiction.as_ref()) {
@@ -130,9 +131,11 @@ pub(in crate::dialect::scylla) fn decide(input: &PlanInput<'_>) -> Outcome {
         Err(refusals) => refused(input, refusals),
     };
     match outcome {
-        Outcome::Recover(plan) if plan.actions.is_empty() => {
-            Outcome::Recover(absent::stranded(input).unwrap_or(plan))
-        }
+        Outcome::Recover(plan) if plan.actions.is_empty() => Outcome::Recover(rescue::plan(
+            input,
+            &situation.lost,
+            absent::stranded(input).unwrap_or(plan),
+        )),
         other => other,
     }
 }
@@ -236,6 +239,15 @@ fn situation(input: &PlanInput<'_>, lost: BTreeSet<Uuid>) -> RecoveryInput {
         none_lost: false,
         skips_repair: input.spec.recovery.skip_repair,
         rolled_back: rolled_back(input),
+        // A lost pod of scylla-operator learns its host from a label, not from the file.
+        configurations: hosting
+            .homes
+            .iter()
+            .filter(|(name, home)| !home.is_managed || input.node(name).is_some())
+            .filter_map(|(name, home)| {
+                Some((name.name.clone(), home.inspection.as_ref()?.configuration.clone()?.ok()?))
+            })
+            .collect(),
     };
     let pods = situation.lost.iter().zip(recovery::names_of_the_lost(&situation));
     situation.claims = pods
@@ -312,7 +324,10 @@ fn follow(
     let hash = frozen.map(|it| it.plan_hash.clone()).or(group.map(|it| hash(it, &lost, plan)));
     let hash = hash.unwrap_or_default();
     if frozen.is_some() && plan.steps.iter().all(RecoveryStep::is_done) {
-        return end(input, situation);
+        return match task::reread(input) {
+            Ok(()) => end(input, situation),
+            Err(wait) => Outcome::Recover(runner::plan(input, Phase::Recovering, Err(wait))),
+        };
     }
     // An approval confirms that the lost nodes are isolated.
     let is_open = |step: &&RecoveryStep| {
@@ -378,7 +393,9 @@ fn follow(
             .cloned()
             .filter(|_| is_begun)
             .unwrap_or_else(|| begin(input, situation, plan, hash, group));
-        let (planned, due) = task::plan(input, plan, begun);
+        let changes = if is_begun { input.journal.changes.clone() } else { BTreeMap::new() };
+        let (planned, due) =
+            task::plan(&input.with(&Journal { changes, ..input.journal.clone() }), plan, begun);
         report.due = Vec::from_iter(due);
         planned
     } else {
@@ -415,6 +432,7 @@ fn begin(
         contradiction: None,
         repaired: BTreeMap::new(),
         advance: None,
+        without_group: active.map(|it| it.without_group.clone()).unwrap_or_default(),
         served: active.map(|it| it.served.clone()).unwrap_or_default(),
         retries: active.map_or(0, |it| it.retries),
         led: plan.led.clone(),

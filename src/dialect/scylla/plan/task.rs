@@ -11,11 +11,14 @@ use crate::{
         recovery::{
             self,
             steps::{NodeRequest, RecoveryStep, Request, StepKind},
+            writes::LEADER_KEY,
         },
+        roll::terms::GOSSIP_KEY,
     },
     model::{
         blocker::Blocker,
         crd::{DueCommand, DueKind, Phase},
+        finding::RefusalCode,
         journal::{Action, Advance, DatabaseRecovery, DatabaseTask, LastTask, Write},
         observe::{Claim, HostId, NodeFacts, PodName},
         plan::Plan,
@@ -112,6 +115,32 @@ fn would_miss_leader(input: &PlanInput<'_>, recovery: &DatabaseRecovery, node: &
     leader_address(input, recovery).is_some_and(|it| !stored.is_empty() && !stored.contains(&it))
 }
 
+/// Fails until this very observation has the configuration of the survivors. A replacement has a new host key,
+/// which ssh may not trust yet, so a machine counts only while this recovery changes it.
+pub(super) fn reread(input: &PlanInput<'_>) -> Result<(), Wait> {
+    let recovery = input.journal.active_database_recovery();
+    let is_survivor = |name: &&PodName| {
+        let is_changed = |it: &DatabaseRecovery| {
+            it.replacements().is_empty()
+                || it.done.iter().any(|mark| mark.starts_with(&format!("{name} {LEADER_KEY}=")))
+        };
+        input.node(name).is_some()
+            && (!input.observed.reach.hosting.is_on_machines || recovery.is_none_or(is_changed))
+    };
+    runner::reread(input, input.observed.nodes.keys().filter(is_survivor).cloned().collect())
+}
+
+/// Fails if the file of a survivor has a key with which it would refuse to start.
+fn would_start(input: &PlanInput<'_>) -> Result<(), Wait> {
+    let doomed: Vec<_> = answers::with_returned_gossip_key(input).cloned().collect();
+    let why = format!(
+        "Its scylla.yaml has {GOSSIP_KEY}, with which it would not start again. Remove that key."
+    );
+    let nodes = doomed.iter().map(ToString::to_string).collect();
+    let refusal = Blocker::RecoveryRefused { code: RefusalCode::WouldNotStart, nodes, why };
+    if doomed.is_empty() { Ok(()) } else { Err(Wait::on([refusal]).needing(doomed)) }
+}
+
 fn running(step: impl Into<String>) -> Wait {
     Wait::on([Blocker::RecoveryStepRunning { step: step.into() }])
 }
@@ -172,6 +201,19 @@ impl Step for Observed<'_> {
         {
             return Err(by_a_person(NO_SEED).until(Some(due)));
         }
+        if matches!(
+            task,
+            DatabaseTask::RestartPod { .. }
+                | DatabaseTask::Replace { .. }
+                | DatabaseTask::Write {
+                    write: Write::ForgetMembership | Write::ForgetGroup | Write::ClearLeader,
+                    ..
+                }
+        ) {
+            reread(input)?;
+            would_start(input)?;
+        }
+        runner::uncontested(input, action(name, &task))?;
         match &task {
             DatabaseTask::Write { write: Write::ForgetMembership, .. }
                 if would_miss_leader(input, recovery, name) =>
@@ -292,6 +334,12 @@ impl Observed<'_> {
             _ if self.needs_exec(node, task) => SignedDuration::ZERO,
             DatabaseTask::RemoveHost { .. } if !is_idle(input, node) => REPEAT_REMOVAL_AFTER,
             DatabaseTask::Exclude { .. } if failure.is_some() => ASK_AGAIN_AFTER,
+            // Another writer has reverted it.
+            DatabaseTask::Configure { .. }
+                if failure.is_none() && input.journal.times_made(&action) > 0 =>
+            {
+                SignedDuration::ZERO
+            }
             _ if is_running => ASK_AGAIN_AFTER,
             _ => REPEAT_AFTER,
         };
@@ -320,6 +368,9 @@ impl Observed<'_> {
                 .or(Some(begun));
             return Err(by_a_person(IN_ITS_POD)
                 .until(self.order().and_then(|it| due::restart(self.input, it))));
+        }
+        if matches!(task, DatabaseTask::Write { write: Write::ForgetMembership, .. }) {
+            recovery.without_group.insert(node.clone());
         }
         // Until the leader restarts, its group id can be written back.
         let can_be_undone = recovery.led.is_some() && self.step.kind == StepKind::ForgetGroup;

@@ -22,9 +22,8 @@ use crate::{
     },
 };
 
-/// systemd finishes this job even if the caller goes away. A node drains itself when it stops. After
-/// a separate drain, a broken connection would leave a node that serves nobody.
-pub(crate) const RESTART: &str = "systemctl restart scylla-server";
+/// The systemd unit of ScyllaDB's packages.
+pub(crate) const UNIT: &str = "scylla-server";
 
 /// Whether the node's REST API has answered at the node's own address.
 pub(crate) const fn has_open_api(node: &Node) -> bool {
@@ -80,6 +79,10 @@ impl Commands {
         Self(Workplace { shell, api_port: access.api_port, cql, ..Workplace::default() })
     }
 
+    fn unit(&self) -> String {
+        shell_word(self.0.unit.as_deref().unwrap_or(UNIT))
+    }
+
     fn target<'n>(&self, name: &'n str) -> Target<'n> {
         Target::new(name, self.0.with_open_api.contains(name), self.0.api_port, &self.0.shell)
     }
@@ -114,7 +117,7 @@ impl Commands {
 
     /// Returns the lines that apply a remedy to a node.
     pub fn remedy(&self, node: &str, remedy: &Remedy) -> Vec<String> {
-        let (target, pod) = (self.target(node), shell_word(node));
+        let (target, pod, unit) = (self.target(node), shell_word(node), self.unit());
         let line = match (remedy, &target.pod) {
             (Remedy::Restart | Remedy::Log | Remedy::Start | Remedy::Stop | Remedy::Kill, None)
                 if let Shell::Pod { namespace, options, .. } = &self.0.shell =>
@@ -131,16 +134,16 @@ impl Commands {
                 let ids: Vec<_> = hosts.iter().map(ToString::to_string).collect();
                 target.inside("", &target.nodetool(&format!("excludenode {}", ids.join(" "))))
             }
-            (Remedy::Log, None) => "sudo journalctl -u scylla-server -n 100 --no-pager".into(),
+            (Remedy::Log, None) => format!("sudo journalctl -u {unit} -n 100 --no-pager"),
             (Remedy::Log, Some((kubectl, namespace, container))) => {
                 format!("{kubectl} logs -n {namespace} {pod} -c {container} --tail=100")
             }
             (Remedy::Rest(method, path), _) => target.rest(method, path),
-            (Remedy::Start, None) => "sudo systemctl start scylla-server".into(),
-            (Remedy::Stop, None) => "sudo systemctl stop scylla-server".into(),
-            (Remedy::Kill, None) => "sudo systemctl kill -s KILL scylla-server; sudo systemctl \
-                                     restart scylla-server"
-                .into(),
+            (Remedy::Start, None) => format!("sudo systemctl start {unit}"),
+            (Remedy::Stop, None) => format!("sudo systemctl stop {unit}"),
+            (Remedy::Kill, None) => {
+                format!("sudo systemctl kill -s KILL {unit}; sudo systemctl restart {unit}")
+            }
             // Kubernetes starts a pod by itself, unless something keeps it from that.
             (Remedy::Start, Some((kubectl, namespace, _))) => {
                 format!("{kubectl} describe pod -n {namespace} {pod}")
@@ -246,7 +249,9 @@ impl Commands {
 
     fn restart(&self, target: &Target<'_>, has_leader: Option<bool>) -> Vec<String> {
         let Some((kubectl, namespace, _)) = &target.pod else {
-            return vec![format!("sudo {RESTART}")];
+            // systemd finishes this job even if the caller goes away. A node drains itself when it stops.
+            // After a separate drain, a broken connection would leave a node that serves nobody.
+            return vec![format!("sudo systemctl restart {}", self.unit())];
         };
         let pod = shell_word(target.node);
         let wait = |is_ready| {

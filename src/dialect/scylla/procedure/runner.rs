@@ -6,12 +6,15 @@ use crate::{
     model::{
         blocker::Blocker,
         crd::{DueCommand, Phase},
+        guidance::{Guidance, Notice},
         journal::{Action, Advance},
+        observe::PodName,
         plan::{Plan, RECONCILE_EVERY},
         setback::Setback,
     },
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use std::collections::BTreeSet;
 
 /// One step of a procedure, as the present observation shows it.
 pub(crate) trait Step {
@@ -45,6 +48,12 @@ pub(crate) struct Task {
     pub begun: Option<Begun>,
 }
 
+impl From<Action> for Task {
+    fn from(action: Action) -> Self {
+        Self { action, begun: None }
+    }
+}
+
 /// The last attempt at the same task, whose effect may still show.
 pub(crate) struct Begun {
     pub at: Timestamp,
@@ -57,15 +66,36 @@ pub(crate) struct Begun {
 
 /// Why nothing is done now, and for how long at most.
 pub(crate) struct Wait {
-    blockers: Vec<Blocker>,
+    pub blockers: Vec<Blocker>,
     pause: SignedDuration,
     /// The command by which a person ends the wait.
     pub due: Option<DueCommand>,
+    pub guidance: Box<Guidance>,
 }
 
 impl Wait {
     pub fn on(blockers: impl Into<Vec<Blocker>>) -> Self {
-        Self { blockers: blockers.into(), pause: RECONCILE_EVERY, due: None }
+        Self {
+            blockers: blockers.into(),
+            pause: RECONCILE_EVERY,
+            due: None,
+            guidance: Box::default(),
+        }
+    }
+
+    /// Waits for nothing but an observation with these machines.
+    pub fn inspecting(machines: BTreeSet<PodName>) -> Self {
+        Self::on([]).lasting(SignedDuration::ZERO).needing(machines)
+    }
+
+    pub fn needing(mut self, machines: impl IntoIterator<Item = PodName>) -> Self {
+        self.guidance.needs.machines.extend(machines);
+        self
+    }
+
+    pub fn telling(notice: Notice) -> Self {
+        let guidance = Box::new(Guidance { notice: Some(notice), ..Guidance::default() });
+        Self { guidance, ..Self::on([]).lasting(SignedDuration::from_secs(1)) }
     }
 
     pub fn failed(setback: Setback) -> Self {
@@ -98,7 +128,12 @@ pub(crate) fn next<S: Step>(
     Some((step, turn))
 }
 
-fn turn(step: &impl Step, advance: Option<&Advance>, now: Timestamp) -> Result<Action, Wait> {
+/// Returns the action of an open step.
+pub(crate) fn turn(
+    step: &(impl Step + ?Sized),
+    advance: Option<&Advance>,
+    now: Timestamp,
+) -> Result<Action, Wait> {
     if let Some(setback) = step.failure() {
         return Err(Wait::failed(setback));
     }
@@ -126,8 +161,41 @@ pub(in crate::dialect::scylla) fn plan(
 ) -> Plan {
     match turn {
         Ok(action) => Plan { actions: vec![action], ..input.wait(phase, Vec::new()) },
-        Err(Wait { blockers, pause, .. }) => {
-            Plan { reconcile_at: input.now + pause, ..input.wait(phase, blockers) }
+        Err(Wait { blockers, pause, guidance, .. }) => {
+            let mut plan = Plan { reconcile_at: input.now + pause, ..input.wait(phase, blockers) };
+            plan.report.guidance = *guidance;
+            plan
         }
+    }
+}
+
+/// Fails unless this very observation has the configuration of these nodes, as far as the platform can read one.
+pub(in crate::dialect::scylla) fn reread(
+    input: &PlanInput<'_>,
+    nodes: BTreeSet<PodName>,
+) -> Result<(), Wait> {
+    let hosting = &input.observed.reach.hosting;
+    if nodes.iter().any(|it| hosting.is_outdated(it, SignedDuration::ZERO)) {
+        return Err(Wait::inspecting(nodes));
+    }
+    let unread = |node: &PodName| {
+        Some(Blocker::ConfigurationUnread {
+            why: hosting.inspection(node)?.unread()?.clone(),
+            node: node.clone(),
+        })
+    };
+    let blockers: Vec<_> = nodes.iter().filter_map(unread).collect();
+    if blockers.is_empty() { Ok(()) } else { Err(Wait::on(blockers).needing(nodes)) }
+}
+
+/// Fails if another writer keeps reverting the change of this action.
+pub(in crate::dialect::scylla) fn uncontested(
+    input: &PlanInput<'_>,
+    action: Action,
+) -> Result<Action, Wait> {
+    if input.journal.is_contested(&action) {
+        Err(Wait::on([Blocker::ChangeReverted { action }]))
+    } else {
+        Ok(action)
     }
 }

@@ -70,7 +70,7 @@ pub(super) fn of(survey: &Survey, view: Option<&View<'_>>, all: &[ExplainedFindi
         findings,
         notes,
         next: is_next.then_some(Next::UpgradeTopology),
-        quorum: view.and_then(View::quorum),
+        quorum: view.and_then(View::read_quorum),
     }
 }
 

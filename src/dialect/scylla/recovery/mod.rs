@@ -34,13 +34,16 @@ use super::cluster::{
 use crate::model::{
     finding::RefusalCode,
     journal::{DatabaseRecovery, LeaderPlan, TableLoss},
-    observe::Claim,
+    observe::{Claim, Configuration},
 };
 use leader::LeaderRecovery;
 use losses::ReplicaLoss;
 use refusal::Refusal;
 use serde::Serialize;
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 use steps::RecoveryStep;
 use survivors::{Details, RecoveryStage, Survivor};
 use uuid::Uuid;
@@ -74,6 +77,8 @@ pub struct RecoveryInput {
     pub skips_repair: bool,
     /// ScyllaDB's error, if it has rolled back the replacement that was begun last.
     pub rolled_back: Option<String>,
+    /// The `scylla.yaml` with which each node would start, by its name, where that is known.
+    pub configurations: BTreeMap<String, Arc<Configuration>>,
 }
 
 /// The procedure that fits the cluster. It follows from where the topology is stored.

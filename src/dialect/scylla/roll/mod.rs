@@ -1,14 +1,13 @@
-//! Decides a rolling restart: which nodes stop next, and when a node is back. `roll`, `upgrade` and
-//! the operator call [`follow`] and [`next`] for each reading, and [`begin`] before each stop.
+//! Decides a rolling restart: which nodes stop next, and when a node is back. The step of an upgrade
+//! calls [`follow`] and [`next`] for each reading, and [`begin`] before each stop.
 //!
 //! A request to stop names the process that it means, so a late or a repeated one hits no other. No
 //! further node stops until that process has a successor.
 
 mod order;
 mod returned;
-#[cfg(test)]
-mod simulator;
 pub(crate) mod terms;
+pub(super) mod text;
 
 use super::{audit, cluster::view::View, gate::answer::Objection};
 use crate::model::journal::{Roll, Turn, TurnStage};
@@ -18,7 +17,8 @@ use std::collections::BTreeSet;
 use terms::Terms;
 use uuid::Uuid;
 
-pub(crate) use returned::follow;
+pub(super) use order::upcoming;
+pub(super) use returned::{Effect, follow, process};
 
 /// A request that has left the node's process running is repeated after this time.
 const REPEAT_AFTER: SignedDuration = SignedDuration::from_secs(10);
@@ -38,13 +38,17 @@ pub(crate) enum Next {
     Done,
 }
 
-/// Returns the record of a roll of these members.
-pub(crate) fn of(view: &View<'_>, hosts: &BTreeSet<Uuid>) -> Roll {
-    let members = view.members.iter().filter(|it| hosts.contains(&it.host_id));
-    Roll {
-        turns: members
-            .map(|it| Turn { host: it.host_id, node: it.node.clone(), ..Turn::default() })
-            .collect(),
+/// Gives a turn to each of these members that has none, and gives every turn its present name.
+pub(crate) fn include(roll: &mut Roll, view: &View<'_>, hosts: &BTreeSet<Uuid>) {
+    for member in &view.members {
+        let (host, node) = (member.host_id, member.node.clone());
+        match roll.turn(host) {
+            Some(turn) if member.failure.is_none() => turn.node = node,
+            None if hosts.contains(&host) => {
+                roll.turns.push(Turn { host, node, ..Turn::default() });
+            }
+            _ => {}
+        }
     }
 }
 
@@ -96,6 +100,7 @@ pub(crate) fn begin(
         turn.stage = TurnStage::Restarting;
         turn.process = returned::process(view, turn.host);
         turn.requested_at = Some(view.survey.at);
+        turn.was_reverted = false;
     }
     Ok(())
 }

@@ -1,10 +1,7 @@
 //! Chooses the nodes that stop next: rack after rack, with the leader of group 0 last, because its stop
 //! costs an election.
 
-use super::{
-    returned,
-    terms::{Goal, Terms},
-};
+use super::{returned, terms::Terms};
 use crate::{
     dialect::scylla::{
         cluster::{members::Member, view::View, voters::rack},
@@ -14,10 +11,22 @@ use crate::{
     model::{
         finding::Code,
         journal::{Roll, TurnStage},
+        request::Goal,
     },
 };
 use std::collections::BTreeSet;
 use uuid::Uuid;
+
+/// Returns the members that are still to stop, in their order.
+pub(crate) fn upcoming<'a>(roll: &Roll, view: &'a View<'_>) -> Vec<&'a Member> {
+    let open = roll.turns.iter().filter(|it| it.stage != TurnStage::Done);
+    let mut left: Vec<_> = open.filter_map(|it| Some((it.stage, view.member(it.host)?))).collect();
+    let last_rack = left.iter().find(|it| it.1.leader == Some(true)).map(|it| rack(it.1));
+    left.sort_by_cached_key(|(stage, it)| {
+        (it.leader == Some(true), *stage == TurnStage::Waiting, Some(rack(it)) == last_rack)
+    });
+    left.into_iter().map(|it| it.1).collect()
+}
 
 pub(super) struct Chooser<'a> {
     roll: &'a Roll,
@@ -32,16 +41,9 @@ pub(super) struct Chooser<'a> {
 
 impl<'a> Chooser<'a> {
     pub fn new(roll: &'a Roll, view: &'a View<'a>, terms: &'a Terms) -> Self {
-        let open = roll.turns.iter().filter(|it| it.stage != TurnStage::Done);
-        let mut left: Vec<_> =
-            open.filter_map(|it| Some((it.stage, view.member(it.host)?))).collect();
-        let last_rack = left.iter().find(|it| it.1.leader == Some(true)).map(|it| rack(it.1));
-        left.sort_by_cached_key(|(stage, it)| {
-            (it.leader == Some(true), *stage == TurnStage::Waiting, Some(rack(it)) == last_rack)
-        });
         Self {
             findings: findings::of(view, STUCK_AFTER),
-            left: left.into_iter().map(|it| it.1).collect(),
+            left: upcoming(roll, view),
             is_proven: roll.in_stage(TurnStage::Done).any(|it| it.process.is_some()),
             roll,
             view,

@@ -1,7 +1,7 @@
 //! Says whether a restarted node is back. Its own word is not enough: peers send it no requests until they
 //! see it up.
 
-use super::terms::{Goal, Terms};
+use super::terms::Terms;
 use crate::{
     dialect::scylla::cluster::{
         answer::ReadFailure,
@@ -12,6 +12,7 @@ use crate::{
     },
     model::{
         journal::{Roll, Turn, TurnStage},
+        request::Goal,
         text::listed,
     },
 };
@@ -19,12 +20,30 @@ use k8s_openapi::jiff::Timestamp;
 use uuid::Uuid;
 
 /// Returns the start of the process that serves CQL for this host. ScyllaDB never uses one twice.
-pub(super) fn process(view: &View<'_>, host: Uuid) -> Option<Timestamp> {
+pub(crate) fn process(view: &View<'_>, host: Uuid) -> Option<Timestamp> {
     view.survey.vitals.get(&host)?.started
 }
 
-/// Records which nodes are done or have failed. Returns what each restarting node still lacks.
-pub(crate) fn follow(roll: &mut Roll, view: &View<'_>, terms: &Terms) -> Vec<String> {
+/// The evidence on whether one node has the change of its roll.
+#[derive(Default)]
+pub(crate) struct Effect {
+    /// How its running process misses the change.
+    pub miss: Option<String>,
+    /// Whether the configuration of its next start lacks the change.
+    pub is_reverted: bool,
+    /// Whether its running process cannot be judged before another inspection.
+    pub is_unread: bool,
+    /// The error of its server, if nothing will start that.
+    pub ended: Option<String>,
+}
+
+/// Records which nodes are done, have failed, or need another turn. Returns what each restarting node still lacks.
+pub(crate) fn follow(
+    roll: &mut Roll,
+    view: &View<'_>,
+    terms: &Terms,
+    effect: impl Fn(&Turn) -> Effect,
+) -> Vec<String> {
     // A host that has left the cluster needs no restart. A single node may list too few hosts.
     let is_whole = view.members.iter().all(|it| it.failure.is_none())
         && view.facts().all(|it| it.unread.is_empty());
@@ -35,15 +54,36 @@ pub(crate) fn follow(roll: &mut Roll, view: &View<'_>, terms: &Terms) -> Vec<Str
     });
     roll.turns
         .iter_mut()
-        .filter_map(|it| update(it, view, terms).map(|why| format!("{}: {why}", it.node)))
+        .filter_map(|it| {
+            let effect = effect(it);
+            update(it, view, terms, effect).map(|why| format!("{}: {why}", it.node))
+        })
         .collect()
 }
 
-fn update(turn: &mut Turn, view: &View<'_>, terms: &Terms) -> Option<String> {
-    let miss = view.facts().find(|it| it.host_id == turn.host).and_then(|it| terms.goal.miss(it));
+fn update(turn: &mut Turn, view: &View<'_>, terms: &Terms, effect: Effect) -> Option<String> {
     let is_new = process(view, turn.host).is_some_and(|it| Some(it) != turn.process);
-    match (turn.stage, miss, lack(turn, view)) {
-        (TurnStage::Restarting, Some(miss), _) if is_new => turn.fail(miss),
+    turn.was_reverted |= effect.is_reverted && turn.stage == TurnStage::Restarting;
+    let lack =
+        lack(turn, view).or(effect.is_unread.then(|| "its settings are not read yet".into()));
+    // A process does not show every value, so a plain roll believes only one whose file has kept the change.
+    let is_doubtful = terms.goal == Goal::Restart && (effect.is_reverted || turn.was_reverted);
+    match (turn.stage, effect.miss, lack) {
+        (TurnStage::Restarting, ..)
+            if let Some(error) = effect.ended.as_ref().filter(|_| !is_new) =>
+        {
+            turn.fail(error.clone());
+        }
+        (TurnStage::Restarting, Some(miss), _)
+            if is_new && !turn.was_reverted && !effect.is_unread =>
+        {
+            turn.fail(miss);
+        }
+        (TurnStage::Restarting, miss, None) | (TurnStage::Done, miss, _)
+            if miss.is_some() || is_doubtful =>
+        {
+            turn.reset();
+        }
         (TurnStage::Restarting, _, None) => {
             if view.age(*turn.back_at.get_or_insert(view.survey.at)).abs() < terms.pause {
                 return Some(format!("it is back, and must stay so for {:#}", terms.pause));

@@ -2,28 +2,24 @@
 
 use crate::{
     dialect::scylla::{
-        cluster::{facts::Facts, jump::Target, release::Behavior, view::View},
+        cluster::{facts::Facts, release::Behavior, view::View},
         findings::finding::ExplainedFinding,
         gate::{Gate, answer::Consistency},
     },
-    model::finding::Code,
+    model::{
+        finding::Code,
+        request::{Goal, Request},
+    },
 };
 use k8s_openapi::jiff::SignedDuration;
-use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
 /// The key of `scylla.yaml` that keeps the topology on gossip.
 pub(crate) const GOSSIP_KEY: &str = "force_gossip_topology_changes";
 
-/// The state in which a node must return.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub(crate) enum Goal {
-    Restart,
-    WithoutForcedGossip,
-    Release(Target),
-}
+/// ScyllaDB's upgrade guide checks each node again after this time.
+const RELEASE_PAUSE: SignedDuration = SignedDuration::from_mins(2);
 
 impl Goal {
     /// Says how a node misses this goal, if its facts show that.
@@ -80,6 +76,28 @@ impl Terms {
             prepares: true,
             patience: SignedDuration::from_mins(30),
             pause: SignedDuration::ZERO,
+        }
+    }
+
+    /// Returns the terms that the options of a command give to a roll.
+    pub fn of(request: &Request, goal: Goal) -> Self {
+        let installs = matches!(goal, Goal::Release(_));
+        let cures = goal == Goal::WithoutForcedGossip
+            || request.changes.settings.get(GOSSIP_KEY) == Some(&None);
+        Self {
+            goal,
+            levels: request.levels.clone(),
+            ignored: request.ignored.clone(),
+            allowed: request
+                .allowed
+                .iter()
+                .copied()
+                .chain(cures.then_some(Code::GossipForced))
+                .collect(),
+            is_parallel: request.is_parallel && !installs,
+            prepares: goal != Goal::Restart || !request.changes.is_empty(),
+            patience: request.return_within,
+            pause: request.pause.or(installs.then_some(RELEASE_PAUSE)).unwrap_or_default(),
         }
     }
 

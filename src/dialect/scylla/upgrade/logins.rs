@@ -1,30 +1,51 @@
 //! Keeps logins working during a roll. On gossip topology they read `system_auth`, which has one replica
 //! by default.
 
-use crate::dialect::scylla::{
-    cluster::{facts::Migration, view::View},
-    findings::{USUAL_COPIES, alter},
-    gate::{Gate, answer::Ground},
-    placement::{AUTH, Replication, WHOLE_CLUSTER},
+use super::{
+    permission,
+    step::{Context, UpgradeStep},
 };
-use std::collections::{BTreeMap, BTreeSet};
+use crate::{
+    dialect::scylla::{
+        cluster::facts::Migration,
+        findings::{USUAL_COPIES, alter},
+        gate::{Gate, answer::Ground},
+        placement::{AUTH, Replication, WHOLE_CLUSTER},
+        procedure::runner::{self, Step, Task, Wait},
+    },
+    model::{
+        blocker::Blocker,
+        crd::Phase,
+        guidance::Guidance,
+        journal::{Action, Advance, Journal, MaintenanceTask},
+        outline::{Entry, Section},
+        request::Goal,
+    },
+};
+use std::collections::BTreeMap;
 use uuid::Uuid;
 
-/// Whether a restart makes logins read other replicas of `system_auth`.
-pub(crate) fn are_at_stake(view: &View<'_>, ignored: &[String]) -> bool {
-    ignored.iter().all(|it| it != AUTH)
-        && view.facts().any(|it| it.auth != Migration::Raft && it.needs_login == Some(true))
+/// Whether the upgrade must care for `system_auth` before this roll. The move takes the roles out of that
+/// keyspace, so a later roll does not need it.
+pub(super) fn are_at_stake(context: Context<'_>, goal: Goal) -> bool {
+    let is_before_move = match goal {
+        Goal::Restart => false,
+        Goal::WithoutForcedGossip => true,
+        Goal::Release(_) => !context.moves_topology(),
+    };
+    is_before_move
+        && context.terms(goal).is_some_and(|it| it.ignored.iter().all(|it| it != AUTH))
+        && context.facts().any(|it| it.auth != Migration::Raft && it.needs_login == Some(true))
 }
 
-/// Returns a higher replication, if the stop of one of these hosts would lock users out. No data centre
-/// gets fewer replicas than it may have now.
-pub(crate) fn raised(
-    view: &View<'_>,
-    ignored: &[String],
-    hosts: &BTreeSet<Uuid>,
-) -> Option<Replication> {
+/// Returns a higher replication, if a stop of this roll would lock users out although all nodes are up. No
+/// data centre gets fewer replicas than it may have now.
+pub(super) fn raised(context: Context<'_>, goal: Goal) -> Option<Replication> {
+    let view = context
+        .view
+        .filter(|it| it.members.iter().all(|it| it.failure.is_none() && it.unseen_by.is_empty()))?;
     let present =
-        &view.placement.ok().filter(|_| are_at_stake(view, ignored))?.keyspaces.get(AUTH)?.0;
+        &view.placement.ok().filter(|_| are_at_stake(context, goal))?.keyspaces.get(AUTH)?.0;
     let mut counts = present.clone();
     let anywhere = counts.remove(WHOLE_CLUSTER).unwrap_or_default();
     for member in &view.members {
@@ -33,14 +54,101 @@ pub(crate) fn raised(
         *count = anywhere.max(USUAL_COPIES).min(nodes).max(*count);
     }
     // Without any level of the clients, only the logins count.
-    let gate = Gate { view, findings: &[], levels: &[], ignored, allowed: &[] };
+    let gate = Gate { view, findings: &[], levels: &[], ignored: &[], allowed: &[] };
     let locks_out = |host: &Uuid| {
         gate.stop(&[*host].into()).objections.iter().any(|it| it.code == Ground::Replicas)
     };
-    (counts != *present && hosts.iter().any(locks_out))
+    (counts != *present && goal.missed_by(view).iter().any(locks_out))
         .then(|| Replication(counts, BTreeMap::new()))
 }
 
-pub(crate) fn statement(replication: &Replication) -> String {
+fn statement(replication: &Replication) -> String {
     alter(AUTH, &replication.0.iter().map(|(place, count)| (place.as_str(), *count)).collect())
+}
+
+pub(super) struct RaiseLogins<'a> {
+    context: Context<'a>,
+    statement: Option<String>,
+}
+
+impl<'a> RaiseLogins<'a> {
+    pub fn before(context: Context<'a>, goal: Goal) -> Self {
+        Self { context, statement: raised(context, goal).as_ref().map(statement) }
+    }
+}
+
+impl Step for RaiseLogins<'_> {
+    fn is_done(&self) -> bool {
+        self.statement.is_none()
+    }
+
+    /// The approval of a spec covers no schema change.
+    fn gate(&self, _: Option<&Advance>) -> Result<Task, Wait> {
+        let (context, statement) = (self.context, self.statement.clone().unwrap_or_default());
+        if context.run().is_none() {
+            permission::only_gossip_is_forced(context)?;
+            let why = format!(
+                "a restart would lock users out. Run this in cqlsh, and at once `nodetool \
+                 repair system_auth` in every pod: {}",
+                statement.trim_end_matches(';')
+            );
+            return Err(Wait::on([Blocker::StopRefused { why }]));
+        }
+        let action = context.on_any_node(MaintenanceTask::RaiseLogins { statement })?;
+        Ok(runner::uncontested(context.input, action)?.into())
+    }
+}
+
+impl UpgradeStep for RaiseLogins<'_> {
+    fn name(&self) -> &'static str {
+        "replicateAuth"
+    }
+
+    fn describe(&self) -> Result<Vec<Section>, Wait> {
+        let warning = Entry::item(
+            "Logins and checks of permissions can fail for a moment, until the new replicas are filled.",
+        );
+        let entries = [warning].into_iter().chain(self.statement.clone().map(Entry::Command));
+        Ok(vec![Section::new(
+            "Give system_auth more replicas. Otherwise a restart locks users out.",
+            entries,
+        )])
+    }
+
+    /// A statement without an answer may have taken effect, so the debt is stored first.
+    fn record(
+        &self,
+        action: Option<&Action>,
+        journal: &mut Journal,
+        _: &mut Guidance,
+    ) -> Result<Phase, Wait> {
+        journal.maintenance.iter_mut().for_each(|it| it.owes_repair |= action.is_some());
+        Ok(Phase::Preflight)
+    }
+}
+
+/// Replicas that were added by hand may still be empty, too. No node shows that.
+pub(super) struct RepairLogins<'a>(pub Context<'a>);
+
+impl Step for RepairLogins<'_> {
+    fn is_done(&self) -> bool {
+        self.0.run().is_none_or(|it| it.has_repaired && !it.owes_repair)
+    }
+
+    fn gate(&self, _: Option<&Advance>) -> Result<Task, Wait> {
+        Ok(self.0.on_any_node(MaintenanceTask::RepairLogins)?.into())
+    }
+}
+
+impl UpgradeStep for RepairLogins<'_> {
+    fn name(&self) -> &'static str {
+        "repairAuth"
+    }
+
+    fn describe(&self) -> Result<Vec<Section>, Wait> {
+        Ok(vec![Section::new(
+            "Repair system_auth, so that each of its replicas can serve logins.",
+            [],
+        )])
+    }
 }

@@ -3,6 +3,7 @@
 
 mod answers;
 mod brakes;
+mod reverts;
 mod tasks;
 
 use super::{Story, assert_harmless, assert_needed};
@@ -11,6 +12,7 @@ use crate::{
     server::{
         Cluster, FORMER, Family, Host, Millis, SECOND,
         leader::{KEY, TABLETS},
+        machine::inspection,
     },
     world::World,
 };
@@ -268,6 +270,7 @@ impl Story for Leader {
                 pod_name(of),
                 Home {
                     claims,
+                    inspection: Some(inspection(&world.cluster.settings)),
                     traces,
                     creation,
                     fence: world.story.fence.clone().filter(|_| world.is_lost(of)),

@@ -101,8 +101,9 @@ impl fmt::Display for SshError {
                  and PermitOpen in sshd_config, and the options of your key in authorized_keys"),
             Cause::Port(why) => write!(f, "through ssh: {why}"),
             Cause::SudoPassword => f.write_str(
-                "sudo wants a password. Give your user NOPASSWD in sudoers, or name another user with \
-                 --ssh-user"),
+                "sudo wants a password for `sh`. This program needs a root shell, so NOPASSWD for \
+                 systemctl alone is not enough. Allow /bin/sh in sudoers, name another user with \
+                 --ssh-user, or give your own commands with --restart and --configure"),
             Cause::NotRun(why) => write!(f, "the machine does not run the command ({why}). Try `{ssh} sudo -n sh -c true`"),
             Cause::Broken(why) => write!(f, "the ssh connection has broken ({why})"),
         }

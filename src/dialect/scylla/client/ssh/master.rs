@@ -1,6 +1,6 @@
 //! The process `ssh` that holds the connection to one machine.
 
-use super::{super::tcp::Stream, error::Cause, mux};
+use super::{super::tcp::Stream, error::Cause, mux, ports::Ports};
 use crate::model::text::shell_word;
 use rustix::process::{Pid, Signal, kill_process_group};
 use std::{
@@ -78,6 +78,7 @@ pub(super) struct Master {
     /// Has the control socket and the log. Only this user may enter it.
     folder: TempDir,
     is_forbidden: AtomicBool,
+    pub ports: Ports,
 }
 
 impl Drop for Master {
@@ -151,7 +152,13 @@ impl Master {
             .stdout(Stdio::null())
             .stderr(File::create(folder.path().join("log"))?)
             .spawn()?;
-        Ok(Self { ssh: Mutex::new(ssh), guard, folder, is_forbidden: AtomicBool::new(false) })
+        Ok(Self {
+            ssh: Mutex::new(ssh),
+            guard,
+            folder,
+            is_forbidden: AtomicBool::new(false),
+            ports: Ports::default(),
+        })
     }
 
     fn socket(&self) -> PathBuf {

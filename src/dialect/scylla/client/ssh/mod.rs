@@ -3,12 +3,15 @@
 //! Each machine gets one connection, its [`master`]. That connection carries forwarded ports
 //! ([`mux`]) and scripts ([`shell`]). An [`error`] says nothing about the node on the machine.
 
+pub(crate) mod dialogue;
 pub(crate) mod error;
 mod master;
 mod mux;
+mod ports;
 pub(crate) mod shell;
 
 use super::tcp::{HEAD_START, LOOPBACK, Stream, is_own, is_this_machine, prefer};
+use dialogue::Dialogue;
 use error::{Cause, SshError};
 use futures::{
     FutureExt as _,
@@ -16,10 +19,12 @@ use futures::{
 };
 use master::Master;
 pub(crate) use master::Options;
+use ports::Port;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use shell::{Output, User};
 use std::{
     collections::BTreeMap,
+    net::IpAddr,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Instant,
 };
@@ -128,28 +133,88 @@ impl SshMachine {
         opened.map_err(|cause| self.error(cause))
     }
 
-    /// Connects to a port at the machine's own address, or else at its loopback address. Also returns
-    /// whether it is the latter.
+    /// Connects to a port of the machine's node. Also returns whether that is at the loopback address.
     pub(super) async fn open(&self, port: u16) -> Result<(Stream, bool), SshError> {
-        self.master().await?;
-        let own = async { Ok::<_, SshError>((self.forward(&self.host, port).await?, false)) };
-        let loopback = async { Ok((self.forward(LOOPBACK, port).await?, true)) };
-        prefer(own, HEAD_START, loopback).await.map_err(|(_, why)| why)
+        let master = self.master().await?;
+        let at = async |address: String| {
+            Ok::<_, SshError>((self.forward(&address, port).await?, address))
+        };
+        let listening = async || {
+            let mut all =
+                master.ports.listening(master.session(), port, self.ssh.options.limit).await?;
+            // Several nodes may share a machine.
+            all.retain(|it| {
+                it.to_string() == self.host
+                    || !self.ssh.logins().contains_key(&it.to_string())
+                    || self.host.parse::<IpAddr>().is_err()
+            });
+            Some(all)
+        };
+        let known = master.ports.known().get(&port).cloned();
+        let opened = match known {
+            Some(Port::Open(address)) => at(address).await,
+            Some(Port::Closed(tried)) if !ports::is_due(tried, listening().await.as_deref()) => {
+                return Err(self.error(Cause::Port("connection refused".into())));
+            }
+            _ => match prefer(at(self.host.clone()), HEAD_START, at(LOOPBACK.into())).await {
+                // An alias of ssh, or an address behind NAT, means nothing on the machine itself.
+                Err((_, why)) if matches!(why.cause, Cause::Port(_)) => {
+                    match listening().await.as_deref() {
+                        Some([only]) => at(only.to_string()).await,
+                        _ => Err(why),
+                    }
+                }
+                other => other.map_err(|(_, why)| why),
+            },
+        };
+        match &opened {
+            Ok((_, address)) => master.ports.known().insert(port, Port::Open(address.clone())),
+            Err(SshError { cause: Cause::Port(_), .. }) => {
+                master.ports.known().insert(port, Port::Closed(Instant::now()))
+            }
+            Err(_) => master.ports.known().remove(&port),
+        };
+        opened.map(|(stream, address)| (stream, address == LOOPBACK && address != self.host))
     }
 
-    /// Runs a script for `sh`. Few people can log in to a machine from itself, so a script for this
-    /// very machine also runs without ssh.
+    pub(super) async fn lists_sockets(&self) -> bool {
+        let Ok(master) = self.master().await else { return false };
+        master.ports.has_list().await
+    }
+
+    /// Forgets that a port was closed a while ago, so that it is tried at once. Returns whether it was.
+    pub(super) fn expect_open(&self, port: u16) -> bool {
+        let login = self.ssh.logins().get(&self.host).cloned();
+        let Some(Ok(master)) = login.and_then(Login::now_or_never) else { return false };
+        let mut known = master.ports.known();
+        matches!(known.get(&port), Some(Port::Closed(_))) && known.remove(&port).is_some()
+    }
+
+    /// Few people can log in to a machine from itself, so a script for this very machine also runs without ssh.
+    async fn local_shell(&self, why: SshError) -> Result<Command, SshError> {
+        let mut command = Command::new("sh");
+        command.arg("-c");
+        if is_this_machine(&self.host).await { Ok(command) } else { Err(why) }
+    }
+
+    /// Runs a script for `sh`.
     pub(crate) async fn run(&self, user: User, script: &[u8]) -> Result<Output, SshError> {
-        let master = self.master().await;
-        let command = match &master {
-            Ok(master) => master.session(),
-            Err(_) if is_this_machine(&self.host).await => {
-                let mut command = Command::new("sh");
-                command.arg("-c");
-                command
+        let ended = match self.master().await {
+            Ok(master) => {
+                let _session = master.ports.sessions.read().await;
+                shell::run(master.session(), user, script).await
             }
-            Err(why) => return Err(why.clone()),
+            Err(why) => shell::run(self.local_shell(why).await?, user, script).await,
         };
-        shell::run(command, user, script).await.map_err(|cause| self.error(cause))
+        ended.map_err(|cause| self.error(cause))
+    }
+
+    /// Opens a shell of the user that stays. A machine that has refused the first login gets no second.
+    pub(crate) async fn dialogue(&self) -> Option<Dialogue> {
+        if let Err(why) = self.master().await {
+            return Dialogue::open(self.local_shell(why).await.ok()?, None);
+        }
+        let master = Master::connect(&self.ssh.options, &self.host).await.ok()?;
+        Dialogue::open(master.session(), Some(master))
     }
 }

@@ -8,6 +8,9 @@ use tokio::{io::AsyncWriteExt as _, process::Command};
 /// The first line of a script's output. A login shell may print other lines before it.
 const BEGUN: &str = "group0-script-has-begun\n";
 
+/// The end of that output. A login shell may print more when it exits.
+const ENDED: &str = "group0-script-has-ended\n";
+
 /// The exit code of ssh after a failure of its own.
 const SSH_FAILED: i32 = 255;
 
@@ -49,19 +52,32 @@ pub(super) async fn run(mut command: Command, user: User, script: &[u8]) -> Resu
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true);
     let mut child = command.spawn().map_err(|why| Cause::Client(why.to_string()))?;
     // The shell runs the braces only if they arrive whole, and goes on if the connection breaks.
-    let whole =
-        [b"{ trap '' HUP PIPE; echo ", BEGUN.as_bytes(), script, b"\n} </dev/null\n"].concat();
+    let whole = [
+        b"{ trap '' HUP PIPE; echo ",
+        BEGUN.as_bytes(),
+        b"(\n",
+        script,
+        b"\n); code=$?; echo ",
+        ENDED.as_bytes(),
+        b"exit $code\n} </dev/null\n",
+    ]
+    .concat();
     let input = child.stdin.take();
     let send = async move { input?.write_all(&whole).await.ok() };
     let (_, ended) = tokio::join!(send, child.wait_with_output());
     let ended = ended.map_err(|why| Cause::Broken(why.to_string()))?;
     let errors = String::from_utf8_lossy(&ended.stderr).into_owned();
     let start = ended.stdout.windows(BEGUN.len()).position(|it| it == BEGUN.as_bytes());
+    let end = ended.stdout.windows(ENDED.len()).rposition(|it| it == ENDED.as_bytes());
     match (ended.status.code(), start) {
         (None | Some(SSH_FAILED), _) => Err(Cause::Broken(last_line(&errors))),
         (Some(code), Some(at)) => Ok(Output {
             is_success: code == 0,
-            bytes: ended.stdout[at + BEGUN.len()..].into(),
+            bytes: ended
+                .stdout
+                .get(at + BEGUN.len()..end.unwrap_or(ended.stdout.len()))
+                .unwrap_or_default()
+                .into(),
             errors,
         }),
         // The second wording is that of sudo-rs.
@@ -85,7 +101,7 @@ mod tests {
     async fn a_value_stays_text_and_a_greeting_is_left_out() {
         let value = b"'; exit 3 #\n} $(exit 4) `id` \\n %s \"\xFC\r\n\n";
         let mut login = Command::new("sh");
-        login.args(["-c", "echo Welcome; $0"]);
+        login.args(["-c", "echo Welcome; $0; echo Bye"]);
         let script = with_variables(&[("text", value)], r#"printf %s "$text""#);
         let output = run(login, User::Own, &script).await.unwrap();
         assert_eq!((output.is_success, &output.bytes[..]), (true, &value[..]));

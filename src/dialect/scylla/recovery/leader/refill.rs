@@ -58,12 +58,12 @@ impl LeaderRecovery<'_> {
             }
             // Pods may share their settings, so the key names one lost host after the other.
             if self.input.is_in_pods && pods::is_pod(&fate.node) {
-                replacements.push(self.order(
-                    &fate.node,
-                    Request::AddSetting(format!("{REPLACE_KEY}: {host}")),
-                    has_left,
-                    led,
-                ));
+                let setting = Request::AddSetting(format!("{REPLACE_KEY}: {host}"));
+                let mut order = self.order(&fate.node, setting, has_left, led);
+                order.done &= has_left
+                    || self.file_has(&fate.node, REPLACE_KEY, Some(&host.to_string()))
+                        != Some(false);
+                replacements.push(order);
                 in_pods.insert(&fate.node);
             }
             replacements.push(self.order(
@@ -74,11 +74,11 @@ impl LeaderRecovery<'_> {
             ));
             replacements.push(self.rebuilt(host, led));
         }
-        replacements.extend(
-            in_pods
-                .iter()
-                .map(|pod| self.order(pod, Request::RemoveSetting(REPLACE_KEY.into()), false, led)),
-        );
+        replacements.extend(in_pods.iter().map(|pod| {
+            let mut order = self.order(pod, Request::RemoveSetting(REPLACE_KEY.into()), false, led);
+            order.done &= self.file_has(pod, REPLACE_KEY, None) != Some(false);
+            order
+        }));
         replacements.splice(0..0, self.refills(led));
         let left = |is_replaced| {
             let hosts = led.fates.iter().filter(|it| it.1.is_replaced == is_replaced);

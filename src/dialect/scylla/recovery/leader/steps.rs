@@ -41,8 +41,10 @@ impl LeaderRecovery<'_> {
         let names: Vec<_> = led.fates.values().map(|fate| fate.node.clone()).collect();
         let setting = Request::AddSetting(format!("{LEADER_KEY}: {}", led.leader));
         let name = |node: &Survivor<'_>| {
-            let is_seen = node.facts.recovery_leader == Some(led.leader.0) || self.has_joined(node);
-            self.order(node.name, setting.clone(), is_seen, led)
+            let is_seen = node.facts.recovery_leader == Some(led.leader.0);
+            let order = self.order(node.name, setting.clone(), is_seen, led);
+            let in_file = self.file_has(node.name, LEADER_KEY, Some(&led.leader.to_string()));
+            NodeRequest { done: self.has_joined(node) || in_file.unwrap_or(order.done), ..order }
         };
         let load = |node: &Survivor<'_>| NodeRequest {
             done: node.facts.recovery_leader == Some(led.leader.0)
@@ -92,6 +94,11 @@ impl LeaderRecovery<'_> {
             self.input.begun.as_ref().is_some_and(|begun| begun.done.contains(&mark))
         });
         NodeRequest { done: is_seen || is_marked, ..NodeRequest::new(node, request) }
+    }
+
+    /// Returns `None` if the node's configuration is not known. Only then may the journal stand in for it.
+    pub(super) fn file_has(&self, node: &str, key: &str, value: Option<&str>) -> Option<bool> {
+        Some(self.input.configurations.get(node)?.has(key, value))
     }
 
     fn write(&self, node: &Survivor<'_>, write: Write, done: bool) -> NodeRequest {
@@ -170,6 +177,9 @@ impl LeaderRecovery<'_> {
             let is_clear = self.has_joined(node) && node.facts.recovery_leader.is_none();
             let remove =
                 self.order(node.name, Request::RemoveSetting(LEADER_KEY.into()), is_clear, led);
+            let in_file =
+                self.file_has(node.name, LEADER_KEY, None).map(|it| it && self.has_joined(node));
+            let remove = NodeRequest { done: in_file.unwrap_or(remove.done), ..remove };
             if self.input.is_in_pods {
                 [
                     remove,

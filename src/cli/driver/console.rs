@@ -1,0 +1,90 @@
+//! The person's side of a run: it prints each event, as text or as a line of JSON, and asks.
+
+use crate::{
+    cli::terminal::{self, Output, text_width, wrapped},
+    model::{
+        outline::{Entry, Section},
+        progress::{Event, Events},
+        text::{printable, printable_json, span},
+    },
+    platform::machines::polled::tasks::read_line,
+};
+use k8s_openapi::jiff::Timestamp;
+use serde_json::json;
+use std::sync::Arc;
+
+pub(crate) struct Console {
+    pub events: Events,
+    /// Whether `--yes` answers the next question. A second one is about a plan that has changed.
+    pub is_confirmed: bool,
+    /// Whether standard input may have an answer.
+    pub has_input: bool,
+}
+
+impl Console {
+    pub fn new(output: Output, is_confirmed: bool) -> Self {
+        let render = if output == Output::Json { as_json } else { as_text };
+        Self {
+            events: Events(Arc::new(move |it| terminal::write(&render(&it)))),
+            is_confirmed,
+            has_input: true,
+        }
+    }
+
+    /// Asks the person, and returns whether the answer is yes.
+    pub async fn confirms(&mut self, question: &str) -> bool {
+        if std::mem::take(&mut self.is_confirmed) {
+            return true;
+        }
+        self.events.emit(Event::Question { text: question.into() });
+        let is_yes = self.has_input && read_line().await.is_some_and(|line| line.trim() == "yes");
+        if !is_yes {
+            self.events.show(vec![Section::new("Not confirmed, so this plan was not begun.", [])]);
+        }
+        is_yes
+    }
+
+    pub fn refuse(&self, has_begun: bool, reasons: Vec<Entry>) {
+        let title = if has_begun {
+            "The run has stopped. Resolve this, and the same command goes on:"
+        } else {
+            "This forbids the plan, so it was not begun:"
+        };
+        let lines = Section::lines(&[Section::new(title, reasons)]);
+        self.events.emit(Event::Refused { text: terminal::plan(&lines, "", text_width()) });
+    }
+}
+
+fn as_json(event: &Event) -> String {
+    let mut fields = json!(event);
+    fields["time"] = json!(Timestamp::now());
+    printable_json(&format!("{fields}\n"))
+}
+
+fn as_text(event: &Event) -> String {
+    match event {
+        Event::Message { text } => timed(text, &[]),
+        Event::Todo { text, commands } => timed(text, commands),
+        Event::Plan { lines, .. } => terminal::plan(lines, "", text_width()),
+        Event::Refused { text } => text.clone(),
+        Event::Question { text } => format!("\n{text} Type yes to go on: "),
+        Event::Node { node, state, done, total, .. } => {
+            timed(&format!("{node}: {} ({done} of {total} done)", state.name()), &[])
+        }
+        Event::Progress { done, total, unit, last_advance } => timed(
+            &format!(
+                "{done} of {total} {unit}; last advance {} ago",
+                span(*last_advance, Timestamp::now())
+            ),
+            &[],
+        ),
+    }
+}
+
+/// Puts the time before a text. Commands are never wrapped.
+fn timed(text: &str, commands: &[String]) -> String {
+    const INDENT: &str = "          ";
+    let first =
+        wrapped(text, &format!("{}  ", Timestamp::now().strftime("%T")), INDENT, text_width());
+    commands.iter().fold(first, |all, line| format!("{all}{INDENT}  {}\n", printable(line)))
+}

@@ -1,0 +1,91 @@
+//! The person's side of `recover`.
+
+use super::{
+    NOT_CONFIRMED, Procedure, STOPPED,
+    console::Console,
+    setback::Watch,
+    waits::{GIVE_UP_AFTER, Waits},
+};
+use crate::{
+    model::{
+        blocker::{Approval, Blocker},
+        error::Error,
+        finding::RefusalCode,
+        outline::Section,
+        plan::Plan,
+    },
+    platform::machines::site::{Replacements, Site},
+};
+
+pub(crate) const ARE_OFF: &str = "Is every lost node off, so that it can never start again?";
+
+#[derive(Default)]
+pub(crate) struct Recovery {
+    remarks: Vec<String>,
+    watch: Watch,
+    waits: Waits,
+}
+
+impl Recovery {
+    /// `remarks` are further lines for the plan.
+    pub fn with(remarks: Vec<String>) -> Self {
+        Self { remarks, ..Self::default() }
+    }
+}
+
+impl<S: Site + Replacements> Procedure<S> for Recovery {
+    const LOCKED_OUT: u8 = STOPPED;
+
+    async fn show(
+        &mut self,
+        plan: &Plan,
+        site: &mut S,
+        console: &mut Console,
+    ) -> Result<Option<u8>, Error> {
+        let (events, shown) = (&console.events.clone(), plan.report.database_recovery.as_ref());
+        let lines = shown.map_or(&[][..], |shown| &shown.lines);
+        if plan.journal.database_recovery.as_ref().is_some_and(|it| it.ended_at.is_some()) {
+            events.say(
+                "The recovery is complete. `group0-operator health` shows the cluster. Left to do:",
+            );
+            events.show(Section::read(lines));
+            return Ok(Some(0));
+        }
+        let begun = plan.journal.active_database_recovery();
+        self.watch.name_causes(events, plan);
+        if self.watch.has_failed(events, plan, site).await {
+            return Ok(Some(STOPPED));
+        }
+        let mut gives_up = || self.waits.show(events, plan, site.now()) >= GIVE_UP_AFTER;
+        Ok(match plan.report.blockers.first() {
+            Some(Blocker::AwaitingApproval { of: Approval::DatabaseRecovery { hash, .. } }) => {
+                // The last line repeats the loss, so it stands right before the question.
+                let (steps, summary) = lines.split_at(lines.len().saturating_sub(1));
+                events.show(Section::read(&[steps, &self.remarks, summary].concat()));
+                if !console.confirms(ARE_OFF).await {
+                    return Ok(Some(NOT_CONFIRMED));
+                }
+                site.object().spec.recovery.approved_plan_hash = Some(hash.clone());
+                None
+            }
+            Some(Blocker::RecoveryByHand { why }) if begun.is_none() => {
+                events.show(Section::read(lines));
+                return Err(Error::mistake(format!("{why}. You can follow this plan by hand")));
+            }
+            Some(Blocker::RecoveryRefused { why, .. })
+                if begun.is_some_and(|it| it.contradiction.is_some()) =>
+            {
+                events.say(why);
+                Some(STOPPED)
+            }
+            Some(Blocker::RecoveryRefused {
+                code: RefusalCode::NoView | RefusalCode::LostNodeAlive,
+                ..
+            }) => gives_up().then(|| {
+                events.say("The recovery has stopped. The same command continues it.");
+                STOPPED
+            }),
+            _ => (gives_up() && begun.is_none() && shown.is_none()).then_some(STOPPED),
+        })
+    }
+}

@@ -1,0 +1,236 @@
+//! The person's side of `roll` and `upgrade`.
+
+use super::{
+    FORBIDDEN, NOT_CONFIRMED, Procedure, STOPPED,
+    console::Console,
+    stall,
+    waits::{GIVE_UP_AFTER, Waits},
+};
+use crate::{
+    model::{
+        blocker::Blocker,
+        crd::Phase,
+        error::Error,
+        guidance::Notice,
+        journal::{Action, Journal, Maintenance, Roll, TurnStage},
+        outline::Entry,
+        plan::Plan,
+        progress::{Event, Events},
+    },
+    platform::machines::site::Site,
+};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+
+/// An obstacle is shown once the wait has lasted this long, and a slow return after twice that.
+const SHOW_AFTER: SignedDuration = SignedDuration::from_secs(5);
+
+#[derive(Default)]
+pub(crate) struct Rolling {
+    /// The roll as the person has last seen it, and when it began.
+    shown: Option<(Timestamp, Roll)>,
+    /// Since when the next step is forbidden.
+    held: Option<Timestamp>,
+    waits: Waits,
+}
+
+/// Notes the person's answer, or the end, durably.
+async fn note(site: &mut impl Site, change: impl FnOnce(&mut Maintenance)) -> Result<(), Error> {
+    let mut status = site.object().status.clone().unwrap_or_default();
+    if let Some(run) = status.journal.as_mut().and_then(|it| it.maintenance.as_mut()) {
+        change(run);
+    }
+    site.write("", &status).await.map(drop).map_err(|it| Error::mistake(it.reason()))
+}
+
+const fn exit_code(run: &Maintenance) -> u8 {
+    if run.approved.is_some() || run.failure.is_some() { STOPPED } else { FORBIDDEN }
+}
+
+fn refuse(console: &Console, run: &Maintenance, reasons: Vec<Entry>) -> u8 {
+    console.refuse(exit_code(run) == STOPPED, reasons);
+    exit_code(run)
+}
+
+fn roll_of(journal: &Journal) -> Option<(Timestamp, Roll)> {
+    Some((journal.maintenance.as_ref()?.job.as_ref()?.began_at, journal.roll.clone()?))
+}
+
+impl Rolling {
+    pub fn at(site: &mut impl Site) -> Self {
+        Self {
+            shown: site.object().status.as_ref().and_then(|it| roll_of(it.journal.as_ref()?)),
+            ..Self::default()
+        }
+    }
+
+    fn show_nodes(&mut self, events: &Events, journal: &Journal) {
+        let Some((began_at, roll)) = roll_of(journal) else { return };
+        let mut before = self.shown.take().filter(|it| it.0 == began_at).unwrap_or_default().1;
+        let (done, total) = (roll.in_stage(TurnStage::Done).count(), roll.turns.len());
+        for turn in &roll.turns {
+            let former = before.turn(turn.host).map(|it| it.stage).unwrap_or_default();
+            if matches!(
+                (former, turn.stage),
+                (TurnStage::Done | TurnStage::Restarting, TurnStage::Waiting | TurnStage::Prepared)
+            ) {
+                events.say(format!(
+                    "{} no longer has the change, so it needs another turn.",
+                    turn.node
+                ));
+            }
+            if former != turn.stage {
+                events.emit(Event::Node {
+                    node: turn.node.clone(),
+                    host_id: turn.host,
+                    state: turn.stage,
+                    done,
+                    total,
+                });
+            }
+        }
+        self.shown = Some((began_at, roll));
+    }
+
+    /// Ends the run once `--wait` has passed. `usual` is the time that these reasons take in any case.
+    fn hold(
+        &mut self,
+        console: &Console,
+        run: &Maintenance,
+        reasons: Vec<Entry>,
+        (now, usual): (Timestamp, SignedDuration),
+    ) -> Option<u8> {
+        let first = reasons.first()?.line();
+        let lasted = now.duration_since(*self.held.get_or_insert(now));
+        if lasted >= run.patience().max(usual) {
+            return Some(refuse(console, run, reasons));
+        } else if lasted >= SHOW_AFTER.max(usual / 2) {
+            self.waits.say_once(&console.events, format!("waiting: {}", first.trim_start()));
+        }
+        None
+    }
+
+    /// Shows the reasons that the steps share with the operator.
+    fn show_blockers(
+        &mut self,
+        console: &Console,
+        run: &Maintenance,
+        plan: &Plan,
+        now: Timestamp,
+    ) -> Option<u8> {
+        let reasons = plan.report.blockers.iter().map(|it| Entry::Item(it.to_string())).collect();
+        match plan.report.blockers.first()? {
+            Blocker::TopologySettling { .. } => {
+                self.held = None;
+                self.waits.say_once(
+                    &console.events,
+                    "Topology, logins and views are on Raft. The cluster now rests for a minute."
+                        .into(),
+                );
+                None
+            }
+            Blocker::NoProofOfLife { .. } => self.hold(console, run, reasons, (now, GIVE_UP_AFTER)),
+            _ if plan.report.phase == Phase::Synchronizing => {
+                self.hold(console, run, reasons, (now, GIVE_UP_AFTER))
+            }
+            _ => self.hold(console, run, reasons, (now, SignedDuration::ZERO)),
+        }
+    }
+}
+
+impl<S: Site> Procedure<S> for Rolling {
+    async fn show(
+        &mut self,
+        plan: &Plan,
+        site: &mut S,
+        console: &mut Console,
+    ) -> Result<Option<u8>, Error> {
+        let (events, now) = (&console.events.clone(), site.now());
+        let run = plan
+            .journal
+            .maintenance
+            .as_deref()
+            .ok_or_else(|| Error::failure("the journal has no roll"))?;
+        self.show_nodes(events, &plan.journal);
+        if let Some(why @ Blocker::AuditFailed { .. }) = plan.report.blockers.first() {
+            return Ok(Some(refuse(console, run, vec![Entry::Item(why.to_string())])));
+        }
+        match plan.journal.failed_action.as_ref().filter(|_| !plan.actions.is_empty()) {
+            // The next plan explains a task that has failed.
+            Some(failed) if matches!(failed.action, Action::Maintain { .. }) => return Ok(None),
+            Some(failed) => {
+                let reason = Entry::Item(format!("{}: {}", failed.action, failed.error));
+                return Ok(self.hold(console, run, vec![reason], (now, GIVE_UP_AFTER)));
+            }
+            None if plan.actions.is_empty() => {}
+            None => (self.held, self.waits) = Default::default(),
+        }
+        let Some(notice) = plan.report.guidance.notice.clone() else {
+            return Ok(self.show_blockers(console, run, plan, now));
+        };
+        match notice {
+            Notice::Ask(scope, sections) => {
+                events.show(sections);
+                let question = if run.request.is_upgrade {
+                    "Carry this plan out?"
+                } else {
+                    "Restart these nodes?"
+                };
+                if run.request.is_dry_run {
+                    return Ok(Some(0));
+                } else if !console.confirms(question).await {
+                    return Ok(Some(NOT_CONFIRMED));
+                }
+                self.held = None;
+                note(site, |it| (it.approved, it.is_open) = (Some(scope), true)).await?;
+            }
+            Notice::Remark(text) => events.say(text),
+            Notice::Returning(lacks) => {
+                self.held = None;
+                if run.approved.is_none() {
+                    self.waits.say_once(events, "An earlier run has not seen its last nodes return, so this one waits for them first.".into());
+                }
+                let stopped = plan
+                    .journal
+                    .roll
+                    .iter()
+                    .flat_map(|it| &it.turns)
+                    .filter_map(|it| it.requested_at)
+                    .max();
+                for lack in lacks
+                    .iter()
+                    .filter(|_| stopped.is_some_and(|at| now.duration_since(at) >= SHOW_AFTER * 2))
+                {
+                    self.waits.say_once(events, format!("waiting for {lack}"));
+                }
+            }
+            Notice::Held(reasons) => {
+                return Ok(self.hold(console, run, reasons, (now, SignedDuration::ZERO)));
+            }
+            Notice::Refused(reasons) => return Ok(Some(refuse(console, run, reasons))),
+            Notice::Failed { summary, advice } => {
+                events.say(summary);
+                for it in advice {
+                    events.instruct(it.text, it.commands);
+                }
+                return Ok(Some(STOPPED));
+            }
+            Notice::Stalled { text, dead, survivors } => {
+                events.instruct(
+                    text,
+                    vec![stall::recovery(&survivors, &dead, run.request.means.has_hooks)],
+                );
+                return Ok(Some(exit_code(run)));
+            }
+            Notice::Complete(text, advice) => {
+                events.say(text);
+                if let Some(it) = advice {
+                    events.instruct(it.text, it.commands);
+                }
+                // This comes after the last message: the same command then begins anew.
+                note(site, |it| it.is_open = false).await?;
+                return Ok(Some(0));
+            }
+        }
+        Ok(None)
+    }
+}

@@ -1,0 +1,51 @@
+//! The person's side of `move-topology`.
+
+use super::{
+    FORBIDDEN, NOT_CONFIRMED, Procedure,
+    console::Console,
+    waits::{GIVE_UP_AFTER, Waits},
+};
+use crate::{
+    dialect::profile,
+    model::{
+        blocker::{Approval, Blocker},
+        crd::{Dialect, Phase},
+        error::Error,
+        outline::Section,
+        plan::Plan,
+    },
+    platform::machines::site::Site,
+};
+
+#[derive(Default)]
+pub(crate) struct Move(Waits);
+
+impl<S: Site> Procedure<S> for Move {
+    async fn show(
+        &mut self,
+        plan: &Plan,
+        site: &mut S,
+        console: &mut Console,
+    ) -> Result<Option<u8>, Error> {
+        let events = console.events.clone();
+        if plan.report.phase == Phase::Complete {
+            events.say("The topology is on Raft. `group0-operator check` says what the next release needs.");
+            return Ok(Some(0));
+        } else if let Some(Blocker::AwaitingApproval { of: Approval::Topology { run_id } }) =
+            plan.report.blockers.first()
+        {
+            events.show(vec![Section::new(profile(Dialect::ScyllaDb).after_approval, [])]);
+            if !console.confirms("Move the topology now?").await {
+                return Ok(Some(NOT_CONFIRMED));
+            }
+            site.object().spec.approved_run_id = Some(run_id.clone());
+        } else if self.0.show(&events, plan, site.now()) >= GIVE_UP_AFTER
+            && plan.journal.point_of_no_return_at.is_none()
+        {
+            events
+                .say("Nothing was changed. `group0-operator check` lists all that the move needs.");
+            return Ok(Some(FORBIDDEN));
+        }
+        Ok(None)
+    }
+}

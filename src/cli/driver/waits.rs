@@ -1,0 +1,78 @@
+//! Shows progress and the reasons for a wait, each only once it is worth a line.
+
+use crate::model::{
+    blocker::Blocker,
+    journal::Advance,
+    plan::Plan,
+    progress::{Event, Events},
+};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use std::collections::BTreeSet;
+
+/// Before the approval, a command without `--wait` ends if one reason holds it up for this time.
+pub(super) const GIVE_UP_AFTER: SignedDuration = SignedDuration::from_secs(30);
+
+/// A reason to wait is shown once it has lasted this long. Most pass within a moment.
+const SHOW_AFTER: SignedDuration = SignedDuration::from_secs(3);
+
+/// Progress is shown at most so often, and again after a minute without any.
+const ADVANCE_EVERY: SignedDuration = SignedDuration::from_secs(5);
+const STANDSTILL_EVERY: SignedDuration = SignedDuration::from_mins(1);
+
+#[derive(Default)]
+pub(super) struct Waits {
+    /// The present reason to wait, and since when it holds.
+    waiting: Option<(String, Timestamp)>,
+    /// The lines that were shown since the last task that has succeeded.
+    shown: BTreeSet<String>,
+    /// The progress that was shown last, and when.
+    advance: Option<(Advance, Timestamp)>,
+}
+
+impl Waits {
+    pub fn say_once(&mut self, events: &Events, line: String) {
+        if self.shown.insert(line.clone()) {
+            events.say(line);
+        }
+    }
+
+    /// Shows why the plan waits. Returns for how long that reason has held.
+    pub fn show(&mut self, events: &Events, plan: &Plan, now: Timestamp) -> SignedDuration {
+        let advance = plan.journal.active_database_recovery().and_then(|it| it.advance.as_ref());
+        let is_due = |it: &&Advance| {
+            self.advance.as_ref().is_none_or(|(last, at)| {
+                last.unit != it.unit
+                    || now.duration_since(*at)
+                        >= if last == *it { STANDSTILL_EVERY } else { ADVANCE_EVERY }
+            })
+        };
+        if let Some(it @ Advance { unit, left, total, at }) = advance.filter(is_due) {
+            events.emit(Event::Progress {
+                done: total.saturating_sub(*left),
+                total: *total,
+                unit: unit.clone(),
+                last_advance: *at,
+            });
+            self.advance = Some((it.clone(), now));
+        }
+        let text = plan.report.blockers.first().map(|blocker| match blocker {
+            Blocker::RecoveryStepRunning { step } => {
+                advance.map_or_else(|| step.clone(), |it| step.replace(&format!(": {it}"), ""))
+            }
+            other => other.to_string(),
+        });
+        let same =
+            self.waiting.take().filter(|(known, ..)| text.as_ref().is_none_or(|it| it == known));
+        self.waiting = same.or(text.map(|text| (text, now)));
+        if !plan.actions.is_empty() && plan.journal.failed_action.is_none() {
+            self.shown.clear();
+            self.waiting = None;
+        }
+        let Some((text, since)) = &self.waiting else { return SignedDuration::ZERO };
+        let lasted = now.duration_since(*since);
+        if lasted >= SHOW_AFTER && plan.actions.is_empty() {
+            self.say_once(events, format!("waiting: {text}"));
+        }
+        lasted
+    }
+}

@@ -1,0 +1,204 @@
+//! Runs the commands for machines in a simulated world, with their own options, driver, planner and journal.
+//! Only the connections are left out. It is no part of the released API.
+
+use super::{
+    check::{args::Lost, ssh::Warnings},
+    driver::{console::Console, drive, recovery::Recovery, roll::Rolling},
+    machines::{args::RecoverArguments, recovery_object},
+    roll::args::{RollArguments, UpgradeArguments},
+};
+use crate::{
+    dialect::{
+        Observed,
+        scylla::{Samples, ScyllaNode, cluster::survey::Activity},
+    },
+    engine::act::Platform,
+    model::{
+        act::{Event, Failure, Order, Stored},
+        crd::{Group0Upgrade, Group0UpgradeStatus},
+        error::Error,
+        guidance::Needs,
+        journal::Action,
+        observe::{Home, HostId, Hosting, Part, PodName},
+        progress::Events,
+    },
+    platform::machines::{
+        inspections::Inspections,
+        sampled::journal::{Members, RollJournal},
+        site::{Halt, Replacements, Site},
+        standin,
+    },
+};
+use clap::Parser;
+use k8s_openapi::jiff::Timestamp;
+use serde_json::{Value, json};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::{Arc, mpsc::Sender},
+    time::Duration,
+};
+
+/// A cluster on machines. A future that never ends stands for a kill.
+#[expect(async_fn_in_trait, reason = "it runs on one thread")]
+pub trait World {
+    /// The clock.
+    fn time(&self) -> Timestamp;
+    /// Lets at least this time pass.
+    fn wait(&mut self, pause: Duration);
+    /// Returns the answer of each member, and its machine.
+    fn look(&mut self) -> BTreeMap<PodName, (Part<ScyllaNode>, Home)>;
+    /// Inspects one machine.
+    fn inspect(&self, node: &PodName) -> crate::model::observe::Inspection;
+    /// Carries an action out.
+    async fn apply(&mut self, action: &Action) -> Result<(), Failure>;
+    /// Replaces the file of the journal.
+    async fn store(&mut self, journal: Value);
+}
+
+#[derive(Parser)]
+#[command(no_binary_name = true)]
+enum Line {
+    Roll(RollArguments),
+    Upgrade(UpgradeArguments),
+    Recover(RecoverArguments),
+}
+
+fn wrong(why: impl std::fmt::Display) -> Error {
+    Error::mistake(why.to_string())
+}
+
+/// Returns the samples of a node with these vitals, in the form of `--save`, in a cluster without operations.
+pub fn samples(vitals: Value) -> Result<Samples, Error> {
+    Ok(Samples {
+        vitals: serde_json::from_value(vitals).map_err(wrong)?,
+        activity: Some(Activity::default()),
+        ..Samples::default()
+    })
+}
+
+/// Reads a journal of `roll`, and returns it as this release writes it.
+pub fn reopened(journal: Value) -> Result<Value, Error> {
+    Ok(json!(serde_json::from_value::<RollJournal>(journal).map_err(wrong)?))
+}
+
+/// Runs a command line with this journal, and returns the exit code. Nobody answers a question but `--yes`.
+pub async fn run(
+    line: &[&str],
+    journal: Value,
+    world: &mut impl World,
+    output: Sender<Value>,
+) -> Result<u8, Error> {
+    let events = Events(Arc::new(move |it| drop(output.send(json!(it)))));
+    let console = Console { events, is_confirmed: line.contains(&"--yes"), has_input: false };
+    let (inspections, needs) = Default::default();
+    let mut site =
+        Simulated { world, object: standin::new_object(), roll: None, inspections, needs };
+    let request = match Line::try_parse_from(line).map_err(wrong)? {
+        Line::Roll(it) => it.request()?,
+        Line::Upgrade(it) => it.request()?,
+        Line::Recover(it) => {
+            let lost = it.lost.iter().flat_map(|Lost(hosts)| hosts).copied().collect();
+            site.object =
+                recovery_object(&it, serde_json::from_value(journal).map_err(wrong)?, &lost).0;
+            return drive(&mut site, Recovery::default(), console, Warnings::default()).await;
+        }
+    };
+    let stored =
+        site.roll.insert(RollJournal::unfinished(serde_json::from_value(journal).map_err(wrong)?)?);
+    site.object = stored.resume(request, site.world.time());
+    let procedure = Rolling::at(&mut site);
+    drive(&mut site, procedure, console, Warnings::default()).await
+}
+
+struct Simulated<'a, W> {
+    world: &'a mut W,
+    object: Group0Upgrade,
+    /// `None` in a recovery.
+    roll: Option<RollJournal>,
+    inspections: Inspections,
+    /// `None` before the first plan.
+    needs: Option<Needs>,
+}
+
+impl<W: World> Platform for Simulated<'_, W> {
+    fn now(&self) -> Timestamp {
+        self.world.time()
+    }
+
+    async fn read(&mut self) -> Result<Option<Stored>, Failure> {
+        Ok(Some(Stored { object: self.object.clone(), version: String::new() }))
+    }
+
+    async fn write(&mut self, _: &str, status: &Group0UpgradeStatus) -> Result<String, Failure> {
+        self.object.status = Some(status.clone());
+        match self.roll.as_ref().map(|it| it.after(status, &Members::new())) {
+            None => self.world.store(json!(self.object)).await,
+            Some(Some(next)) => self.world.store(json!(self.roll.insert(next))).await,
+            Some(None) => {}
+        }
+        Ok(String::new())
+    }
+
+    /// Withholds what the last plan has not asked for.
+    async fn observe(&mut self) -> Observed {
+        let is_brief =
+            self.roll.is_some() && self.needs.as_ref().is_none_or(|it| !it.awaited.is_empty());
+        let has_heartbeats =
+            self.roll.is_none() || self.needs.as_ref().is_some_and(|it| it.heartbeats);
+        let (mut nodes, mut hosting) =
+            (BTreeMap::new(), Hosting { inspects_on_demand: true, is_brief, ..Hosting::default() });
+        for (name, (mut node, home)) in self.world.look() {
+            if let Part::Known { value, .. } = &mut node {
+                value.details.take_if(|_| is_brief);
+                value.heartbeats.take_if(|_| !has_heartbeats);
+            }
+            hosting.homes.insert(
+                name.clone(),
+                Home { inspection: self.inspections.of(&name, self.now()), ..home },
+            );
+            nodes.insert(name, node);
+        }
+        standin::observed(nodes, BTreeSet::new(), hosting)
+    }
+
+    async fn act(&mut self, action: &Action, _: &Order) -> Result<(), Failure> {
+        self.world.apply(action).await.inspect(|()| self.inspections.outdate(action))
+    }
+
+    async fn event(&mut self, _: &Event) {}
+}
+
+impl<W: World> Site for Simulated<'_, W> {
+    fn object(&mut self) -> &mut Group0Upgrade {
+        &mut self.object
+    }
+
+    async fn lock(&mut self) -> Result<(), Halt> {
+        Ok(())
+    }
+
+    async fn refresh(&mut self, needs: &Needs, pause: Duration) -> Result<(), Halt> {
+        self.world.wait(pause);
+        self.inspections.renew(
+            needs.machines.iter().map(|it| (it.clone(), self.world.inspect(it))),
+            self.world.time(),
+        );
+        self.needs = Some(needs.clone());
+        Ok(())
+    }
+}
+
+/// `tests/recover` has replacements that fail.
+impl<W> Replacements for Simulated<'_, W> {
+    fn awaits_successor(&self, _: HostId) -> bool {
+        false
+    }
+
+    fn failed_hook(&mut self) -> Option<String> {
+        None
+    }
+
+    async fn last_error(&self, _: &str, _: Timestamp) -> Option<String> {
+        None
+    }
+}

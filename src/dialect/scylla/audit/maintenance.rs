@@ -1,0 +1,95 @@
+//! Checks each write of `roll` and `upgrade` on machines: the person has approved it, the journal has its
+//! record, and the nodes are ready for it.
+
+use super::would_start;
+use crate::{
+    dialect::scylla::{
+        cluster::{
+            facts::Migration,
+            release::{Release, Rule},
+        },
+        node::Observation,
+    },
+    model::{
+        journal::{Action, Job, Journal, MaintenanceTask as Task, TurnStage},
+        observe::PodName,
+        plan::Plan,
+        request::Goal,
+    },
+};
+
+/// Returns the rule that the plan breaks.
+pub(in crate::dialect::scylla) fn audit(
+    observed: &Observation,
+    before: &Journal,
+    plan: &Plan,
+) -> Option<String> {
+    let (run, after, action) =
+        (before.maintenance.as_ref()?, plan.journal.maintenance.as_ref()?, plan.actions.first()?);
+    let has = |step| run.approved.as_ref().is_some_and(|it| it.steps.contains(step));
+    let rolls = |node: &PodName| {
+        let host =
+            observed.nodes.get(node).and_then(|it| it.node.known()).map(|it| it.facts.host_id);
+        after.job.as_ref().filter(|job| {
+            run.approved.as_ref().zip(host).is_some_and(|(it, host)| it.hosts.contains(&host))
+                && match job.goal {
+                    Goal::Restart => has("restart") && job.changes == run.request.changes,
+                    Goal::WithoutForcedGossip => has("restartWithoutForcedGossip"),
+                    Goal::Release(target) => has("install") && run.request.target == Some(target),
+                }
+        })
+    };
+    let is_whole = observed.answers().count() == observed.nodes.len();
+    let is_sound = match action {
+        Action::UpgradeTopology { .. } => has("moveTopology") && after.moving_at.is_some(),
+        Action::RemoveForcedGossip { .. } => run.approved.is_some() && run.request.is_upgrade,
+        Action::Maintain { node, task } => match task {
+            Task::RaiseLogins { .. } => has("replicateAuth") && after.owes_repair && is_whole,
+            Task::RepairLogins => has("repairAuth") || run.owes_repair,
+            Task::VersionSchema => {
+                has("versionSchema")
+                    && is_whole
+                    && observed.answers().all(|it| it.facts.topology == Migration::Raft)
+            }
+            Task::SaveSchema { .. } => has("saveSchema"),
+            Task::Prepare(work) => rolls(node).is_some_and(|it| {
+                (&it.changes.settings, &it.changes.prepare) == (&work.settings, &work.command)
+            }),
+            Task::Restart { nodes, install } => {
+                !run.owes_repair
+                    && nodes.keys().all(|node| {
+                        rolls(node).is_some_and(|job| {
+                            job.changes.install == *install && may_stop(observed, plan, job, node)
+                        })
+                    })
+            }
+        },
+        _ => false,
+    };
+    (!is_sound || run.request.is_dry_run || plan.actions.len() > 1)
+        .then(|| format!("to {action} without approval, or before the cluster is ready for it"))
+}
+
+fn may_stop(observed: &Observation, plan: &Plan, job: &Job, node: &PodName) -> bool {
+    let mut stopping = plan.journal.roll.iter().flat_map(|it| it.in_stage(TurnStage::Restarting));
+    let Some(turn) = stopping.find(|it| it.node == node.name) else { return false };
+    let must_move = observed.answers().all(|it| {
+        matches!(
+            it.facts.version.parse().ok().and_then(Release::rule),
+            Some(Rule::Move { topology: true, .. } | Rule::Finished)
+        )
+    });
+    !observed.reach.hosting.is_brief
+        && match job.goal {
+            Goal::Restart => {
+                job.changes.is_empty()
+                    || would_start(observed, node, |it| it.has_all(&job.changes.settings))
+            }
+            Goal::WithoutForcedGossip => would_start(observed, node, |it| !it.forces_gossip()),
+            Goal::Release(_) => {
+                job.snapshots.contains(&turn.host)
+                    && (!must_move
+                        || observed.answers().all(|it| it.facts.topology == Migration::Raft))
+            }
+        }
+}

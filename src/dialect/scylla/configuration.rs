@@ -1,0 +1,169 @@
+//! Says whether a `scylla.yaml`, and the server that has read one, have the wanted values.
+
+use super::{roll::terms::GOSSIP_KEY, settings::edited_bytes};
+use crate::model::{
+    observe::{Configuration, InEffect},
+    request::Settings,
+};
+use serde_json::{Map, Value};
+use serde_saphyr::options::DuplicateKeyPolicy;
+
+/// Of two equal keys, ScyllaDB takes the last.
+fn keys(text: &str) -> Option<Map<String, Value>> {
+    let options = serde_saphyr::options! { duplicate_keys: DuplicateKeyPolicy::LastWins };
+    serde_saphyr::from_str_with_options::<Option<_>>(text, options)
+        .ok()
+        .map(Option::unwrap_or_default)
+}
+
+fn parsed(value: &str) -> Value {
+    keys(&format!("key: {value}")).and_then(|mut it| it.remove("key")).unwrap_or_default()
+}
+
+/// ScyllaDB converts a scalar by the type of its key, whatever quotes it has.
+fn unquoted(value: &Value) -> Value {
+    let plain = value.as_str().map(parsed).filter(|it| it.is_boolean() || it.is_number());
+    plain.unwrap_or_else(|| value.clone())
+}
+
+impl Configuration {
+    /// Reads a file. ScyllaDB's parser accepts more than ours, so each line counts alone if the whole fails.
+    pub fn new(place: String, bytes: Vec<u8>) -> Self {
+        let text = String::from_utf8_lossy(&bytes);
+        let text = text.trim_start_matches('\u{feff}');
+        let by_lines = || {
+            text.lines()
+                .filter(|it| !it.starts_with([' ', '#']))
+                .filter_map(keys)
+                .flatten()
+                .collect()
+        };
+        Self { place, keys: keys(text).unwrap_or_else(by_lines), bytes, is_writable: true }
+    }
+
+    /// Whether the key has this value. `None` demands that it is absent.
+    pub(crate) fn has(&self, key: &str, value: Option<&str>) -> bool {
+        self.keys.get(key).filter(|it| !it.is_null()).map(unquoted)
+            == value.map(|it| unquoted(&parsed(it)))
+    }
+
+    pub(crate) fn has_all(&self, settings: &Settings) -> bool {
+        settings.iter().all(|(key, value)| self.has(key, value.as_deref()))
+    }
+
+    pub(crate) fn forces_gossip(&self) -> bool {
+        self.keys.get(GOSSIP_KEY).is_some_and(|it| unquoted(it) == true)
+    }
+
+    pub(crate) fn seeds(&self) -> impl Iterator<Item = &str> {
+        let list =
+            self.keys.get("seed_provider").and_then(|it| it[0]["parameters"][0]["seeds"].as_str());
+        list.into_iter().flat_map(|it| it.split(',')).map(str::trim)
+    }
+
+    pub(crate) fn data_folder(&self) -> Option<&str> {
+        let first = self.keys.get("data_file_directories").and_then(|it| it[0].as_str());
+        first.or_else(|| self.keys.get("workdir")?.as_str())
+    }
+
+    /// Returns the path of its copy from before the roll with this tag.
+    pub(crate) fn copy(&self, tag: &str) -> String {
+        format!("{}.before-group0-{tag}", self.place)
+    }
+
+    /// Returns the content with these changes, or why the file cannot get them.
+    pub(crate) fn changed(&self, settings: &Settings) -> Result<Vec<u8>, String> {
+        if !self.is_writable {
+            return Err(format!("{} cannot be written", self.place));
+        }
+        settings
+            .iter()
+            .try_fold(self.bytes.clone(), |text, (key, value)| {
+                edited_bytes(&text, key, value.as_deref())
+            })
+            .map_err(|why| format!("{} cannot be changed: {why}", self.place))
+    }
+}
+
+impl InEffect {
+    /// Says which of these changes the server certainly lacks. It respells texts, lists and maps, so only
+    /// their source is judged.
+    pub(super) fn miss(&self, settings: &Settings) -> Option<String> {
+        settings.iter().find_map(|(key, wanted)| {
+            let [source, kind, value] = self.rows.get(key)?;
+            let Some(wanted) = wanted else {
+                return (source == "config").then(|| format!("it still has {key} from its file"));
+            };
+            let (has, wants) = (unquoted(&parsed(value)), unquoted(&parsed(wanted)));
+            // A float has six digits in that table.
+            let is_near = matches!(kind.as_str(), "float" | "double")
+                && has
+                    .as_f64()
+                    .zip(wants.as_f64())
+                    .is_some_and(|(a, b)| (a - b).abs() <= b.abs() * 1e-5);
+            let why = match source.as_str() {
+                "cli" => "An argument of the server wins over its file".into(),
+                "default" => format!("It ignores the key, or cannot read the value as {kind}"),
+                _ => format!("system.config names the source {source}"),
+            };
+            match kind.as_str() {
+                _ if has == wants || is_near => None,
+                "integer" | "float" | "double" | "bool" => {
+                    Some(format!("it runs with {key}: {value}, not {wanted}. {why}"))
+                }
+                _ => matches!(source.as_str(), "cli" | "default")
+                    .then(|| format!("it runs without the new {key}. {why}")),
+            }
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_key_is_read_as_the_server_reads_it() {
+        for (text, forces) in [
+            (&b"\xEF\xBB\xBFKEY: true\r\n# J\xFCrgen\r\n"[..], true),
+            (b"'KEY' : \"true\" # why", true),
+            (b"KEY: yes", true),
+            (b"{\"KEY\": true}", true),
+            (b"KEY: false\nKEY:\n  True", true),
+            (b"a: [\nKEY: true", true),
+            (b"KEY: true\nKEY: false", false),
+            (b"# KEY: true\na:\n  KEY: true", false),
+            (b"", false),
+        ] {
+            let bytes =
+                regex::bytes::Regex::new("KEY").unwrap().replace_all(text, GOSSIP_KEY.as_bytes());
+            assert_eq!(
+                Configuration::new(String::new(), bytes.into()).forces_gossip(),
+                forces,
+                "{}",
+                text.escape_ascii()
+            );
+        }
+    }
+
+    #[test]
+    fn only_a_certain_difference_is_a_miss() {
+        for (row, wanted, is_miss) in [
+            (["config", "float", "0.100000001"], Some("0.1"), false),
+            (["config", "integer", "1000000"], Some("1000001"), true),
+            (["default", "integer", "5000"], Some("10s"), true),
+            (["config", "restriction mode", "\"1\""], Some("true"), false),
+            (["cli", "string", "\"a\""], Some("b"), true),
+            (["config", "bool", "true"], None, true),
+            (["default", "bool", "true"], None, false),
+        ] {
+            let rows = [("k".into(), row.map(Into::into))].into();
+            let server = InEffect { started: k8s_openapi::jiff::Timestamp::MIN, rows };
+            assert_eq!(
+                server.miss(&[("k".into(), wanted.map(Into::into))].into()).is_some(),
+                is_miss,
+                "{row:?}"
+            );
+        }
+    }
+}

@@ -1,0 +1,124 @@
+//! Says what forbids the next step of `upgrade`.
+
+use crate::{
+    dialect::scylla::{
+        cluster::{facts::Migration, release::Release, view::View},
+        findings::STUCK_AFTER,
+        gate::advice,
+        plan::due,
+        procedure::runner::Wait,
+        upgrade::{
+            list::Steps,
+            step::{Consent, Context},
+        },
+    },
+    model::{
+        finding::Code,
+        guidance::Notice,
+        journal::Maintenance,
+        outline::Entry,
+        request::{Goal, Target},
+        text::listed,
+    },
+};
+use std::collections::BTreeSet;
+
+/// The findings that a step ends.
+const OWN: [Code; 6] = [
+    Code::GossipForced,
+    Code::TopologyNotOnRaft,
+    Code::TopologyMoving,
+    Code::AuthNotOnRaft,
+    Code::ViewsNotOnRaft,
+    Code::NoSchemaVersion,
+];
+
+pub(super) fn refused(why: impl Into<String>) -> Wait {
+    Wait::telling(Notice::Refused(vec![Entry::item(why)]))
+}
+
+pub(super) fn check(
+    context: Context<'_>,
+    view: &View<'_>,
+    run: &Maintenance,
+    steps: &Steps<'_>,
+) -> Result<(), Wait> {
+    let is_under_way = run.approved.is_some() && steps.first().is_some_and(|it| it.is_under_way());
+    if let Some(notice) = stall(view) {
+        return Err(Wait::telling(notice));
+    } else if let Some(why) = run.request.target.and_then(|it| refusal(view, it)) {
+        return Err(refused(why));
+    } else if is_under_way {
+        return Ok(());
+    }
+    let has_work = steps.iter().any(|it| it.consent() != Consent::Needless);
+    let only_installs = !context.is_behind()
+        && run.request.target.is_some_and(|it| !Goal::Release(it).missed_by(view).is_empty());
+    let is_own =
+        |code| (has_work && OWN.contains(&code)) || (code == Code::MixedReleases && only_installs);
+    let (commands, mut all) = (due::commands(context.input), Vec::new());
+    for finding in advice::checked(view, STUCK_AFTER)
+        .iter()
+        .filter(|it| it.forbids_upgrade() && !is_own(it.code))
+    {
+        all.push(Entry::Item(finding.described()));
+        all.extend(finding.operations.iter().map(|(node, it)| {
+            Entry::Command(format!("{}  # on {node}", commands.remedy(node, it).join(" && ")))
+        }));
+    }
+    let closed: Vec<_> = view
+        .those(|it| it.failure.is_none() && it.mode.is_none())
+        .iter()
+        .map(|it| &it.node)
+        .collect();
+    if run.request.means.can_restart && has_work && !closed.is_empty() {
+        all.push(Entry::Item(format!(
+            "The REST API of {} cannot be reached. Make --ssh work there, and check \
+             --api-port.",
+            listed(&closed)
+        )));
+    }
+    if all.is_empty() { Ok(()) } else { Err(Wait::telling(Notice::Held(all))) }
+}
+
+/// Says why this cluster must not get this release.
+fn refusal(view: &View<'_>, target: Target) -> Option<String> {
+    let former: BTreeSet<Release> = view
+        .facts()
+        .filter_map(|it| it.version.parse().ok())
+        .filter(|it| !target.is(*it))
+        .collect();
+    former.iter().find_map(|it| target.refusal(*it)).or_else(|| {
+        let newest = former.last().filter(|_| former.len() > 1)?;
+        Some(format!(
+            "The nodes run different releases. First finish that upgrade, with --to \
+             {newest}."
+        ))
+    })
+}
+
+/// Leads from a stalled upgrade to the recovery. Only the user can say that a host is lost.
+fn stall(view: &View<'_>) -> Option<Notice> {
+    let effect = if view.is_quorum_lost() {
+        "Group 0 has no majority"
+    } else if view.facts().any(|it| matches!(it.stored_topology, Migration::Moving(_))) {
+        "The move to Raft cannot end"
+    } else {
+        return None;
+    };
+    let dead = view.those(|it| it.state.is_dead());
+    let text = format!(
+        "{effect}, because these nodes are down: {}. Start them, and run this command \
+         again. Do not remove or replace them. Only if they are permanently lost: switch \
+         them off, recover the cluster, and then run this command again. The recovery shows \
+         its loss and asks first:",
+        listed(&dead.iter().map(|it| &it.node).collect::<Vec<_>>())
+    );
+    let survivors =
+        view.those(|it| it.failure.is_none()).iter().map(|it| it.node.clone()).collect();
+    (!dead.is_empty()).then(|| Notice::Stalled {
+        text,
+        dead: dead.iter().map(|it| it.host_id).collect(),
+        survivors,
+    })
+}

@@ -1,0 +1,106 @@
+//! The step that removes `force_gossip_topology_changes` where only the file has it. The running node shows
+//! nothing of that, and would refuse its next start.
+
+use super::{
+    step::{Consent, Context, UpgradeStep},
+    topology,
+};
+use crate::{
+    dialect::scylla::{
+        plan::answers::with_returned_gossip_key as endangered,
+        procedure::runner::{self, Step, Task, Wait},
+        roll::terms::GOSSIP_KEY,
+    },
+    model::{
+        blocker::{Approval, Blocker},
+        crd::Phase,
+        finding::{Code, Finding, Outcome},
+        guidance::Guidance,
+        journal::{Action, Advance, Journal},
+        outline::Section,
+        text::listed,
+    },
+};
+
+pub(super) struct RemoveGossipKey<'a>(pub Context<'a>);
+
+impl RemoveGossipKey<'_> {
+    fn names(&self) -> Vec<String> {
+        endangered(self.0.input).map(ToString::to_string).collect()
+    }
+
+    fn by_hand(&self) -> Wait {
+        let file = endangered(self.0.input).find_map(|it| self.0.hosting().inspection(it)?.file());
+        let message = format!(
+            "The node runs without {GOSSIP_KEY}, but {} has that key, so its next start would \
+             fail. Remove the key there, and from Git or any tool that writes it. No restart is needed.",
+            file.map_or("its file", |it| &it.place)
+        );
+        let finding = Finding {
+            code: Code::GossipForced,
+            outcome: Outcome::Todo,
+            nodes: self.names(),
+            message,
+        };
+        Wait::on([Blocker::ClusterNotReady { finding }]).needing(endangered(self.0.input).cloned())
+    }
+}
+
+impl Step for RemoveGossipKey<'_> {
+    fn is_done(&self) -> bool {
+        endangered(self.0.input).next().is_none()
+    }
+
+    fn gate(&self, _: Option<&Advance>) -> Result<Task, Wait> {
+        let input = self.0.input;
+        if self.0.run().is_none() {
+            let run_id = input.journal.run_id.clone();
+            if input.spec.enabled_roll().is_none() || input.spec.cancel {
+                return Err(self.by_hand());
+            } else if input.spec.approved_run_id.as_ref() != Some(&run_id) {
+                return Err(Wait::on([Blocker::AwaitingApproval {
+                    of: Approval::Roll { run_id },
+                }]));
+            }
+        }
+        let node = endangered(self.0.input).next().ok_or_else(|| self.by_hand())?.clone();
+        Ok(runner::uncontested(input, Action::RemoveForcedGossip { node })?.into())
+    }
+}
+
+impl UpgradeStep for RemoveGossipKey<'_> {
+    fn name(&self) -> &'static str {
+        "removeGossipKey"
+    }
+
+    fn describe(&self) -> Result<Vec<Section>, Wait> {
+        let title = format!(
+            "Remove {GOSSIP_KEY} from scylla.yaml of {}. With it, the next start would fail.",
+            listed(&self.names())
+        );
+        Ok(vec![Section::new(title, [])])
+    }
+
+    fn consent(&self) -> Consent {
+        Consent::Implied
+    }
+
+    fn is_under_way(&self) -> bool {
+        true
+    }
+
+    fn record(
+        &self,
+        _: Option<&Action>,
+        journal: &mut Journal,
+        _: &mut Guidance,
+    ) -> Result<Phase, Wait> {
+        Ok(if self.0.run().is_none() && self.0.has_begun() {
+            topology::moving(journal, self.0.input.now)
+        } else if journal.roll.is_some() {
+            Phase::Rolling
+        } else {
+            Phase::Preflight
+        })
+    }
+}

@@ -1,0 +1,240 @@
+//! The roll as a step. [`roll::next`] chooses the nodes. [`machines`] and [`pods`] add what their kind of stop
+//! demands.
+
+mod machines;
+mod pods;
+
+use super::{
+    effect, logins, preflight,
+    step::{Context, UpgradeStep},
+};
+use crate::{
+    dialect::scylla::{
+        cluster::view::View,
+        gate::answer::Objection,
+        placement::AUTH,
+        procedure::runner::{self, Step, Task, Wait},
+        roll::{
+            self, Batch, Next,
+            terms::{GOSSIP_KEY, Terms},
+            text,
+        },
+    },
+    model::{
+        blocker::Blocker,
+        crd::Phase,
+        finding::Code,
+        guidance::{Guidance, Notice},
+        journal::{Action, Advance, Job, Journal, MaintenanceTask, Roll, TurnStage},
+        observe::PodName,
+        outline::{Entry, Section},
+        request::Goal,
+        text::listed,
+    },
+};
+use uuid::Uuid;
+
+pub(super) struct Restarts<'a> {
+    context: Context<'a>,
+    view: &'a View<'a>,
+    terms: Terms,
+    pub job: Job,
+    pub record: Roll,
+    /// Whether the journal has this very roll.
+    is_stored: bool,
+}
+
+impl<'a> Restarts<'a> {
+    /// Returns `None` if no node answers, or none may be restarted.
+    pub fn of(context: Context<'a>, goal: Goal) -> Option<Self> {
+        let (view, terms, job) =
+            (context.view?, context.terms(goal)?, effect::wanted(context, goal));
+        let is_same = effect::stored(context)
+            .is_some_and(|it| (it.goal, it.began_at) == (goal, job.began_at));
+        let stored = context.input.journal.roll.as_ref().filter(|_| is_same);
+        let mut hosts = match goal {
+            Goal::Restart if job.chosen.is_empty() => {
+                view.members.iter().map(|it| it.host_id).collect()
+            }
+            Goal::Restart => job.chosen.clone(),
+            _ => goal.missed_by(view),
+        };
+        hosts.retain(|it| context.run().is_some() || context.node(*it).is_some());
+        let mut record = stored.cloned().unwrap_or_default();
+        roll::include(&mut record, view, &hosts);
+        Some(Self { context, view, terms, job, record, is_stored: stored.is_some() })
+    }
+
+    fn node(&self, host: Option<&Uuid>) -> Result<&'a PodName, Wait> {
+        host.and_then(|it| self.context.node(*it))
+            .ok_or_else(|| pods::refused("its host answers in no pod".into()))
+    }
+
+    fn objections(&self, all: &[Objection]) -> Wait {
+        let Some(run) = self.context.run() else {
+            return Wait::on(
+                all.iter()
+                    .map(|it| Blocker::StopRefused { why: it.in_status() })
+                    .collect::<Vec<_>>(),
+            );
+        };
+        let text = |it: &Objection| {
+            if run.patience().is_zero() { it.message.clone() } else { it.while_waiting() }
+        };
+        Wait::telling(Notice::Held(all.iter().map(text).map(Entry::Item).collect()))
+    }
+
+    fn prepare(&self, host: Option<&Uuid>) -> Result<Task, Wait> {
+        let node = self.node(host)?.clone();
+        let action = match self.context.run().and(host) {
+            Some(host) => self.preparation(node, *host)?,
+            None => Action::RemoveForcedGossip { node },
+        };
+        // A person may have made a contested change since.
+        if host.is_some_and(|it| effect::is_reverted(self.context, &self.job, *it))
+            || self.context.run().is_some()
+        {
+            return Ok(runner::uncontested(self.context.input, action)?.into());
+        }
+        Ok(action.into())
+    }
+
+    fn stop(&self, batch: &Batch) -> Result<Task, Wait> {
+        let context = self.context;
+        let watched = effect::watched(context, &self.job, &self.record, batch);
+        if self.job.changes.is_empty() {
+            preflight::inspected(context, watched)?;
+        } else {
+            runner::reread(context.input, watched)?;
+        }
+        if let Some(host) = batch.iter().find(|it| effect::is_reverted(context, &self.job, **it)) {
+            return self.prepare(Some(host));
+        }
+        if context.run().is_some() { self.restart(batch) } else { self.eviction(batch) }
+            .map(Task::from)
+    }
+
+    /// Returns the hosts that this action stops.
+    fn stopped_by(&self, action: &Action) -> Batch {
+        let is_meant = |name: &PodName| match action {
+            Action::Maintain { task: MaintenanceTask::Restart { nodes, .. }, .. } => {
+                nodes.contains_key(name)
+            }
+            other => other.disrupts() == Some(name),
+        };
+        self.record
+            .turns
+            .iter()
+            .map(|it| it.host)
+            .filter(|it| self.context.node(*it).is_some_and(is_meant))
+            .collect()
+    }
+}
+
+impl Step for Restarts<'_> {
+    fn is_done(&self) -> bool {
+        self.record.is_done()
+    }
+
+    fn gate(&self, _: Option<&Advance>) -> Result<Task, Wait> {
+        let next = roll::next(&self.record, self.view, &self.terms);
+        if self.context.run().is_none() {
+            self.permit_pods(&next)?;
+        }
+        match next {
+            Next::Prepare(batch) => self.prepare(batch.first()),
+            Next::Stop(batch) => self.stop(&batch),
+            Next::Refused(all) => Err(self.objections(&all)),
+            Next::Wait | Next::Failed | Next::Done => Err(self.waiting()),
+        }
+    }
+}
+
+impl UpgradeStep for Restarts<'_> {
+    fn name(&self) -> &'static str {
+        match self.job.goal {
+            Goal::Restart => "restart",
+            Goal::WithoutForcedGossip => "restartWithoutForcedGossip",
+            Goal::Release(_) => "install",
+        }
+    }
+
+    fn describe(&self) -> Result<Vec<Section>, Wait> {
+        let (context, mut terms) = (self.context, self.terms.clone());
+        let Some(run) = context.run() else { return Ok(Vec::new()) };
+        // The gate judges the roll as if the steps before it were done.
+        let raised = logins::raised(context, self.job.goal).zip(self.view.placement.ok()).map(
+            |(more, placement)| {
+                let mut placement = placement.clone();
+                placement.keyspaces.insert(AUTH.into(), more);
+                placement
+            },
+        );
+        let later = raised
+            .as_ref()
+            .and_then(|it| Some(View { placement: Ok(it), ..View::of(self.view.survey)? }));
+        let view = later.as_ref().unwrap_or(self.view);
+        if let Goal::Release(_) = terms.goal {
+            terms.goal = Goal::Restart;
+            terms.allowed.push(Code::GossipForced);
+            terms.ignored.extend(context.is_behind().then(|| AUTH.into()));
+        }
+        let order =
+            roll::preview(&self.record, view, &terms).map_err(|all| self.objections(&all))?;
+        let hosts = order.iter().flatten().copied().collect();
+        preflight::check(context, &self.job, &hosts)?;
+        let own = [
+            text::plan(&self.job, &run.request.means, view, &terms, &order),
+            text::promise(view, &terms, &order),
+        ];
+        Ok(own.into_iter().chain(preflight::summary(context, &hosts)).collect())
+    }
+
+    fn outlook(&self) -> Option<String> {
+        let open: Vec<_> = self
+            .record
+            .turns
+            .iter()
+            .filter(|it| it.stage != TurnStage::Done)
+            .map(|it| &it.node)
+            .collect();
+        Some(format!(
+            "remove {GOSSIP_KEY} from the ConfigMap, and evict these pods one at a time, the \
+             leader last: {}",
+            listed(&open)
+        ))
+    }
+
+    fn is_under_way(&self) -> bool {
+        self.is_stored
+    }
+
+    fn record(
+        &self,
+        action: Option<&Action>,
+        journal: &mut Journal,
+        guidance: &mut Guidance,
+    ) -> Result<Phase, Wait> {
+        if action.is_none() && !self.is_stored {
+            return Ok(Phase::Preflight);
+        }
+        let (mut record, batch) =
+            (self.record.clone(), action.map(|it| self.stopped_by(it)).unwrap_or_default());
+        if !batch.is_empty() {
+            roll::begin(&mut record, self.view, &self.terms, &batch)
+                .map_err(|why| Wait::on([Blocker::AuditFailed { violation: why.into() }]))?;
+        }
+        for turn in record.turns.iter_mut().filter(|it| batch.contains(&it.host)) {
+            match action {
+                Some(Action::Recreate { uid, .. }) => turn.pod = Some(uid.clone()),
+                _ => turn.requests += 1,
+            }
+        }
+        journal.roll = Some(record);
+        if let Some((run, action)) = journal.maintenance.as_mut().zip(action) {
+            run.job = Some(self.job_with(action, run.request.means.keeps_copy));
+            *guidance = self.guidance(action, &batch);
+        }
+        Ok(Phase::Rolling)
+    }
+}

@@ -1,0 +1,82 @@
+//! The stop of a pod for `spec.roll`: an eviction, which the disruption budget can still refuse.
+
+use super::Restarts;
+use crate::{
+    dialect::scylla::{
+        procedure::runner::Wait,
+        roll::{self, Batch, Next},
+        upgrade::permission,
+    },
+    model::{
+        blocker::{Approval, Blocker},
+        journal::{Action, TurnStage},
+        observe::PodState,
+    },
+};
+
+pub(super) fn refused(why: String) -> Wait {
+    Wait::on([Blocker::StopRefused { why }])
+}
+
+impl Restarts<'_> {
+    pub(super) fn waiting(&self) -> Wait {
+        let failed = self.record.in_stage(TurnStage::Failed).map(|it| Blocker::RollFailed {
+            pod: it.node.clone(),
+            why: it.error.clone().unwrap_or_default(),
+        });
+        let refusal = self
+            .context
+            .input
+            .journal
+            .failed_action
+            .clone()
+            .map(|it| Blocker::NotDone { action: it.action, why: it.error });
+        let lacks = self.context.lacks.iter().map(|why| Blocker::RollWaits { why: why.clone() });
+        Wait::on(failed.chain(refusal).chain(lacks).collect::<Vec<_>>())
+    }
+
+    /// Fails unless the pods and the spec permit the next action. The approval is asked for last.
+    pub(super) fn permit_pods(&self, next: &Next) -> Result<(), Wait> {
+        let (context, input) = (self.context, self.context.input);
+        // The node of a pod that a drain has deleted still answers for a while.
+        let is_leaving = |name| input.pod(name).is_none_or(|it| it.state != PodState::Running);
+        if matches!(next, Next::Wait | Next::Failed | Next::Done)
+            || self
+                .record
+                .in_stage(TurnStage::Restarting)
+                .any(|it| context.node(it.host).is_some_and(is_leaving))
+        {
+            return Err(self.waiting());
+        }
+        permission::only_gossip_is_forced(context)?;
+        if let Next::Refused(all) = next {
+            return Err(self.objections(all));
+        } else if let Some(why) = context.hosting().homes.values().find_map(|it| it.fixed_settings)
+        {
+            return Err(refused(why.into()));
+        } else if let Some(pod) = input.observed.nodes.keys().find(|it| is_leaving(it)) {
+            return Err(refused(format!("the pod {pod} stops or starts")));
+        } else if !self.is_stored {
+            roll::preview(&self.record, self.view, &self.terms)
+                .map_err(|all| self.objections(&all))?;
+        }
+        permission::permit(context, Approval::Roll { run_id: input.journal.run_id.clone() })
+    }
+
+    pub(super) fn eviction(&self, batch: &Batch) -> Result<Action, Wait> {
+        let node = self.node(batch.first())?.clone();
+        let pod = self
+            .context
+            .input
+            .pod(&node)
+            .ok_or_else(|| refused(format!("{node} cannot be read")))?;
+        // A repetition means the same pod, whatever the cache shows by now.
+        let meant = self
+            .record
+            .turns
+            .iter()
+            .find(|it| batch.contains(&it.host))
+            .and_then(|it| it.pod.as_ref());
+        Ok(Action::Recreate { node, uid: meant.unwrap_or(&pod.uid).clone(), version: pod.version })
+    }
+}

@@ -1,0 +1,64 @@
+//! Runs the steps for a `Group0Upgrade`, and for `move-topology`. ScyllaDB nodes hold user data, so the
+//! operator repairs nothing by itself. It reports each problem and tells a person what to do about it.
+
+use super::{
+    list,
+    permission::blockers,
+    step::{self, Context},
+};
+use crate::{
+    dialect::scylla::{
+        node::PlanInput,
+        plan::answers::nodes,
+        readiness::{judge, verdict::Verdict},
+    },
+    model::{
+        blocker::Blocker, crd::Phase, finding::Code, observe::NodeFacts, ownership, plan::Plan,
+    },
+};
+
+/// Returns the plan of an upgrade that is complete. It stays so, even if a later recovery moves the topology
+/// back to gossip.
+pub(super) fn ended(input: &PlanInput<'_>, verdict: &Verdict) -> Option<Plan> {
+    // A dry run stores nothing, so it could never finish the wait after a move.
+    let has_moved = input.observed.answers().next().is_some()
+        && input.observed.answers().all(NodeFacts::has_moved);
+    (input.journal.completed_at.is_some() || (input.spec.dry_run && has_moved))
+        .then(|| input.wait(Phase::Complete, blockers(verdict.findings.clone())))
+}
+
+pub(super) fn decide(context: Context<'_>) -> Plan {
+    let (input, has_begun, steps) = (context.input, context.has_begun(), list::open(context));
+    let mut plan = match steps.first() {
+        _ if !has_begun && input.spec.cancel => ownership::cancelled(input),
+        _ if !has_begun && input.journal.cancelled_at.is_some() => {
+            Plan { new_run: true, ..input.wait(Phase::Pending, Vec::new()) }
+        }
+        Some(first) => step::take(input, first.as_ref()),
+        None => {
+            let mut plan = input.wait(Phase::Complete, Vec::new());
+            plan.journal.point_of_no_return_at.get_or_insert(input.now);
+            plan.journal.completed_at = Some(input.now);
+            plan
+        }
+    };
+    plan.report
+        .blockers
+        .splice(0..0, (has_begun && input.spec.cancel).then_some(Blocker::CancelRefused));
+    if plan.report.phase != Phase::Cancelled {
+        let first = if has_begun { Vec::new() } else { preconditions(input) };
+        plan.report.outlook =
+            first.into_iter().chain(steps.iter().filter_map(|it| it.outlook())).collect();
+    }
+    plan
+}
+
+/// Describes what a person must do before the first step.
+fn preconditions(input: &PlanInput<'_>) -> Vec<String> {
+    let findings = judge(&nodes(input)).findings.into_iter();
+    findings
+        .filter(|it| it.code != Code::GossipForced || input.spec.enabled_roll().is_none())
+        .map(|it| format!("{:?}: {}", it.code, it.message))
+        .chain([format!("wait for approval: spec.approvedRunID must be {}", input.journal.run_id)])
+        .collect()
+}

@@ -1,0 +1,188 @@
+//! The contract of a step of the upgrade, and the facts that every step sees.
+
+use crate::{
+    dialect::scylla::{
+        cluster::{
+            facts::{Facts, Migration},
+            identity::{belongs, main_cluster},
+            release::Rule,
+            view::View,
+        },
+        findings::releases,
+        node::{PlanInput, ScyllaNode},
+        procedure::runner::{self, Step, Wait},
+        readiness::verdict::Verdict,
+        roll::terms::Terms,
+    },
+    model::{
+        crd::Phase,
+        guidance::Guidance,
+        journal::{Action, Journal, Maintenance, MaintenanceTask},
+        observe::{HostId, Hosting, Inspection, PodName},
+        outline::Section,
+        plan::Plan,
+        request::Goal,
+    },
+};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use std::collections::BTreeSet;
+use uuid::Uuid;
+
+/// If the request for the move had no effect, it is repeated after this time. An earlier request that
+/// arrives late does no harm.
+const REQUEST_EVERY: SignedDuration = SignedDuration::from_mins(1);
+
+pub(super) trait UpgradeStep: Step {
+    /// Its name in an approval and in JSON. It never changes.
+    fn name(&self) -> &'static str;
+
+    /// Describes it for the plan of a command. Further sections are remarks on the whole plan. Fails if it
+    /// could not run after the steps before it.
+    fn describe(&self) -> Result<Vec<Section>, Wait>;
+
+    /// Describes it for the status of a `Group0Upgrade`, unless a finding or another step does.
+    fn outlook(&self) -> Option<String> {
+        None
+    }
+
+    fn consent(&self) -> Consent {
+        Consent::Named
+    }
+
+    /// Whether its own gate judges the cluster now, in place of the preconditions of the upgrade.
+    fn is_under_way(&self) -> bool {
+        false
+    }
+
+    /// Records that it is the present step, and the action that it begins. Returns the phase.
+    fn record(&self, _: Option<&Action>, _: &mut Journal, _: &mut Guidance) -> Result<Phase, Wait> {
+        Ok(Phase::Preflight)
+    }
+}
+
+/// Lets an open step act, or say why it waits.
+pub(super) fn take(input: &PlanInput<'_>, step: &dyn UpgradeStep) -> Plan {
+    let mut plan = runner::plan(input, Phase::Preflight, runner::turn(step, None, input.now));
+    match step.record(plan.actions.first(), &mut plan.journal, &mut plan.report.guidance) {
+        Ok(phase) => plan.report.phase = phase,
+        Err(wait) => return runner::plan(input, Phase::Rolling, Err(wait)),
+    }
+    plan
+}
+
+/// The approval that a step of a command needs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Consent {
+    /// It only reads or waits.
+    Needless,
+    /// It belongs to every upgrade.
+    Implied,
+    /// The approved plan must have shown it.
+    Named,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Context<'a> {
+    pub input: &'a PlanInput<'a>,
+    pub verdict: &'a Verdict,
+    /// `None` if no node answers.
+    pub view: Option<&'a View<'a>>,
+    /// The things that the restarting nodes still lack.
+    pub lacks: &'a [String],
+}
+
+impl<'a> Context<'a> {
+    /// Returns the run of `roll` or `upgrade`. `None` if a spec gives the orders.
+    pub fn run(self) -> Option<&'a Maintenance> {
+        self.input.journal.maintenance.as_deref()
+    }
+
+    pub const fn hosting(self) -> &'a Hosting {
+        &self.input.observed.reach.hosting
+    }
+
+    pub fn node(self, host: Uuid) -> Option<&'a PodName> {
+        let at_home = || {
+            self.hosting().homes.iter().find(|it| it.1.host == Some(HostId(host))).map(|it| it.0)
+        };
+        self.input.journal.pod_of(HostId(host)).or_else(at_home)
+    }
+
+    pub fn nodes(self, hosts: impl IntoIterator<Item = Uuid>) -> BTreeSet<PodName> {
+        hosts.into_iter().filter_map(|it| self.node(it).cloned()).collect()
+    }
+
+    pub fn all_nodes(self) -> BTreeSet<PodName> {
+        self.input.observed.nodes.keys().cloned().collect()
+    }
+
+    pub fn inspection(self, host: Uuid) -> Option<&'a Inspection> {
+        self.hosting().inspection(self.node(host)?)
+    }
+
+    pub fn facts(self) -> impl Iterator<Item = &'a Facts> {
+        self.view.into_iter().flat_map(View::facts)
+    }
+
+    /// Returns the recent answers of the nodes that the platform runs.
+    pub fn answering(self) -> impl Iterator<Item = (&'a PodName, &'a ScyllaNode)> {
+        self.input
+            .observed
+            .nodes
+            .iter()
+            .filter_map(move |(name, view)| Some((name, self.input.fresh(&view.node).ok()?)))
+    }
+
+    /// Returns the action for a task that any node can do.
+    pub fn on_any_node(self, task: MaintenanceTask) -> Result<Action, Wait> {
+        let node = self.view.and_then(|it| self.node(it.reference.host_id));
+        Ok(Action::Maintain { node: node.ok_or_else(|| Wait::on([]))?.clone(), task })
+    }
+
+    /// Returns `None` if no node may be restarted.
+    pub fn terms(self, goal: Goal) -> Option<Terms> {
+        if let Some(run) = self.run() {
+            return Some(Terms::of(&run.request, goal));
+        }
+        let roll = self.input.spec.enabled_roll().filter(|_| !self.has_begun())?;
+        Some(Terms { ignored: roll.ignore_keyspaces.clone(), ..Terms::new(goal) })
+    }
+
+    pub fn rule(self) -> Option<Rule> {
+        releases::rule(self.view?.survey)
+    }
+
+    /// A spec asks for nothing but the move, so it is refused on a release that has none.
+    pub fn moves_topology(self) -> bool {
+        self.run().is_none() || matches!(self.rule(), Some(Rule::Move { topology: true, .. }))
+    }
+
+    /// Whether topology, roles or views are still to move on this release.
+    pub fn is_behind(self) -> bool {
+        let Some(Rule::Move { topology: true, views, .. }) = self.rule() else { return false };
+        self.facts().any(|it| {
+            it.topology != Migration::Raft
+                || it.auth != Migration::Raft
+                || (views && it.views != Migration::Raft)
+        })
+    }
+
+    /// Whether the topology is moving to Raft or has moved. Also returns `true` for some time after the
+    /// request to move it, because the request may still take effect.
+    pub fn has_begun(self) -> bool {
+        let is_on_its_way =
+            |facts: &Facts| matches!(facts.topology, Migration::Moving(_) | Migration::Raft);
+        // A pod that came back with an empty disk may have founded a cluster of its own, on Raft.
+        let cluster = main_cluster(self.answering().map(|(_, node)| &node.facts));
+        self.answering()
+            .any(|(_, node)| is_on_its_way(&node.facts) && belongs(&node.facts, &cluster))
+            || self.requested_until().is_some_and(|until| until > self.input.now)
+    }
+
+    /// Returns the time after which the last request to move the topology counts as lost.
+    pub fn requested_until(self) -> Option<Timestamp> {
+        let last =
+            self.input.journal.nodes.values().filter_map(|node| node.last_attempt_at).max()?;
+        Some(last.saturating_add(REQUEST_EVERY).unwrap_or(last))
+    }
+}

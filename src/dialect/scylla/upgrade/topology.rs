@@ -1,0 +1,232 @@
+//! The steps that move the topology to Raft: the request, the wait for every node, and a minute of rest.
+
+use super::{
+    permission::{self, LOOK_EVERY, not_ready, obstacles, unproven},
+    step::{Consent, Context, UpgradeStep},
+};
+use crate::{
+    dialect::scylla::{
+        node::PlanInput,
+        procedure::runner::{self, Step, Task, Wait},
+    },
+    model::{
+        blocker::{Approval, Blocker},
+        crd::Phase,
+        finding::{Code, Outcome},
+        guidance::Guidance,
+        journal::{Action, Advance, Journal},
+        observe::NodeFacts as _,
+        outline::{Entry, Section},
+        quorum::Quorum,
+    },
+};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+
+/// How long the cluster's membership must stay unchanged after every node has moved its topology to
+/// Raft. ScyllaDB documents that data can be lost if somebody adds, removes or replaces nodes
+/// during this time.
+const SETTLING: SignedDuration = SignedDuration::from_mins(1);
+
+pub(super) struct Move<'a>(pub Context<'a>);
+
+impl Step for Move<'_> {
+    fn is_done(&self) -> bool {
+        self.0.has_begun()
+    }
+
+    fn gate(&self, _: Option<&Advance>) -> Result<Task, Wait> {
+        let (context, waiting) = (self.0, obstacles(self.0));
+        if !waiting.is_empty() {
+            return Err(Wait::on(waiting));
+        }
+        permission::permit(
+            context,
+            Approval::Topology { run_id: context.input.journal.run_id.clone() },
+        )?;
+        runner::reread(context.input, context.all_nodes())?;
+        let with_rest = context.answering().find(|(_, node)| node.api.mode.is_some());
+        let (node, _) = with_rest.ok_or_else(|| unproven(Vec::new()))?;
+        Ok(Action::UpgradeTopology { node: node.clone() }.into())
+    }
+}
+
+impl UpgradeStep for Move<'_> {
+    fn name(&self) -> &'static str {
+        "moveTopology"
+    }
+
+    fn describe(&self) -> Result<Vec<Section>, Wait> {
+        Ok(vec![Section::new(
+            "Move the topology to Raft.",
+            [Entry::item("This cannot be undone. It needs every node.")],
+        )])
+    }
+
+    fn outlook(&self) -> Option<String> {
+        Some(
+            "ask one node to move the topology to Raft, once every member is known to be alive"
+                .into(),
+        )
+    }
+
+    fn record(
+        &self,
+        action: Option<&Action>,
+        journal: &mut Journal,
+        guidance: &mut Guidance,
+    ) -> Result<Phase, Wait> {
+        let now = self.0.input.now;
+        guidance.needs.heartbeats = true;
+        if obstacles(self.0).is_empty() {
+            journal.preflight_passed_at.get_or_insert(now);
+        }
+        let Some(node) = action.and_then(Action::pod) else { return Ok(Phase::Preflight) };
+        journal.nodes.entry(node.clone()).or_default().last_attempt_at = Some(now);
+        Ok(moving(journal, now))
+    }
+}
+
+/// Records that the move is unfinished, so that the minute of rest is still to come.
+pub(super) fn moving(journal: &mut Journal, now: Timestamp) -> Phase {
+    journal.point_of_no_return_at.get_or_insert(now);
+    journal.gate_held_since = None;
+    if let Some(run) = &mut journal.maintenance {
+        run.moving_at.get_or_insert(now);
+    }
+    Phase::Synchronizing
+}
+
+pub(super) struct Follow<'a>(pub Context<'a>);
+
+impl Step for Follow<'_> {
+    fn is_done(&self) -> bool {
+        !self.0.is_behind()
+    }
+
+    fn gate(&self, _: Option<&Advance>) -> Result<Task, Wait> {
+        Err(following(self.0))
+    }
+}
+
+impl UpgradeStep for Follow<'_> {
+    fn name(&self) -> &'static str {
+        "awaitRaft"
+    }
+
+    fn describe(&self) -> Result<Vec<Section>, Wait> {
+        Ok(vec![Section::new(
+            "Wait until topology, logins and views are on Raft, and then one more minute.",
+            [],
+        )])
+    }
+
+    fn consent(&self) -> Consent {
+        Consent::Implied
+    }
+
+    fn record(
+        &self,
+        _: Option<&Action>,
+        journal: &mut Journal,
+        _: &mut Guidance,
+    ) -> Result<Phase, Wait> {
+        Ok(moving(journal, self.0.input.now))
+    }
+}
+
+pub(super) struct Settle<'a>(pub Context<'a>);
+
+impl Settle<'_> {
+    pub const NAME: &'static str = "rest";
+
+    /// A command has checked the findings before it comes to a step.
+    fn is_ready(&self) -> bool {
+        self.0.run().is_some() || (self.0.verdict.outcome == Outcome::Ready && self.0.has_begun())
+    }
+}
+
+impl Step for Settle<'_> {
+    fn is_done(&self) -> bool {
+        let input = self.0.input;
+        let is_needless =
+            self.0.run().is_some_and(|it| it.moving_at.is_none() || it.request.is_dry_run);
+        self.is_ready() && (is_needless || was_on_raft(input) || settled_at(input) <= input.now)
+    }
+
+    fn gate(&self, _: Option<&Advance>) -> Result<Task, Wait> {
+        if !self.is_ready() {
+            return Err(following(self.0));
+        }
+        let until = settled_at(self.0.input);
+        Err(Wait::on([Blocker::TopologySettling { until }])
+            .lasting(until.duration_since(self.0.input.now)))
+    }
+}
+
+impl UpgradeStep for Settle<'_> {
+    fn name(&self) -> &'static str {
+        Self::NAME
+    }
+
+    fn describe(&self) -> Result<Vec<Section>, Wait> {
+        Ok(Vec::new())
+    }
+
+    fn outlook(&self) -> Option<String> {
+        let text = "wait until every node has moved its topology to Raft, and then one more minute. \
+                    Do not add, remove or replace nodes from the start of the move until that minute \
+                    is over";
+        Some(text.into())
+    }
+
+    fn consent(&self) -> Consent {
+        Consent::Needless
+    }
+
+    fn record(
+        &self,
+        _: Option<&Action>,
+        journal: &mut Journal,
+        _: &mut Guidance,
+    ) -> Result<Phase, Wait> {
+        let (now, since) = (self.0.input.now, journal.gate_held_since);
+        let phase = moving(journal, now);
+        journal.gate_held_since = self.is_ready().then(|| since.unwrap_or(now));
+        Ok(phase)
+    }
+}
+
+pub(super) fn following(context: Context<'_>) -> Wait {
+    Wait::on(awaited(context)).lasting(LOOK_EVERY)
+}
+
+/// Returns what keeps the topology from being on Raft on every node.
+fn awaited(context: Context<'_>) -> Vec<Blocker> {
+    let verdict = context.verdict;
+    // Once the topology has moved, a dead node may be replaced, as its finding says.
+    let has_moved =
+        context.answering().next().is_some() && context.answering().all(|it| it.1.has_moved());
+    let away = verdict
+        .findings
+        .iter()
+        .filter(|finding| finding.code == Code::NoAnswer && !has_moved)
+        .flat_map(|finding| &finding.nodes);
+    let mut waiting: Vec<_> = away.map(|name| Blocker::NodeNeeded { name: name.clone() }).collect();
+    // A lost majority matters more than the nodes that the move waits for.
+    let at = if verdict.quorum.is_none_or(Quorum::is_majority) { waiting.len() } else { 0 };
+    waiting.splice(at..at, not_ready(verdict));
+    if let Some(until) = context.requested_until().filter(|_| waiting.is_empty()) {
+        waiting.push(Blocker::TopologyRequested { until });
+    }
+    waiting
+}
+
+/// A recovery with a leader begins on Raft topology, and has itself changed the membership since.
+fn was_on_raft(input: &PlanInput<'_>) -> bool {
+    input.journal.database_recovery.as_ref().is_some_and(|it| it.led.is_some())
+}
+
+fn settled_at(input: &PlanInput<'_>) -> Timestamp {
+    let since = input.journal.gate_held_since.unwrap_or(input.now);
+    since.saturating_add(SETTLING).unwrap_or(since)
+}

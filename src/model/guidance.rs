@@ -1,0 +1,60 @@
+//! The part of a plan that only a command on machines uses: what to read next, and what to tell the person.
+
+use super::{
+    observe::PodName,
+    outline::{Entry, Section},
+    request::Scope,
+};
+use std::collections::BTreeSet;
+use uuid::Uuid;
+
+/// Guides a command on machines. The operator ignores it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Guidance {
+    pub(crate) needs: Needs,
+    pub(crate) notice: Option<Notice>,
+}
+
+/// The facts that the next observation must have. Each of them puts load on the servers.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Needs {
+    /// The machines to inspect.
+    pub machines: BTreeSet<PodName>,
+    /// The nodes that restart. While there are any, a brief reading is enough.
+    pub awaited: BTreeSet<PodName>,
+    /// Whether heartbeats and running repairs are read.
+    pub heartbeats: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Notice {
+    /// The person must approve this plan.
+    Ask(Scope, Vec<Section>),
+    /// News about the action.
+    Remark(String),
+    /// The restarting nodes lack these things. The planner watches the time.
+    Returning(Vec<String>),
+    /// These obstacles may pass within `--wait`.
+    Held(Vec<Entry>),
+    /// No wait can help.
+    Refused(Vec<Entry>),
+    /// A node of the roll has failed.
+    Failed {
+        summary: String,
+        advice: Vec<Advice>,
+    },
+    /// Only the return of the dead hosts or a recovery lets the upgrade go on.
+    Stalled {
+        text: String,
+        dead: Vec<Uuid>,
+        survivors: Vec<String>,
+    },
+    Complete(String, Option<Advice>),
+}
+
+/// A task for a person.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Advice {
+    pub text: String,
+    pub commands: Vec<String>,
+}

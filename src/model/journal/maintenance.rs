@@ -1,0 +1,159 @@
+//! The record of `roll` and `upgrade`: their intent, and the facts that no later observation shows.
+
+use super::Roll;
+use crate::model::{
+    observe::PodName,
+    request::{Changes, Goal, Request, Scope, Settings},
+};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use serde::{Deserialize, Serialize};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+    hash::{Hash, Hasher},
+};
+use uuid::Uuid;
+
+/// The default of `--wait` once the work has begun.
+const WAIT: SignedDuration = SignedDuration::from_mins(10);
+
+/// One run of `roll` or `upgrade` on machines.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Maintenance {
+    /// Whether an approved plan is unfinished.
+    pub(crate) is_open: bool,
+    /// Whether `system_auth` may have replicas that this program has added, and not filled yet.
+    pub(crate) owes_repair: bool,
+    #[serde(default)]
+    pub(crate) has_repaired: bool,
+    /// When the topology was first seen on its way to Raft. `None` once the cluster has rested.
+    pub(crate) moving_at: Option<Timestamp>,
+    /// The purpose of the journal's roll. The file keeps both together.
+    #[serde(skip)]
+    pub(crate) job: Option<Job>,
+    #[serde(skip)]
+    pub(crate) request: Request,
+    #[serde(skip)]
+    pub(crate) approved: Option<Scope>,
+    /// Whether this run has made sure that the schema is saved.
+    #[serde(skip)]
+    pub(crate) has_saved_schema: bool,
+    /// The error of a request, which ends this run.
+    #[serde(skip)]
+    pub(crate) failure: Option<String>,
+}
+
+impl Hash for Maintenance {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (self.is_open, self.owes_repair, self.has_repaired, self.moving_at).hash(state);
+    }
+}
+
+/// The purpose of one roll, and the things that it leaves on the machines.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Job {
+    pub goal: Goal,
+    pub changes: Changes,
+    pub began_at: Timestamp,
+    /// The hosts that the user has chosen. Empty for all.
+    pub chosen: BTreeSet<Uuid>,
+    /// The path of `scylla.yaml` on each prepared host, and that of its copy.
+    pub copies: BTreeMap<Uuid, [String; 2]>,
+    /// The hosts with a whole snapshot. A second turn keeps it: it is from before the failed one.
+    #[serde(default)]
+    pub snapshots: BTreeSet<Uuid>,
+}
+
+impl Job {
+    /// Names the copies and the snapshots of this roll.
+    pub fn tag(&self) -> String {
+        self.began_at.strftime("%Y%m%dT%H%M%S").to_string()
+    }
+}
+
+/// A write of `roll` or `upgrade` on machines. Each may be repeated.
+#[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[non_exhaustive]
+#[expect(missing_docs, reason = "each field is explained by its variant")]
+pub enum MaintenanceTask {
+    /// Give `system_auth` more replicas by this `statement`.
+    RaiseLogins { statement: String },
+    /// Repair `system_auth` on every node.
+    RepairLogins,
+    /// Change the schema without an effect, so that group 0 gives it a version.
+    VersionSchema,
+    /// Write the schema to this `file`, unless that exists.
+    SaveSchema { file: String },
+    /// Prepare a node while it still serves.
+    Prepare(Box<Preparation>),
+    /// Restart each of these `nodes` if its precondition still holds. `install` runs while it is stopped.
+    Restart { nodes: BTreeMap<PodName, String>, install: Option<String> },
+}
+
+/// The work on a node before its stop, in this order.
+#[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Preparation {
+    /// Names the copy of `scylla.yaml`, and the snapshot.
+    pub tag: String,
+    /// The keys to change. One without a value is removed.
+    pub settings: Settings,
+    /// Whether a snapshot is taken.
+    pub snapshot: bool,
+    /// The user's command.
+    pub command: Option<String>,
+}
+
+impl MaintenanceTask {
+    /// Leaves out values and commands, which may have passwords.
+    pub(super) fn describe(&self, f: &mut fmt::Formatter<'_>, node: &PodName) -> fmt::Result {
+        match self {
+            Self::RaiseLogins { .. } => f.write_str("give system_auth more replicas"),
+            Self::RepairLogins => f.write_str("repair system_auth"),
+            Self::VersionSchema => f.write_str("give the schema a version from group 0"),
+            Self::SaveSchema { file } => write!(f, "save the schema in {file}"),
+            Self::Prepare(it) if it.settings.is_empty() => write!(f, "prepare {node}"),
+            Self::Prepare(it) => {
+                let keys: Vec<_> = it.settings.keys().map(String::as_str).collect();
+                write!(f, "change {} in scylla.yaml of {node}", keys.join(", "))
+            }
+            Self::Restart { .. } => write!(f, "restart {node}"),
+        }
+    }
+}
+
+impl Maintenance {
+    /// Returns how long an obstacle may last before the run ends.
+    pub(crate) fn patience(&self) -> SignedDuration {
+        let usual = (self.is_open && !self.request.is_dry_run).then_some(WAIT);
+        self.request.wait.or(usual).unwrap_or_default()
+    }
+
+    /// Records the end of a task. `error` is `None` after a success.
+    pub(crate) fn settle(
+        &mut self,
+        roll: Option<&mut Roll>,
+        node: &PodName,
+        task: &MaintenanceTask,
+        error: Option<&str>,
+    ) {
+        use MaintenanceTask as Task;
+        let turn = roll.and_then(|it| it.turns.iter_mut().find(|it| it.node == node.name));
+        match (task, error, turn) {
+            (Task::Prepare(_), Some(why), Some(turn)) if turn.process.is_none() => {
+                turn.fail(why.into());
+            }
+            (Task::Prepare(done), None, Some(turn)) => {
+                turn.has_prepared();
+                self.job
+                    .iter_mut()
+                    .for_each(|it| it.snapshots.extend(done.snapshot.then_some(turn.host)));
+            }
+            (_, Some(why), _) => self.failure = Some(why.into()),
+            (Task::RepairLogins, ..) => (self.owes_repair, self.has_repaired) = (false, true),
+            (Task::SaveSchema { .. }, ..) => self.has_saved_schema = true,
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,72 @@
+//! The facts about a node that its machine or its ConfigMap has: above all, how it would start next.
+
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use serde_json::{Map, Value};
+use std::{collections::BTreeMap, fmt, sync::Arc};
+
+/// One look at the place of a node. A field is `None` if the platform has no way to read it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Inspection {
+    /// Zero if it belongs to this very observation.
+    pub age: SignedDuration,
+    /// Why the machine cannot be operated now.
+    pub fault: Option<String>,
+    /// The state of the server, by its service manager.
+    pub service: Option<Service>,
+    /// The `scylla.yaml` of the next start, or why it cannot be read now.
+    pub configuration: Option<Result<Arc<Configuration>, String>>,
+    /// The values in the running server, of the keys that a roll changes.
+    pub in_effect: Option<InEffect>,
+    /// The release of the next start.
+    pub release: Option<String>,
+    /// The free space for data.
+    pub free_bytes: Option<u64>,
+}
+
+/// The state of a server.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Service {
+    /// It runs. The text is the precondition of a restart: it changes with the process, and with its file.
+    Runs(String),
+    /// It stops or starts, or a command of a roll runs.
+    Busy,
+    /// Nothing will start it. The text is its error.
+    Ended(String),
+}
+
+/// A `scylla.yaml`.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Configuration {
+    /// Its path, or the name of its ConfigMap.
+    pub(crate) place: String,
+    pub(crate) bytes: Vec<u8>,
+    pub(crate) keys: Map<String, Value>,
+    pub(crate) is_writable: bool,
+}
+
+/// The content may have passwords.
+impl fmt::Debug for Configuration {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.place)
+    }
+}
+
+/// Rows of `system.config`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct InEffect {
+    /// The start of the process that has returned them.
+    pub started: Timestamp,
+    /// The columns `source`, `type` and `value` of each key.
+    pub rows: BTreeMap<String, [String; 3]>,
+}
+
+impl Inspection {
+    pub(crate) fn file(&self) -> Option<&Configuration> {
+        self.configuration.as_ref()?.as_deref().ok()
+    }
+
+    /// Says why the file cannot be read, although the platform has a way to it.
+    pub(crate) fn unread(&self) -> Option<&String> {
+        self.configuration.as_ref()?.as_ref().err()
+    }
+}

@@ -1,0 +1,167 @@
+//! The user's own commands for a machine. Each runs on this computer in `sh`, and gets its values as variables,
+//! so none becomes code.
+
+use crate::{
+    dialect::scylla::{
+        client::{
+            route::Route,
+            ssh::{error::last_line, shell::Output},
+        },
+        procedure::commands::UNIT,
+    },
+    model::{act::Failure, request::Means},
+};
+use clap::Args;
+use std::{fs, io, process::Stdio};
+use tempfile::NamedTempFile;
+use tokio::process::Command;
+
+/// How the machines are operated. A command of the user wins over its built-in form.
+#[derive(Args, Clone, Debug, Default)]
+#[command(next_help_heading = "The machines (your commands win over ssh and systemd)")]
+pub(crate) struct Hooks {
+    /// The systemd unit of the server. The default is scylla-server.
+    #[arg(long, value_name = "NAME", value_parser = unit)]
+    pub unit: Option<String>,
+    /// Restarts the node at $NODE.
+    #[arg(long, value_name = "COMMAND")]
+    pub restart: Option<String>,
+    /// Stops the node at $NODE, and waits for its end. --install needs this in place of --restart.
+    #[arg(long, value_name = "COMMAND", requires = "start")]
+    pub stop: Option<String>,
+    /// Starts the node at $NODE.
+    #[arg(long, value_name = "COMMAND", requires = "stop")]
+    pub start: Option<String>,
+    /// Exits with 0 if the server of $NODE runs or starts, and with 1 or 3 if it has ended.
+    #[arg(long, value_name = "COMMAND")]
+    pub is_running: Option<String>,
+    /// Sets $KEY to $VALUE in the scylla.yaml of $NODE, or removes it if $VALUE is empty.
+    #[arg(long, value_name = "COMMAND")]
+    pub configure: Option<String>,
+    /// Prints the scylla.yaml with which $NODE would start, also while it is stopped.
+    #[arg(long, value_name = "COMMAND", requires = "configure")]
+    pub show_config: Option<String>,
+    /// Prints the release with which $NODE would start, as scylla --version does.
+    #[arg(long, value_name = "COMMAND")]
+    pub show_release: Option<String>,
+    /// Prints the free space for the data of $NODE, in KiB.
+    #[arg(long, value_name = "COMMAND")]
+    pub show_free_space: Option<String>,
+    /// Prints the log of the server of $NODE from the last $LOG_SECONDS seconds.
+    #[arg(long, value_name = "COMMAND")]
+    pub show_log: Option<String>,
+    /// Only a recovery has this option, and the next.
+    #[arg(skip)]
+    pub replace: Option<String>,
+    #[arg(skip)]
+    pub nodetool: Option<String>,
+    /// Whether the output of these commands goes to standard error, because a program reads ours.
+    #[arg(skip)]
+    pub keeps_output_clean: bool,
+    /// Whether the machines are only read, which needs no sudo.
+    #[arg(skip)]
+    pub only_reads: bool,
+}
+
+/// systemctl would take `*` for a pattern, and restart every unit that matches.
+pub(crate) fn unit(text: &str) -> Result<String, &'static str> {
+    let is_name = text.starts_with(|it: char| it.is_ascii_alphanumeric())
+        && text.chars().all(|it| it.is_ascii_alphanumeric() || ":-_.@\\".contains(it));
+    is_name.then(|| text.into()).ok_or("give the name of one systemd unit, such as scylla-server")
+}
+
+impl Hooks {
+    /// Whether the user's commands run the server in place of systemd.
+    pub const fn run_server(&self) -> bool {
+        self.restart.is_some() || self.stop.is_some()
+    }
+
+    pub fn unit(&self) -> &str {
+        self.unit.as_deref().unwrap_or(UNIT)
+    }
+
+    /// Describes what these commands and ssh can do together.
+    pub fn means(&self, has_ssh: bool) -> Means {
+        let (has_hooks, can_restart) = (self.run_server(), has_ssh || self.run_server());
+        let keeps_copy = self.configure.is_none() && (has_ssh || !has_hooks);
+        let lacks = |hook: &Option<String>| has_hooks && hook.is_none();
+        let gaps = [
+            (!can_restart, "The machines were not checked. Add --ssh."),
+            (
+                !keeps_copy && self.show_config.is_none(),
+                "The scylla.yaml of the next start, so a revert can stay unseen. Add --show-config.",
+            ),
+            (
+                lacks(&self.is_running),
+                "Whether a server has ended, so a failed start looks slow. Add --is-running.",
+            ),
+            (lacks(&self.show_log), "The error of a failed start. Add --show-log."),
+            (lacks(&self.show_release), "The installed release. Add --show-release."),
+            (lacks(&self.show_free_space), "The free disk space. Add --show-free-space."),
+            (
+                has_hooks,
+                "Your commands that a killed run has left running. Let them end before the next run.",
+            ),
+            (
+                has_hooks && !has_ssh,
+                "A second run with another journal. The lock on the cluster needs --ssh.",
+            ),
+        ];
+        let gaps = gaps.into_iter().filter(|it| it.0).map(|it| it.1.into()).collect();
+        Means {
+            can_restart,
+            can_configure: keeps_copy || self.configure.is_some(),
+            has_hooks,
+            unit: self.unit().into(),
+            keeps_copy,
+            gaps,
+        }
+    }
+
+    /// Runs a command that changes something. The user sees its output.
+    pub(super) async fn act(&self, command: &mut Command) -> Result<(), Failure> {
+        let output = if self.keeps_output_clean { io::stderr().into() } else { Stdio::inherit() };
+        let ended = command.stdout(output).status().await.map_err(|it| not_started(&it))?;
+        ended
+            .success()
+            .then_some(())
+            .ok_or_else(|| Failure::Refused(format!("your command ended with {ended}")))
+    }
+}
+
+pub(super) fn shell(command: &str, route: &Route) -> Command {
+    let mut shell = Command::new("sh");
+    shell.args(["-c", command]).env("NODE", route.to_string()).stdin(Stdio::null());
+    shell
+}
+
+fn not_started(why: &io::Error) -> Failure {
+    Failure::Refused(format!("sh does not start: {why}"))
+}
+
+/// Runs a command with its output in files. An ssh that stays in the background would keep a pipe open. Also
+/// returns the exit code.
+pub(super) async fn captured(command: &mut Command) -> Result<(Output, Option<i32>), Failure> {
+    let run = async {
+        let (bytes, errors) = (NamedTempFile::new()?, NamedTempFile::new()?);
+        let ended = command
+            .kill_on_drop(true)
+            .stdout(bytes.reopen()?)
+            .stderr(errors.reopen()?)
+            .status()
+            .await?;
+        let errors = String::from_utf8_lossy(&fs::read(errors)?).into_owned();
+        Ok((Output { is_success: ended.success(), bytes: fs::read(bytes)?, errors }, ended.code()))
+    };
+    run.await.map_err(|it| not_started(&it))
+}
+
+/// Returns the output of the command of this option, or why it has failed.
+pub(super) async fn read(option: &str, command: &mut Command) -> Result<Output, String> {
+    let (output, _) = captured(command).await.map_err(|it| it.reason().to_owned())?;
+    if output.is_success {
+        Ok(output)
+    } else {
+        Err(format!("your {option} has failed: {}", last_line(&output.errors)))
+    }
+}

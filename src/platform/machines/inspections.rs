@@ -1,0 +1,43 @@
+//! Keeps the last inspection of each machine. A plan asks for a new one, because each costs a session and sudo.
+
+use crate::model::{
+    journal::Action,
+    observe::{Inspection, PodName},
+};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The machines that are inspected at the same time. Each takes a process.
+pub(super) const AT_ONCE: usize = 16;
+
+#[derive(Default)]
+pub(crate) struct Inspections {
+    all: BTreeMap<PodName, (Inspection, Timestamp)>,
+    /// The machines that were inspected for the present observation.
+    fresh: BTreeSet<PodName>,
+}
+
+impl Inspections {
+    /// Begins an observation with these inspections.
+    pub fn renew(&mut self, new: impl IntoIterator<Item = (PodName, Inspection)>, now: Timestamp) {
+        self.fresh.clear();
+        for (node, seen) in new {
+            self.fresh.insert(node.clone());
+            self.all.insert(node, (seen, now));
+        }
+    }
+
+    /// Forgets the file that a successful action has changed.
+    pub fn outdate(&mut self, action: &Action) {
+        self.all.retain(|node, _| !action.can_be_reverted() || action.pod() != Some(node));
+    }
+
+    pub fn of(&self, node: &PodName, now: Timestamp) -> Option<Inspection> {
+        let (seen, at) = self.all.get(node)?;
+        let age = now.duration_since(*at).abs().max(SignedDuration::from_millis(1));
+        Some(Inspection {
+            age: if self.fresh.contains(node) { SignedDuration::ZERO } else { age },
+            ..seen.clone()
+        })
+    }
+}

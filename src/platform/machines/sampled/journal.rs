@@ -1,0 +1,83 @@
+//! The file of `roll` and `upgrade`. Every later release must read it, which `tests/released` checks.
+
+use crate::{
+    model::{
+        crd::{Group0Upgrade, Group0UpgradeStatus},
+        error::Error,
+        journal::{Job, Journal, Maintenance, Roll},
+        request::Request,
+        unique,
+    },
+    platform::machines::standin,
+};
+use k8s_openapi::jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use uuid::Uuid;
+
+/// Grows when an earlier release would misread the file.
+const FORMAT: u32 = 1;
+
+/// The address and the CQL port of each member. The node of `--hosts` restarts, too.
+pub(crate) type Members = BTreeMap<Uuid, (String, Option<u16>)>;
+
+#[derive(Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct RollJournal {
+    group0_roll: u32,
+    #[serde(flatten)]
+    run: Maintenance,
+    pub members: Members,
+    job: Option<StoredJob>,
+}
+
+#[derive(PartialEq, Serialize, Deserialize)]
+struct StoredJob {
+    #[serde(flatten)]
+    job: Job,
+    roll: Roll,
+}
+
+impl RollJournal {
+    /// Returns the stored journal if its run is unfinished, or else an empty one.
+    pub fn unfinished(stored: Option<Self>) -> Result<Self, Error> {
+        if stored.as_ref().is_some_and(|it| it.group0_roll > FORMAT) {
+            return Err(Error::mistake(
+                "a later release has written this journal; continue with that release",
+            ));
+        }
+        Ok(stored.filter(|it| it.run.is_open).unwrap_or_default())
+    }
+
+    /// Returns the object with which the engine continues it.
+    pub fn resume(&self, request: Request, now: Timestamp) -> Group0Upgrade {
+        let (job, mut roll) = self.job.as_ref().map(|it| (it.job.clone(), it.roll.clone())).unzip();
+        if let Some(it) = &mut roll {
+            it.resume(now);
+        }
+        let maintenance = Some(Box::new(Maintenance { job, request, ..self.run.clone() }));
+        let journal =
+            Journal { roll, maintenance, ..Journal::begin(unique::id().to_string(), now) };
+        let status =
+            Group0UpgradeStatus { journal: Some(journal.into()), ..Group0UpgradeStatus::default() };
+        Group0Upgrade { status: Some(status), ..standin::new_object() }
+    }
+
+    /// Returns the next content of the file, if it must be written. Nothing is before an approval, and a
+    /// finished run keeps neither values nor commands.
+    pub fn after(&self, status: &Group0UpgradeStatus, members: &Members) -> Option<Self> {
+        let journal = status.journal.as_deref()?;
+        let run = journal
+            .maintenance
+            .as_deref()
+            .filter(|it| (it.is_open || self.run.is_open) && !it.request.is_dry_run)?;
+        let job = run
+            .job
+            .clone()
+            .zip(journal.roll.clone())
+            .filter(|_| run.is_open)
+            .map(|(job, roll)| StoredJob { job, roll });
+        Some(Self { group0_roll: FORMAT, run: run.clone(), members: members.clone(), job })
+            .filter(|it| it != self)
+    }
+}
