@@ -124,6 +124,7 @@ mod tests {
 
     #[test]
     fn a_key_is_read_as_the_server_reads_it() {
+        let key = regex::bytes::Regex::new("KEY").unwrap();
         for (text, forces) in [
             (&b"\xEF\xBB\xBFKEY: true\r\n# J\xFCrgen\r\n"[..], true),
             (b"'KEY' : \"true\" # why", true),
@@ -135,8 +136,7 @@ mod tests {
             (b"# KEY: true\na:\n  KEY: true", false),
             (b"", false),
         ] {
-            let bytes =
-                regex::bytes::Regex::new("KEY").unwrap().replace_all(text, GOSSIP_KEY.as_bytes());
+            let bytes = key.replace_all(text, GOSSIP_KEY.as_bytes());
             assert_eq!(
                 Configuration::new(String::new(), bytes.into()).forces_gossip(),
                 forces,
