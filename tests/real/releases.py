@@ -7,6 +7,7 @@ import time
 from dataclasses import replace
 from pathlib import Path
 
+import upgrade
 from loss import Loss, lose, one_of_three, verify, voters
 from recover import Agent, own_hooks
 from settings import ON_GOSSIP
@@ -61,6 +62,14 @@ def journals(former: Former, folder: Path) -> None:
     cluster.allow_the_move(old)
     former.keep_steps(folder, "move-topology", ["move-topology"])
     former.keep_steps(folder, "recover", former.recovery(lose(former, old, [], voters(former)[:1])))
+
+
+def roll_journals(former: Former, folder: Path) -> None:
+    """Records `upgrade` from gossip to --new, and a roll afterwards."""
+    former.ssh, former.cluster.offers_rest = former.cluster.ssh, False
+    upgrade.start(former, 3)
+    former.keep_steps(folder, "upgrade", ["upgrade", *upgrade.to_new(former)])
+    former.keep_steps(folder, "roll", ["roll", "--set", "compaction_static_shares=100"])
 
 
 def handover(former: Former, user: User) -> None:

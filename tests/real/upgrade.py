@@ -11,14 +11,18 @@ from health import healthy
 from settings import ON_GOSSIP
 
 
-def found(user):
+def start(user, count):
     """system_auth keeps its one replica."""
     cluster = user.cluster
     cluster.secure()
     cluster.settings |= ON_GOSSIP
-    for number in range(6):
+    for number in range(count):
         cluster.add(rack=f"r{number % 3}").start(user.programs.old)
-    first = cluster.nodes[0]
+
+
+def found(user):
+    start(user, 6)
+    cluster, first = user.cluster, user.cluster.nodes[0]
     first.cql("CREATE KEYSPACE shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 3}")
     first.cql("CREATE TABLE shop.rows (id int PRIMARY KEY, item text)")
     first.cql("CREATE INDEX ON shop.rows (item)")

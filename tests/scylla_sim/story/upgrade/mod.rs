@@ -8,6 +8,7 @@ mod answers;
 mod cases;
 mod machines;
 mod pods;
+mod released;
 mod stops;
 
 use super::{Story, assert_harmless};
