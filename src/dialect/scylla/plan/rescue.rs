@@ -17,6 +17,8 @@ use uuid::Uuid;
 
 /// The time between two inspections of the machine of a silent survivor.
 const INSPECT_EVERY: SignedDuration = SignedDuration::from_secs(5);
+/// A service that is still down this long after its restart is started again.
+const RESTART_AGAIN_AFTER: SignedDuration = SignedDuration::from_mins(1);
 /// A container may keep the file of its start. It is restarted if its node is silent this long after the repair.
 const POD_PATIENCE: SignedDuration = SignedDuration::from_mins(1);
 
@@ -98,7 +100,15 @@ fn remedy(
     if !seen.file()?.has(LEADER_KEY, Some(&leader.to_string())) {
         return Some(naming);
     }
-    let (repair, pod) = (recovery.last.as_ref().filter(|it| it.task == naming)?, input.pod(node)?);
+    // A run may be killed between the record of a restart and its request.
+    let is_overdue = |it: &LastTask| {
+        matches!(it.task, DatabaseTask::RestartPod { .. })
+            && it.node == *node
+            && input.observed.reach.hosting.is_on_machines
+            && input.now.duration_since(it.at) >= RESTART_AGAIN_AFTER
+    };
+    let repair = recovery.last.as_ref().filter(|it| it.task == naming || is_overdue(it))?;
+    let pod = input.pod(node)?;
     let is_down = if input.observed.reach.hosting.is_on_machines {
         matches!(seen.service, Some(Service::Ended(_)))
     } else {
