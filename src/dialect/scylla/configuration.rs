@@ -8,7 +8,7 @@ use crate::model::{
 use serde_json::{Map, Value};
 use serde_saphyr::options::DuplicateKeyPolicy;
 
-/// Of two equal keys, ScyllaDB takes the last.
+/// If a key appears twice, ScyllaDB uses its last value.
 fn keys(text: &str) -> Option<Map<String, Value>> {
     let options = serde_saphyr::options! { duplicate_keys: DuplicateKeyPolicy::LastWins };
     serde_saphyr::from_str_with_options::<Option<_>>(text, options)

@@ -84,7 +84,7 @@ pub(crate) struct Machines {
     every: Duration,
     all: BTreeMap<PodName, Machine>,
     job: Job,
-    /// The last task of which the user was told.
+    /// The task that was printed last.
     told: Option<Action>,
     events: Events,
     pub commands: Commands,
