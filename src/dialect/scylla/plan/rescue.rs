@@ -19,6 +19,8 @@ use uuid::Uuid;
 const INSPECT_EVERY: SignedDuration = SignedDuration::from_secs(5);
 /// A service that is still down this long after its restart is started again.
 const RESTART_AGAIN_AFTER: SignedDuration = SignedDuration::from_mins(1);
+/// A server that has ended after so many starts has another problem, or a person keeps it off.
+const STARTS_MAX: u32 = 3;
 /// A container may keep the file of its start. It is restarted if its node is silent this long after the repair.
 const POD_PATIENCE: SignedDuration = SignedDuration::from_mins(1);
 
@@ -77,6 +79,9 @@ pub(super) fn plan(input: &PlanInput<'_>, declared: &BTreeSet<Uuid>, mut waiting
             runner::uncontested(input, task::action(node, &last.task)),
         )
     };
+    if matches!(last.task, DatabaseTask::RestartPod { .. }) && !plan.actions.is_empty() {
+        *plan.journal.changes.entry(starts(node)).or_default() += 1;
+    }
     if let Some(recovery) = &mut plan.journal.database_recovery {
         recovery.is_irreversible |= matches!(last.task, DatabaseTask::RestartPod { .. });
         // A change that is no longer repeated keeps its time.
@@ -86,6 +91,11 @@ pub(super) fn plan(input: &PlanInput<'_>, declared: &BTreeSet<Uuid>, mut waiting
         }
     }
     plan
+}
+
+/// Names the count of the starts of this survivor.
+fn starts(node: &PodName) -> String {
+    format!("start {node} with {LEADER_KEY}")
 }
 
 fn remedy(
@@ -104,6 +114,7 @@ fn remedy(
     let is_overdue = |it: &LastTask| {
         matches!(it.task, DatabaseTask::RestartPod { .. })
             && it.node == *node
+            && input.journal.changes.get(&starts(node)).is_none_or(|it| *it < STARTS_MAX)
             && input.observed.reach.hosting.is_on_machines
             && input.now.duration_since(it.at) >= RESTART_AGAIN_AFTER
     };

@@ -191,3 +191,12 @@ fn restarts_that_no_node_shows_count_for_a_week() {
         expect(&mut world, "roll --yes", 0, words);
     }
 }
+
+#[test]
+fn a_stranded_survivor_starts_in_spite_of_a_kill_after_each_write() {
+    let mut world = on_raft(3);
+    world.story.reverts = [(0, Moment::InStop)].into();
+    world.story.killed_after = Some(BTreeSet::new());
+    world.lose_and_recover();
+    assert_eq!((world.armed.contains_key(&Trap::Stranded), world.cluster.harm), (true, vec![]));
+}

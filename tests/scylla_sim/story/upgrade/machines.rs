@@ -286,10 +286,6 @@ impl World<Upgrade> {
             self.roll_setting();
         }
         if has_loss && self.cluster.harm.is_empty() {
-            // A random revert seldom meets the one moment that strands a survivor.
-            if self.story.is_rough && self.dice.coin() {
-                self.story.reverts = [(self.story.changes, super::Moment::InStop)].into();
-            }
             self.lose_and_recover();
         }
         self.complete(INSTALL, |it| it.machine.release == Some(Family::V2026_2));
