@@ -29,8 +29,8 @@ use std::fs;
 const FACT: &str = "# remembered: ";
 /// A new operator may change the stored facts that begin with one of these prefixes. It replaces
 /// the epoch with its own. It also drops the record of an action that its predecessor has begun, if
-/// this action can do no harm by taking effect late.
-const CHANGES: [&str; 2] = ["epoch ", "begun "];
+/// this action can do no harm by taking effect late. Each reconcile finds the present step of a recovery anew.
+const CHANGES: [&str; 3] = ["epoch ", "begun ", "plan is in "];
 
 /// Everything that the operator has stored in this `Group0Upgrade`, except figures that it can
 /// observe again.

@@ -27,6 +27,8 @@ pub fn groups() -> [(&'static str, Items); 4] {
             .filter(|key| !key.contains('.'))
             .map(|key| format!("GROUP0_{}", key.to_uppercase())),
     );
+    // A release has counted the variable of the simulator, which was then a part of src.
+    variables.extend(literals(&["tests/scylla_sim"]).take("GROUP0_SCYLLA_SEEDS"));
     let named = literals(&["src", "node/src"]).into_iter();
     variables.extend(named.filter(|name| {
         VARIABLES.iter().any(|start| name.starts_with(start)) && is_word(name, char::is_uppercase)

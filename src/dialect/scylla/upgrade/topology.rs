@@ -1,4 +1,4 @@
-//! The steps that move the topology to Raft: the request, the wait for every node, and a minute of rest.
+//! Moves the topology to Raft. Three steps send the request, follow every node, and let the cluster rest.
 
 use super::{
     permission::{self, LOOK_EVERY, not_ready, obstacles, unproven},

@@ -52,7 +52,7 @@ use tokio::time::timeout;
 use uuid::Uuid;
 use views::{Witness, Witnesses};
 
-/// The pause between two polls of a node, for every eight nodes. It delays each step of a recovery.
+/// Every eight nodes add this time to the pause between two polls. That pause delays each step of a recovery.
 const POLL_EVERY: Duration = Duration::from_millis(200);
 
 struct Machine {

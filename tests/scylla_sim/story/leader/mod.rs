@@ -392,9 +392,11 @@ fn lost_majorities_become_whole_clusters_without_harm() {
 }
 
 #[test]
-fn without_any_one_guard_harm_is_done_within_100_seeds() {
+fn without_any_one_guard_harm_is_done() {
     use Missing::{Condition, Exclusion, Key, LeaderFirst, Loss, Rebuild, Rest, SignOfLife};
-    assert_needed::<Leader>(&[Rebuild, Missing::Leader, Rest, Loss, SignOfLife], &(0..100));
+    assert_needed::<Leader>(&[Rebuild, Missing::Leader, Loss, SignOfLife], &(0..100));
+    // A survivor seldom overtakes the leader just while that restarts.
+    assert_needed::<Leader>(&[Rest], &(100..1_000));
     assert_needed::<Leader>(
         &[Key, Missing::KeyInFile, LeaderFirst, Condition, Exclusion],
         &(0..100),
