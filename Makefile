@@ -70,7 +70,7 @@ needs:
 	@tests/needs
 shellcheck:
 	@if command -v shellcheck >/dev/null; then \
-	shellcheck $$(git grep -lE '^(#!.*bash|# shellcheck shell=)' -- .ci charts images packaging src tests) tests/e2e/stories/*; \
+	shellcheck $$(git grep -lE '^(#!.*bash|# shellcheck shell=)' -- .ci charts images packaging src tests) tests/e2e/stories/* packaging/install/*; \
 	else echo 'skipped: shellcheck, it is not installed'; fi
 python:
 	@tests/lint-python

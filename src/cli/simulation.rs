@@ -103,8 +103,9 @@ pub async fn run(
             return drive(&mut site, Recovery::default(), console, Warnings::default()).await;
         }
     };
-    let stored =
-        site.roll.insert(RollJournal::unfinished(serde_json::from_value(journal).map_err(wrong)?)?);
+    let stored = site
+        .roll
+        .insert(RollJournal::needed(serde_json::from_value(journal).map_err(wrong)?, &request)?);
     site.object = stored.resume(request, site.world.time());
     let procedure = Rolling::at(&mut site);
     drive(&mut site, procedure, console, Warnings::default()).await
@@ -152,9 +153,11 @@ impl<W: World> Platform for Simulated<'_, W> {
                 value.details.take_if(|_| is_brief);
                 value.heartbeats.take_if(|_| !has_heartbeats);
             }
+            let traffic =
+                home.traffic.clone().filter(|_| self.needs.as_ref().is_some_and(|it| it.traffic));
             hosting.homes.insert(
                 name.clone(),
-                Home { inspection: self.inspections.of(&name, self.now()), ..home },
+                Home { inspection: self.inspections.of(&name, self.now()), traffic, ..home },
             );
             nodes.insert(name, node);
         }

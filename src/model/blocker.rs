@@ -189,9 +189,9 @@ blockers! {
     /// A ScyllaDB pod that `spec.roll` has evicted is not back after 30 minutes, or still forces gossip. Ends
     /// when it serves without that key.
     RollFailed { pod: String, why: String }: ByRepair => row(format!(
-        "{pod} has failed after its restart, so no further pod stops: {why}. Read its log, \
-         and fix the cause. Then delete the pod once `kubectl group0 ok-to-stop {pod}` says \
-         yes"
+        "{pod} has failed after its restart, so no further pod stops: {why}. Read its log with \
+         `kubectl logs --previous {pod}`, and fix the cause. Then delete the pod once \
+         `kubectl group0 ok-to-stop {pod}` says yes"
     )).how_to("scylladb/upgrade"),
     /// scylla-operator may replace a node by itself. If it did so during the upgrade, both the
     /// replacement and the upgrade would hang. Ends when automatic replacement is turned off.

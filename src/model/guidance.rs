@@ -3,7 +3,7 @@
 use super::{
     observe::PodName,
     outline::{Entry, Section},
-    request::Scope,
+    request::{Origin, Scope},
 };
 use std::collections::BTreeSet;
 use uuid::Uuid;
@@ -24,12 +24,20 @@ pub(crate) struct Needs {
     pub awaited: BTreeSet<PodName>,
     /// Whether heartbeats and running repairs are read.
     pub heartbeats: bool,
+    /// Whether the requests of clients are counted. That takes the place of the pause.
+    pub traffic: bool,
+    /// The nodes for which the user's check runs.
+    pub checks: BTreeSet<PodName>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Notice {
     /// The person must approve this plan.
     Ask(Scope, Vec<Section>),
+    /// The person must agree to the last restart, which has this consequence.
+    AskLast(String),
+    /// The run has come as far as the person wanted.
+    Paused(String),
     /// News about the action.
     Remark(String),
     /// The restarting nodes lack these things. The planner watches the time.
@@ -49,7 +57,7 @@ pub(crate) enum Notice {
         dead: Vec<Uuid>,
         survivors: Vec<String>,
     },
-    Complete(String, Option<Advice>),
+    Complete(String),
 }
 
 /// A task for a person.
@@ -57,4 +65,6 @@ pub(crate) enum Notice {
 pub(crate) struct Advice {
     pub text: String,
     pub commands: Vec<String>,
+    /// The rollback that the text leads to. Only the terminal knows the options of that command.
+    pub rollback: Option<Origin>,
 }

@@ -52,6 +52,8 @@ pub(crate) enum Entry {
     Heading(String),
     Item(String),
     Command(String),
+    /// A line that begins with `-` or `+`.
+    Diff(String),
     /// Nodes that stop together.
     Batch {
         nodes: Vec<String>,
@@ -69,7 +71,7 @@ impl Entry {
         match self {
             Self::Heading(text) => text.clone(),
             Self::Item(text) => item(text),
-            Self::Command(text) => command(text),
+            Self::Command(text) | Self::Diff(text) => command(text),
             Self::Batch { nodes, rack, leader } => {
                 let leader = if *leader { ", with the leader" } else { "" };
                 item(format!("{} ({rack}{leader})", nodes.join(", ")))

@@ -29,6 +29,85 @@ pub(crate) struct Request {
     /// The path of the journal, beside which the schema is saved.
     pub journal: String,
     pub means: Means,
+    /// The command whose work is undone. A rollback is a plain roll.
+    pub undoes: Option<Origin>,
+    pub accepted: BTreeSet<Risk>,
+    /// The run ends when so many nodes have the change.
+    pub stop_after: Option<usize>,
+    pub before_last: BeforeLast,
+    /// How long the first changed node must serve clients before a second one stops.
+    pub watch: SignedDuration,
+    /// The user's command that judges a node.
+    pub check: Option<String>,
+    /// Whether snapshots leave the user's tables out.
+    pub snapshots_only_system: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Origin {
+    Roll,
+    Upgrade,
+}
+
+/// What a run does before the last node of its change.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum BeforeLast {
+    #[default]
+    Continue,
+    Ask,
+    Stop,
+}
+
+/// A reason to refuse or to halt, which the user can overrule.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) enum Risk {
+    ClientErrors,
+    Crash,
+    UncleanStop,
+    EndedRepair,
+    LittleSpace,
+    LostKeys,
+    RiskySetting,
+    UnparsedFile,
+}
+
+impl Risk {
+    pub const ALL: [Self; 8] = [
+        Self::ClientErrors,
+        Self::Crash,
+        Self::UncleanStop,
+        Self::EndedRepair,
+        Self::LittleSpace,
+        Self::LostKeys,
+        Self::RiskySetting,
+        Self::UnparsedFile,
+    ];
+
+    /// Its word after `--accept`.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::ClientErrors => "client-errors",
+            Self::Crash => "crash",
+            Self::UncleanStop => "unclean-stop",
+            Self::EndedRepair => "ended-repair",
+            Self::LittleSpace => "little-space",
+            Self::LostKeys => "lost-keys",
+            Self::RiskySetting => "risky-setting",
+            Self::UnparsedFile => "unparsed-file",
+        }
+    }
+}
+
+/// How this program reaches the nodes. No change may cut that off.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Entrance {
+    pub has_login: bool,
+    pub has_tls: bool,
+    pub has_certificate: bool,
+    pub cql_port: u16,
+    pub api_port: u16,
+    pub metrics_port: u16,
 }
 
 /// Describes for the plan how the machines are operated.
@@ -45,9 +124,11 @@ pub(crate) struct Means {
     pub keeps_copy: bool,
     /// The facts that no route can read, in sentences.
     pub gaps: Vec<String>,
+    pub entrance: Entrance,
 }
 
-/// Keys of `scylla.yaml`, each with its value as YAML. A key without a value is removed.
+/// Keys of `scylla.yaml`, each with its value as YAML. A key without a value is removed. Dots lead
+/// into maps.
 pub(crate) type Settings = BTreeMap<String, Option<String>>;
 
 /// The changes that a roll makes to each node.
@@ -58,9 +139,32 @@ pub(crate) struct Changes {
     pub prepare: Option<String>,
     /// Runs while the node is stopped.
     pub install: Option<String>,
+    /// The text of each command that names a local file.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub scripts: BTreeMap<String, String>,
 }
 
 impl Changes {
+    /// Whether `install` names a script that this program ships.
+    pub fn installs_packages(&self) -> bool {
+        matches!(self.install.as_deref(), Some("apt" | "dnf"))
+    }
+
+    /// Returns the command that installs a former release: `install` itself if it takes its release from the
+    /// variable, or else the shipped script for the package manager that it calls.
+    pub fn reinstall(&self) -> Option<&str> {
+        let name = self.install.as_ref()?;
+        let text = self.scripts.get(name).unwrap_or(name);
+        if text.contains("$RELEASE") || text.contains("${RELEASE") {
+            return Some(name);
+        }
+        text.split([' ', '\n', ';']).find_map(|word| match word {
+            "apt" | "apt-get" => Some("apt"),
+            "dnf" | "yum" => Some("dnf"),
+            _ => None,
+        })
+    }
+
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
     }
@@ -96,4 +200,8 @@ pub(crate) enum Consistency {
 pub(crate) struct Scope {
     pub steps: BTreeSet<&'static str>,
     pub hosts: BTreeSet<Uuid>,
+    /// The order of the hosts in each step that restarts some.
+    pub orders: BTreeMap<&'static str, Vec<Uuid>>,
+    /// Whether the person has also agreed to the restart that ends the way back.
+    pub has_last: bool,
 }

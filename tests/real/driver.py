@@ -29,14 +29,17 @@ class Application(threading.Thread):
         self.start()
         until("the first write", lambda: self.written)
 
+    def step(self, key):
+        self.session.execute("INSERT INTO rows (id) VALUES (%s)", [key])
+        self.written.add(key)
+        self.errors["stale read"] += not self.session.execute("SELECT id FROM rows WHERE id = %s", [key]).one()
+
     def run(self):
         for key in itertools.count():
             if self.ended.wait(0.2):
                 return
             try:
-                self.session.execute("INSERT INTO rows (id) VALUES (%s)", [key])
-                self.written.add(key)
-                self.errors["stale read"] += not self.session.execute("SELECT id FROM rows WHERE id = %s", [key]).one()
+                self.step(key)
             except Exception as error:
                 self.errors["Unavailable" if "Unavailable" in repr(error) else type(error).__name__] += 1
 

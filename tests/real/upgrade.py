@@ -99,7 +99,7 @@ def troubles(user):
         if step.startswith("waiting: ") and killed and killed[0].address in step and not killed[0].runs():
             assert all(it.runs() for it in nodes.values() if it not in killed)
             killed[0].run("systemctl start scylla-server")
-        is_step = event["event"] in ("node", "message") and not re.match("waiting:|An earlier|The nodes|.*failed$", step)
+        is_step = event["event"] in ("node", "message") and not re.match("waiting:|An earlier|The nodes|.*failed$|.* requests ", step)
         return is_step and step not in seen and not seen.add(step)
 
     def until_it_ends(*more):
@@ -114,7 +114,8 @@ def troubles(user):
     code, events = run(user, *to_new(user, "/bin/false"))
     [broken] = [it for it in nodes.values() if not it.runs()]
     assert code == 2 and f"{broken.address} has failed" in events[-1]["text"]
-    user.shell("set -e\n" + "\n".join([installing(user.programs.old), *events[-1]["commands"]]), broken)
+    user.shell("set -e\n" + "\n".join([installing(user.programs.old), "systemctl start scylla-server"]), broken)
+    healthy(user)
     assert until_it_ends(*to_new(user))[0] == 0
     assert starts(user) == [3 + (it in killed) + (it is broken) for it in nodes.values()], starts(user)
     verify(user, application)

@@ -13,7 +13,7 @@ class Forms(ThreeNodes):
         machine.run("""systemctl stop scylla-server; mv /run/units/scylla-server.service /run/units/db@a.service
             echo 'num_tokens: 8' >/etc/other.yaml; sed -i "/^OPTIONS/s|'$| --options-file /etc/other.yaml'|" /etc/scylla/service
             systemctl daemon-reload; systemctl start db@a""")
-        line = ["roll", machine.address, *self.yes, "--unset", "unknown"]
+        line = ["roll", machine.address, *self.yes, "--unset", "compaction_static_shares"]
         self.expect(1, "with --unit", *line)
         self.expect(2, "one systemd unit", *line, "--unit", "db*")
         self.expect(0, "Release 2026.1.11 is installed", *line, "--unit", "db@a")
@@ -37,7 +37,8 @@ class Forms(ThreeNodes):
         install = self.hook("--install", "! systemctl is-active scylla-server && echo 2026.2.5 >/etc/scylla/release")
         self.assertNotIn("Add --", self.expect(0, "1.0 GB", "upgrade", "--to", "2026.2", "--pause", "0", *install, *hooks))
         self.assertEqual((self.restarts(), self.files()), ([2, 2, 2], {b"num_tokens: 8\n"}))
-        self.expect(2, "a broken value", "roll", "--set", "num_tokens=broken", *hooks)
+        hooks[hooks.index("echo 2026.1.11")] = "echo 2026.2.5"
+        self.expect(2, "a broken value", "roll", "--set", "ldap_bind_passwd=broken", *hooks)
 
     def test_an_alias_finds_an_api_on_the_private_address_and_a_wait_floods_no_log(self):
         machine = self.machines[0]

@@ -1,6 +1,7 @@
 """`roll` and `upgrade` restart replayed nodes through systemd."""
 import json
 import re
+import shlex
 import subprocess
 
 from case import Case, until
@@ -15,6 +16,12 @@ class ThreeNodes(Case):
 
     def restarts(self):
         return sorted(it.whole_log().count("Stopping scylla-server") for it in self.machines)
+
+    def undo(self, text):
+        """Runs the rollback with which this output ends."""
+        line = shlex.split(text[text.rindex(str(self.cluster.program)):])
+        result = subprocess.run([*line, "--yes"], cwd=self.cluster.folder, capture_output=True, text=True, timeout=180, check=False)
+        self.assertTrue(result.returncode == 0 and "rollback is complete" in result.stdout, result.stdout + result.stderr)
 
     def files(self):
         return {(it.folder / "scylla.yaml").read_bytes() for it in self.machines}
@@ -34,10 +41,10 @@ class Rolls(ThreeNodes):
         self.expect(1, "cannot be read", "roll", "--dry-run", "--timeout", "2")
 
     def test_a_node_that_does_not_return_ends_the_roll(self):
-        process = self.spawn("roll", "--set", "abort_on_internal_error=broken", "-o", "json", *self.yes)
+        process = self.spawn("roll", "--set", "ldap_bind_passwd=broken", "-o", "json", *self.yes)
         last = json.loads(process.stdout.readlines()[-1])
         self.assertEqual((process.wait(), "a broken value" in last["text"], self.restarts()), (2, True, [0, 0, 1]), last)
-        next(it for it in self.machines if it.address in last["text"]).run("\n".join(last["commands"]))
+        self.undo(last["commands"][0])
         self.assertEqual(self.files(), {SETTINGS})
         self.expect(0, "is complete", "roll", "--unset", "num_tokens", *self.yes)
         self.assertEqual((self.restarts(), self.files()), ([1, 1, 2], {SETTINGS.removesuffix(b"num_tokens: 256")}))
@@ -60,7 +67,7 @@ class Rolls(ThreeNodes):
     def test_a_late_request_spares_the_next_process_and_a_changed_file(self):
         def ask(variables):
             script = (TESTS.parent / "src/platform/machines/host/systemd.sh").read_text()
-            return subprocess.check_output(self.machines[0].inside("sh", "-c", f"command= unit=scylla-server {variables}\n{script}"), encoding="latin-1")
+            return subprocess.check_output(self.machines[0].inside("sh", "-c", f"command= needs_clean_stop= unit=scylla-server {variables}\n{script}"), encoding="latin-1")
 
         outdated = ask("task=inspect").splitlines()[1]
         self.machines[0].run("echo >>/etc/scylla/scylla.yaml")
@@ -79,7 +86,7 @@ class Rolls(ThreeNodes):
             journal.write_text(stored)
             self.expect(0, "continues the roll", "roll", "--unset", "num_tokens", *self.yes)
             self.assertEqual((self.restarts(), self.files()), (restarts, {SETTINGS.removesuffix(b"num_tokens: 256")}))
-        self.assertEqual((journal.stat().st_mode & 0o777, "num_tokens" in journal.read_text()), (0o600, False))
+        self.assertEqual(journal.stat().st_mode & 0o777, 0o600)
 
     def test_a_revert_during_the_stop_costs_a_turn_and_a_lasting_one_ends_the_roll(self):
         machine = self.machines[0]

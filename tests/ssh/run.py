@@ -8,6 +8,7 @@ import sys
 import unittest
 
 from case import Case, until
+from changes import BadChanges, Installs  # noqa: F401
 from machines import Forms, Locks  # noqa: F401
 from replayed import SETTINGS, prepare
 from rolls import Rolls  # noqa: F401

@@ -7,11 +7,13 @@
 
 Every write is accepted. Only the deletion of the group id has an effect: the next start needs recovery_leader.
 Each start has a new generation, and takes plain keys from scylla.yaml. /etc/scylla/release can name another release.
+Each start runs /etc/scylla/hook.py, by which a test adds a fault or clients.
 Of the generated nodes, each restarts on `POST /restart`, and answers `GET /load` with the counts of all.
 """
 import functools
 import os
 import re
+import signal
 import socket
 import struct
 import sys
@@ -27,6 +29,7 @@ import scale  # noqa: E402
 
 VOID = replay.RESULT, struct.pack(">i", 1)
 RELEASE = Path("/etc/scylla/release")
+HOOK = Path("/etc/scylla/hook.py")
 FORGOTTEN = Path("/var/tmp/forgotten")
 select = replay.select
 
@@ -50,25 +53,45 @@ def change(served, address, name, column, value):
     table["rows"][0][[name for name, _ in table["columns"]].index(column)] = value
 
 
+def crash():
+    print("Segmentation fault on shard 0.", flush=True)
+    os.kill(os.getpid(), signal.SIGSEGV)
+
+
+def serve_clients(served, address, percent):
+    """Reports 500 requests a second, of which so many fail."""
+    def serve(_, __, file):
+        for _ in replay.requests(file):
+            count = int(time.monotonic() * 5)
+            yield replay.response(200, f'scylla_transport_requests_served{{shard="0"}} {count * 100}\n'
+                                       f'scylla_transport_cql_errors_total{{shard="0",type="invalid"}} {count * percent}\n', "text/plain")
+
+    replay.background(served.accept, socket.create_server((address, 9180)), "rest", address, serve)
+
+
 def serve_one(address, net, name):
+    print("Scylla version 0\n" * 3, flush=True)
     served = replay.Replay(replay.load(SCENES / f"2026.1.11/{name}.json.gz", net, True), 1)
     given = dict(re.findall(r"^(\w+): (\S+)", Path("/etc/scylla/scylla.yaml").read_text("latin-1"), re.M))
     rows = served.scene["tables"]["system.config"][address][1]["rows"]
-    rows += [["num_tokens", "default", "integer", "1"], ["compaction_static_shares", "default", "float", "0"]]
+    rows += [["num_tokens", "default", "integer", "1"], ["compaction_static_shares", "default", "float", "0"],
+             ["ldap_bind_passwd", "default", "string", '""'], ["client_encryption_options", "config", "string map", "{}"]]
     for row in rows:
         if value := ({"abort_on_internal_error": "true"} | given).get(row[0]):
             row[1], row[3] = "config", value
     if FORGOTTEN.exists() and "recovery_leader" not in given:
-        sys.exit("Scylla version 0\nStartup failed: persistent group 0 ID is not present")
+        sys.exit("Startup failed: persistent group 0 ID is not present")
     served.scene["rest"]["GET /v2/config/rpc_address"] = {address: [{"status": 200, "body": address}] * 2}
     if b"broken" in Path("/etc/scylla/scylla.yaml").read_bytes():
-        sys.exit("Scylla version 0\nStartup failed: a broken value")
+        sys.exit("Startup failed: a broken value")
     change(served, address, "system.local", "gossip_generation", int(time.monotonic() * 10))
     if RELEASE.exists():
         change(served, address, "system.versions", "version", RELEASE.read_text().strip())
     for method in "POST", "DELETE":
         served.scene["rest"][f"{method} /storage_service/snapshots"] = {address: [{"status": 200, "body": None}] * 2}
     replay.select = execute
+    if HOOK.exists():
+        exec(HOOK.read_text())
     for kind, host in [("cql", address), ("rest", given.get("api_address", "127.0.0.1"))]:
         port, serve = replay.SERVERS[kind]
         replay.background(served.accept, socket.create_server((host, port)), kind, address, serve)

@@ -12,6 +12,7 @@ use crate::{
 use k8s_openapi::jiff::Timestamp;
 use serde_json::json;
 use std::sync::Arc;
+use tokio::signal::unix::{SignalKind, signal};
 
 pub(crate) struct Console {
     pub events: Events,
@@ -36,12 +37,16 @@ impl Console {
         if std::mem::take(&mut self.is_confirmed) {
             return true;
         }
-        self.events.emit(Event::Question { text: question.into() });
-        let is_yes = self.has_input && read_line().await.is_some_and(|line| line.trim() == "yes");
+        let is_yes = self.asks(question).await;
         if !is_yes {
             self.events.show(vec![Section::new("Not confirmed, so this plan was not begun.", [])]);
         }
         is_yes
+    }
+
+    pub async fn asks(&self, question: &str) -> bool {
+        self.events.emit(Event::Question { text: question.into() });
+        self.has_input && read_line().await.is_some_and(|line| line.trim() == "yes")
     }
 
     pub fn refuse(&self, has_begun: bool, reasons: Vec<Entry>) {
@@ -52,6 +57,16 @@ impl Console {
         };
         let lines = Section::lines(&[Section::new(title, reasons)]);
         self.events.emit(Event::Refused { text: terminal::plan(&lines, "", text_width()) });
+    }
+}
+
+/// Waits for Ctrl-C or a request to end. Returns the exit code that a shell reports for that signal.
+pub(super) async fn interrupt() -> Option<u8> {
+    let (mut key, mut end) =
+        (signal(SignalKind::interrupt()).ok()?, signal(SignalKind::terminate()).ok()?);
+    tokio::select! {
+        _ = key.recv() => Some(130),
+        _ = end.recv() => Some(143),
     }
 }
 

@@ -3,11 +3,11 @@
 //! The one loop reconciles, shows the plan to a [`Procedure`], and has the site read what the plan needs. A
 //! procedure prints, asks, and chooses the exit code. It decides no action.
 
+mod commands;
 pub(super) mod console;
 pub(super) mod recovery;
 pub(super) mod roll;
 mod setback;
-mod stall;
 pub(super) mod topology;
 mod waits;
 
@@ -29,6 +29,12 @@ pub(super) trait Procedure<S: Site> {
     /// The exit code if another run holds the lock from the start.
     const LOCKED_OUT: u8 = FORBIDDEN;
 
+    /// Whether [`Self::leave`] also runs after Ctrl-C.
+    const EXPLAINS_INTERRUPTS: bool = false;
+
+    /// Has the last word, however the command ends.
+    fn leave(&mut self, _: &mut S, _: &Console, _is_interrupted: bool) {}
+
     /// Tells the person about one reconcile. Returns the exit code if the command ends.
     async fn show(
         &mut self,
@@ -43,6 +49,23 @@ pub(super) async fn drive<S: Site, P: Procedure<S>>(
     site: &mut S,
     mut procedure: P,
     mut console: Console,
+    warnings: Warnings,
+) -> Result<u8, Error> {
+    let listens = P::EXPLAINS_INTERRUPTS && console.has_input;
+    // To the cluster, an interrupt is a kill.
+    let (result, is_interrupted) = tokio::select! {
+        biased;
+        Some(code) = console::interrupt(), if listens => (Ok(code), true),
+        result = Box::pin(repeat(site, &mut procedure, &mut console, warnings)) => (result, false),
+    };
+    procedure.leave(site, &console, is_interrupted);
+    result
+}
+
+async fn repeat<S: Site, P: Procedure<S>>(
+    site: &mut S,
+    procedure: &mut P,
+    console: &mut Console,
     mut warnings: Warnings,
 ) -> Result<u8, Error> {
     let (mut operator, mut ready, mut has_acted) =
@@ -68,7 +91,7 @@ pub(super) async fn drive<S: Site, P: Procedure<S>>(
         if let Some(why @ Blocker::ChangeReverted { .. }) = plan.report.blockers.first() {
             console.refuse(true, vec![Entry::Item(why.to_string())]);
             return Ok(STOPPED);
-        } else if let Some(code) = Box::pin(procedure.show(&plan, site, &mut console)).await? {
+        } else if let Some(code) = Box::pin(procedure.show(&plan, site, console)).await? {
             return Ok(code);
         }
         for line in warnings.unseen(site.failing_routes().into_iter()) {

@@ -1,17 +1,17 @@
 //! The person's side of `roll` and `upgrade`.
 
 use super::{
-    FORBIDDEN, NOT_CONFIRMED, Procedure, STOPPED,
+    FORBIDDEN, NOT_CONFIRMED, Procedure, STOPPED, commands,
     console::Console,
-    stall,
     waits::{GIVE_UP_AFTER, Waits},
 };
 use crate::{
+    dialect::scylla::roll::ending,
     model::{
         blocker::Blocker,
         crd::Phase,
         error::Error,
-        guidance::Notice,
+        guidance::{Advice, Notice},
         journal::{Action, Journal, Maintenance, Roll, TurnStage},
         outline::Entry,
         plan::Plan,
@@ -31,6 +31,8 @@ pub(crate) struct Rolling {
     /// Since when the next step is forbidden.
     held: Option<Timestamp>,
     waits: Waits,
+    /// Whether the person has the commands that lead on.
+    is_advised: bool,
 }
 
 /// Notes the person's answer, or the end, durably.
@@ -63,6 +65,31 @@ impl Rolling {
         }
     }
 
+    /// Ends the output with the clean-up of the snapshots, and with this advice.
+    fn advise(
+        &mut self,
+        events: &Events,
+        run: &Maintenance,
+        advice: impl IntoIterator<Item = Advice>,
+    ) {
+        for mut it in ending::clean_up(run).into_iter().chain(advice) {
+            it.commands.extend(it.rollback.map(commands::rollback));
+            events.instruct(it.text, it.commands);
+        }
+        self.is_advised = true;
+    }
+
+    /// Says where an unfinished roll stands, and how to undo it.
+    fn take_stock(&mut self, events: &Events, journal: &Journal, text: &str) {
+        let Some(run) = journal.maintenance.as_deref() else { return };
+        let unfinished =
+            run.job.as_ref().zip(journal.roll.as_ref()).filter(|it| run.is_open && !it.1.is_done());
+        let advice = unfinished.map(|(job, roll)| {
+            ending::with_way_back(format!("{} {text}", ending::states(roll)).trim_end(), job, roll)
+        });
+        self.advise(events, run, advice.filter(|it| !text.is_empty() || it.rollback.is_some()));
+    }
+
     fn show_nodes(&mut self, events: &Events, journal: &Journal) {
         let Some((began_at, roll)) = roll_of(journal) else { return };
         let mut before = self.shown.take().filter(|it| it.0 == began_at).unwrap_or_default().1;
@@ -72,13 +99,17 @@ impl Rolling {
             if matches!(
                 (former, turn.stage),
                 (TurnStage::Done | TurnStage::Restarting, TurnStage::Waiting | TurnStage::Prepared)
-            ) {
+            ) && !turn.is_retried
+            {
                 events.say(format!(
                     "{} no longer has the change, so it needs another turn.",
                     turn.node
                 ));
             }
             if former != turn.stage {
+                if let Some(text) = turn.remark.as_ref().filter(|_| turn.stage == TurnStage::Done) {
+                    events.say(format!("{}: {text}.", turn.node));
+                }
                 events.emit(Event::Node {
                     node: turn.node.clone(),
                     host_id: turn.host,
@@ -138,6 +169,43 @@ impl Rolling {
 }
 
 impl<S: Site> Procedure<S> for Rolling {
+    const EXPLAINS_INTERRUPTS: bool = true;
+
+    fn leave(&mut self, site: &mut S, console: &Console, is_interrupted: bool) {
+        let Some(journal) = site.object().status.as_ref().and_then(|it| it.journal.as_deref())
+        else {
+            return;
+        };
+        let Some(run) =
+            journal.maintenance.as_deref().filter(|it| !self.is_advised && !it.request.is_dry_run)
+        else {
+            return;
+        };
+        if is_interrupted {
+            console.events.say(if !run.is_open {
+                "Interrupted. Nothing has changed."
+            } else if run.owes_repair {
+                "Interrupted before system_auth was repaired, so logins may fail. Run the same \
+                 command again now."
+            } else if run.moving_at.is_some() {
+                "Interrupted. The move to Raft goes on by itself, and has no rollback. Restart, \
+                 add and remove no node until the same command has finished."
+            } else {
+                "Interrupted. No further node stops. To go on, run the same command again."
+            });
+            self.take_stock(
+                &console.events,
+                journal,
+                "A node that restarts finishes that by itself. A prepared node has the new \
+                 scylla.yaml for its next start.",
+            );
+        } else if run.request.undoes.is_some() {
+            self.advise(&console.events, run, None);
+        } else {
+            self.take_stock(&console.events, journal, "");
+        }
+    }
+
     async fn show(
         &mut self,
         plan: &Plan,
@@ -183,11 +251,33 @@ impl<S: Site> Procedure<S> for Rolling {
                 self.held = None;
                 note(site, |it| (it.approved, it.is_open) = (Some(scope), true)).await?;
             }
+            Notice::AskLast(text) => {
+                events.say(text);
+                if !console.asks("Upgrade the last node?").await {
+                    self.take_stock(
+                        events,
+                        &plan.journal,
+                        "The last node keeps its release. To go on, run the same command again.",
+                    );
+                    return Ok(Some(NOT_CONFIRMED));
+                }
+                self.held = None;
+                note(site, |it| it.approved.iter_mut().for_each(|it| it.has_last = true)).await?;
+            }
+            Notice::Paused(text) => {
+                self.take_stock(events, &plan.journal, &text);
+                return Ok(Some(0));
+            }
             Notice::Remark(text) => events.say(text),
             Notice::Returning(lacks) => {
                 self.held = None;
                 if run.approved.is_none() {
-                    self.waits.say_once(events, "An earlier run has not seen its last nodes return, so this one waits for them first.".into());
+                    self.waits.say_once(
+                        events,
+                        "An earlier run has not seen its last nodes return, so this one waits for \
+                         them first."
+                            .into(),
+                    );
                 }
                 let stopped = plan
                     .journal
@@ -209,23 +299,20 @@ impl<S: Site> Procedure<S> for Rolling {
             Notice::Refused(reasons) => return Ok(Some(refuse(console, run, reasons))),
             Notice::Failed { summary, advice } => {
                 events.say(summary);
-                for it in advice {
-                    events.instruct(it.text, it.commands);
-                }
+                self.advise(events, run, advice);
                 return Ok(Some(STOPPED));
             }
             Notice::Stalled { text, dead, survivors } => {
+                self.take_stock(events, &plan.journal, "");
                 events.instruct(
                     text,
-                    vec![stall::recovery(&survivors, &dead, run.request.means.has_hooks)],
+                    vec![commands::recovery(&survivors, &dead, run.request.means.has_hooks)],
                 );
                 return Ok(Some(exit_code(run)));
             }
-            Notice::Complete(text, advice) => {
+            Notice::Complete(text) => {
                 events.say(text);
-                if let Some(it) = advice {
-                    events.instruct(it.text, it.commands);
-                }
+                self.advise(events, run, None);
                 // This comes after the last message: the same command then begins anew.
                 note(site, |it| it.is_open = false).await?;
                 return Ok(Some(0));

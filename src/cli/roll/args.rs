@@ -1,5 +1,6 @@
 //! The arguments of `roll` and `upgrade`.
 
+use super::values::{command, key, risks, script, setting};
 use crate::{
     cli::{
         check::args::{CheckArguments, seconds},
@@ -9,16 +10,18 @@ use crate::{
     model::{
         error::Error,
         finding::Code,
-        request::{Changes, Request, Settings, Target},
+        request::{BeforeLast, Changes, Origin, Request, Risk, Settings, Target},
     },
     platform::machines::host::hooks::Hooks,
 };
 use clap::{Arg, Args};
 use k8s_openapi::jiff::SignedDuration;
-use std::{path::PathBuf, time::Duration};
+use std::{io::IsTerminal as _, num::NonZeroUsize, path::PathBuf, time::Duration};
 
-const AFTER_HELP: &str = "After a kill, run the same command again.\n\nExit code: 0 if all is done, or with --dry-run \
-    could be done; 1 if something forbids the plan; 2 if it has failed or stopped; 3 if it was not confirmed.";
+const AFTER_HELP: &str = "After a kill, run the same command again.\n\nExit code: 0 if all that \
+                          you asked for is done, or with --dry-run could be done; 1 if something \
+                          forbids the plan; 2 if it has failed or stopped; 3 if it was not \
+                          confirmed.";
 
 /// Arguments of `roll`.
 #[derive(Args, Debug)]
@@ -26,24 +29,20 @@ const AFTER_HELP: &str = "After a kill, run the same command again.\n\nExit code
 #[command(about = None, long_about = None, mut_args = adapted, after_help = AFTER_HELP)]
 pub struct RollArguments {
     /// Addresses, names or host ids. The default is every node.
-    #[arg(value_name = "NODE", value_delimiter = ',', conflicts_with_all = ["rack", "data_center"])]
+    #[arg(value_name = "NODE", value_delimiter = ',', conflicts_with_all = ["rack", "data_center", "rollback"])]
     pub(super) nodes: Vec<String>,
     /// Only the nodes of this rack.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", conflicts_with = "rollback")]
     pub(super) rack: Option<String>,
     /// Only the nodes of this data centre.
-    #[arg(long, alias = "datacenter", value_name = "NAME")]
+    #[arg(long, alias = "datacenter", value_name = "NAME", conflicts_with = "rollback")]
     pub(super) data_center: Option<String>,
-    /// Sets a key of scylla.yaml to one line of YAML. Can be given several times.
-    #[arg(long, value_name = "KEY=VALUE", value_parser = setting)]
+    /// Sets a key of scylla.yaml to one line of YAML. MAP.KEY names one key of a map. Can be given several times.
+    #[arg(long, value_name = "KEY=VALUE", value_parser = setting, conflicts_with = "rollback")]
     pub(super) set: Vec<(String, String)>,
     /// Removes a key from scylla.yaml. Can be given several times.
-    #[arg(long, value_name = "KEY", value_parser = key)]
+    #[arg(long, value_name = "KEY", value_parser = key, conflicts_with = "rollback")]
     pub(super) unset: Vec<String>,
-    /// Runs as root on each machine, while its node still serves. It must not stop the node, and may run
-    /// again after a kill. With --restart or --stop, it runs here, and gets $NODE.
-    #[arg(long, value_name = "COMMAND", value_parser = command)]
-    pub(super) prepare: Option<String>,
     /// A finding of these nodes whose remedy is this very restart. Voters and replicas still count.
     #[arg(long, value_name = "CODE", value_delimiter = ',', value_parser = code)]
     pub(super) allow: Vec<Code>,
@@ -57,12 +56,15 @@ pub struct RollArguments {
 #[command(about = None, long_about = None, mut_args = adapted, after_help = AFTER_HELP)]
 pub struct UpgradeArguments {
     /// Go on to this release, such as 2026.2 or 2026.2.5.
-    #[arg(long, value_name = "RELEASE")]
+    #[arg(long, value_name = "RELEASE", group = "direction", conflicts_with = "rollback")]
     pub(super) to: Option<Target>,
-    /// Installs that release. It runs as root on each machine, while its node is stopped. With --stop,
-    /// it runs here, and gets $NODE.
-    #[arg(long, value_name = "COMMAND", requires = "to", value_parser = command)]
+    /// Installs $RELEASE: apt, dnf, a command, or a local script as @FILE. It runs as root on each machine, while
+    /// its node is stopped. With --stop, it runs here, and gets $NODE.
+    #[arg(long, value_name = "COMMAND", requires = "direction", value_parser = command)]
     pub(super) install: Option<String>,
+    /// The tables of the snapshot that each node gets before the install.
+    #[arg(long, value_name = "TABLES", default_value = "all", value_parser = ["all", "system"])]
+    snapshot: String,
     #[command(flatten)]
     pub(super) options: Options,
 }
@@ -76,6 +78,31 @@ pub(super) struct Options {
     /// Do not ask.
     #[arg(short, long)]
     pub yes: bool,
+    /// Undo an unfinished upgrade, or the settings of the last roll. A failed node goes first, also if it is down.
+    #[arg(long, group = "direction", conflicts_with_all = ["stop_after", "stop_before_last", "check", "from"])]
+    rollback: bool,
+    /// Runs as root on each machine, while its node still serves. It must not stop the node, and may run
+    /// again after a kill. With --restart or --stop, it runs here, and gets $NODE. @FILE sends a local script.
+    #[arg(long, value_name = "COMMAND", value_parser = command)]
+    prepare: Option<String>,
+    /// End the run once so many nodes have the change. A later run goes on, or rolls back.
+    #[arg(long, value_name = "COUNT")]
+    stop_after: Option<NonZeroUsize>,
+    /// End the run before the last node gets the change.
+    #[arg(long)]
+    stop_before_last: bool,
+    /// Clients must use the first changed node for this time before a second one stops. 0 ignores clients.
+    #[arg(long, value_name = "DURATION", default_value = "15s", value_parser = time)]
+    watch: Duration,
+    /// The Prometheus port of the nodes, which counts the errors of clients.
+    #[arg(long, value_name = "PORT", default_value_t = 9180)]
+    pub metrics_port: u16,
+    /// Runs here with $NODE: once before the first change, and after each node's return. A failure halts the run.
+    #[arg(long, value_name = "COMMAND", value_parser = command)]
+    check: Option<String>,
+    /// Go on in spite of a risk that a refusal or a halt has named. Can be given several times.
+    #[arg(long, value_name = "RISK", value_delimiter = ',', value_parser = risks())]
+    accept: Vec<Risk>,
     /// After the first node, stop as many nodes of one rack together as keep every quorum. A new release
     /// always goes to one node at a time.
     #[arg(long)]
@@ -83,7 +110,7 @@ pub(super) struct Options {
     /// A node must be back for this time before the next one stops. The default is 0, and 2m for a new release.
     #[arg(long, value_name = "DURATION", value_parser = time)]
     pause: Option<Duration>,
-    /// A node that is not back after this time has failed.
+    /// A node whose install or start has not advanced for this time has failed.
     #[arg(long, value_name = "DURATION", default_value = "30m", value_parser = seconds)]
     return_within: Duration,
     /// The file that keeps the progress. `roll` and `upgrade` share it, so only one of them runs.
@@ -98,17 +125,25 @@ pub(super) struct Options {
 }
 
 impl Options {
-    fn request(&self, changes: Changes) -> Result<Request, Error> {
+    fn request(&self, origin: Origin, mut changes: Changes) -> Result<Request, Error> {
+        changes.prepare.clone_from(&self.prepare);
+        for name in changes.prepare.iter().chain(&changes.install) {
+            if let Some(path) = name.strip_prefix('@') {
+                changes.scripts.insert(name.clone(), script(path)?);
+            }
+        }
         let (Self { cluster, hooks, dry_run, .. }, means) =
             (self, self.hooks.means(self.cluster.ssh));
         let mistakes = [
             (
                 cluster.hosts.is_empty() && cluster.from.is_none(),
-                "give the address of a node with --hosts; in Kubernetes, a Group0Upgrade with spec.roll does this",
+                "give the address of a node with --hosts; in Kubernetes, a Group0Upgrade with \
+                 spec.roll does this",
             ),
             (
                 !means.can_restart && !dry_run,
-                "add --ssh or --restart, by which the nodes are restarted, or --dry-run to see the plan",
+                "add --ssh or --restart, by which the nodes are restarted, or --dry-run to see \
+                 the plan",
             ),
             (
                 changes.install.is_some() && means.has_hooks && hooks.stop.is_none(),
@@ -136,6 +171,18 @@ impl Options {
             is_dry_run: *dry_run,
             journal: self.journal.to_string_lossy().into(),
             means,
+            undoes: self.rollback.then_some(origin),
+            accepted: self.accept.iter().copied().collect(),
+            stop_after: self.stop_after.map(Into::into),
+            before_last: if self.stop_before_last {
+                BeforeLast::Stop
+            } else if !self.yes && std::io::stdin().is_terminal() {
+                BeforeLast::Ask
+            } else {
+                BeforeLast::Continue
+            },
+            watch: signed(self.watch),
+            check: self.check.clone(),
             ..Request::default()
         })
     }
@@ -147,14 +194,17 @@ impl RollArguments {
         let mut settings = Settings::new();
         let set = self.set.iter().map(|(key, value)| (key, Some(value)));
         for (key, value) in set.chain(self.unset.iter().map(|key| (key, None))) {
-            if settings.insert(key.clone(), value.cloned()).is_some() {
+            let contains = |map: &str, key: &str| key.starts_with(&format!("{map}."));
+            if settings.keys().any(|it| contains(it, key) || contains(key, it))
+                || settings.insert(key.clone(), value.cloned()).is_some()
+            {
                 return Err(Error::mistake(format!(
                     "--set and --unset name {key} twice; name it once"
                 )));
             }
         }
-        let changes = Changes { settings, prepare: self.prepare.clone(), install: None };
-        Ok(Request { allowed: self.allow.clone(), ..self.options.request(changes)? })
+        let changes = Changes { settings, ..Changes::default() };
+        Ok(Request { allowed: self.allow.clone(), ..self.options.request(Origin::Roll, changes)? })
     }
 }
 
@@ -162,41 +212,28 @@ impl UpgradeArguments {
     pub(in crate::cli) fn request(&self) -> Result<Request, Error> {
         if self.to.is_some() && self.install.is_none() && !self.options.dry_run {
             return Err(Error::mistake(
-                "--to needs --install, the command that installs the release on a machine",
+                "--to needs --install: apt, dnf, or your command that installs the release",
             ));
+        } else if self.to.is_none() && !self.options.rollback && self.options.prepare.is_some() {
+            return Err(Error::mistake("--prepare runs before an install, so it needs --to"));
         }
         let changes = Changes { install: self.install.clone(), ..Changes::default() };
-        Ok(Request { is_upgrade: true, target: self.to, ..self.options.request(changes)? })
+        Ok(Request {
+            is_upgrade: !self.options.rollback,
+            target: self.to,
+            snapshots_only_system: self.snapshot == "system",
+            ..self.options.request(Origin::Upgrade, changes)?
+        })
     }
 }
 
 fn adapted(option: Arg) -> Arg {
     match option.get_id().as_str() {
         "wait" => option.help(
-            "How long to wait while something forbids the next step. The default is 10m \
-             once the work has begun, and 0 before",
+            "How long to wait while something forbids the next step. The default is 10m once the \
+             work has begun, and 0 before",
         ),
         "from" => option.requires("dry_run"),
         _ => on_machines(option),
     }
-}
-
-fn key(text: &str) -> Result<String, &'static str> {
-    let is_key =
-        !text.is_empty() && text.bytes().all(|it| it.is_ascii_alphanumeric() || it == b'_');
-    is_key.then(|| text.into()).ok_or("give a key of the top level, with letters, digits and _")
-}
-
-fn setting(text: &str) -> Result<(String, String), &'static str> {
-    let (name, value) = text.split_once('=').ok_or("give KEY=VALUE")?;
-    let parsed = serde_saphyr::from_str::<serde_json::Value>(&format!("key: {value}"));
-    if value.contains(char::is_control) || !parsed.is_ok_and(|it| !it["key"].is_null()) {
-        return Err("the value must be one line of YAML, such as 16, \"a: b\" or [a, b]; --unset \
-             removes a key");
-    }
-    Ok((key(name.trim())?, value.trim().into()))
-}
-
-fn command(text: &str) -> Result<String, &'static str> {
-    (!text.trim().is_empty()).then(|| text.into()).ok_or("the command is empty")
 }

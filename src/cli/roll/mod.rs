@@ -2,6 +2,7 @@
 
 pub mod args;
 mod reader;
+mod values;
 
 use super::{
     check::{
@@ -13,10 +14,12 @@ use super::{
     terminal::Output,
 };
 use crate::{
-    dialect::scylla::{client::sessions::Sessions, cluster::view::View},
+    dialect::scylla::{
+        client::sessions::Sessions, client::tls::Tls, cluster::view::View, settings::values::top,
+    },
     model::{
         error::Error,
-        request::Request,
+        request::{Entrance, Request},
         text::{meant, printable},
     },
     platform::machines::{
@@ -47,10 +50,19 @@ async fn start(
 ) -> Result<u8, Error> {
     let (mut source, sessions) = (Source::of(&options.cluster).await?, Sessions::default());
     source.sessions = Some(sessions.clone());
+    let access = &source.settings.access;
+    request.means.entrance = Entrance {
+        has_login: access.login.is_some(),
+        has_tls: access.tls.is_some(),
+        has_certificate: access.tls.as_ref().is_some_and(Tls::has_certificate),
+        cql_port: access.cql_port,
+        api_port: access.api_port,
+        metrics_port: options.metrics_port,
+    };
     let is_needed = !options.dry_run || (source.is_live() && options.journal.exists());
     let (file, stored) =
         is_needed.then(|| JournalFile::open(&options.journal)).transpose()?.unzip();
-    let stored = RollJournal::unfinished(stored.flatten())?;
+    let stored = RollJournal::needed(stored.flatten(), &request)?;
     let mut reader = MemberReader::new(source, stored.members.clone(), options.hooks.unit.clone());
     let cluster = reader.first(&options.cluster.hosts).await?;
     if let Some((arguments, view)) = roll.zip(cluster.view()) {
@@ -109,11 +121,14 @@ async fn check_keys(
     let known = known.map_err(|it| {
         Error::mistake(printable(&format!("{}; run the command again", it.reason())))
     })?;
-    arguments.set.iter().find(|(key, _)| !known.contains(key)).map_or(Ok(()), |(key, _)| {
-        let hint = printable(&meant(key, known.iter().cloned()));
-        Err(Error::mistake(format!(
-            "--set: system.config has no key {key}.{hint} To write it all the same, use \
+    arguments.set.iter().map(|it| top(&it.0)).find(|key| known.iter().all(|it| it != key)).map_or(
+        Ok(()),
+        |key| {
+            let hint = printable(&meant(key, known.iter().cloned()));
+            Err(Error::mistake(format!(
+                "--set: system.config has no key {key}.{hint} To write it all the same, use \
              --prepare"
-        )))
-    })
+            )))
+        },
+    )
 }

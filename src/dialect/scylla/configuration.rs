@@ -1,30 +1,17 @@
 //! Says whether a `scylla.yaml`, and the server that has read one, have the wanted values.
 
-use super::{roll::terms::GOSSIP_KEY, settings::edited_bytes};
+use super::{
+    roll::terms::GOSSIP_KEY,
+    settings::{
+        edited_bytes,
+        values::{self, keys, parsed, unquoted},
+        written,
+    },
+};
 use crate::model::{
     observe::{Configuration, InEffect},
     request::Settings,
 };
-use serde_json::{Map, Value};
-use serde_saphyr::options::DuplicateKeyPolicy;
-
-/// If a key appears twice, ScyllaDB uses its last value.
-fn keys(text: &str) -> Option<Map<String, Value>> {
-    let options = serde_saphyr::options! { duplicate_keys: DuplicateKeyPolicy::LastWins };
-    serde_saphyr::from_str_with_options::<Option<_>>(text, options)
-        .ok()
-        .map(Option::unwrap_or_default)
-}
-
-fn parsed(value: &str) -> Value {
-    keys(&format!("key: {value}")).and_then(|mut it| it.remove("key")).unwrap_or_default()
-}
-
-/// ScyllaDB converts a scalar by the type of its key, whatever quotes it has.
-fn unquoted(value: &Value) -> Value {
-    let plain = value.as_str().map(parsed).filter(|it| it.is_boolean() || it.is_number());
-    plain.unwrap_or_else(|| value.clone())
-}
 
 impl Configuration {
     /// Reads a file. ScyllaDB's parser accepts more than ours, so each line counts alone if the whole fails.
@@ -32,23 +19,33 @@ impl Configuration {
         let text = String::from_utf8_lossy(&bytes);
         let text = text.trim_start_matches('\u{feff}');
         let by_lines = || {
-            text.lines()
-                .filter(|it| !it.starts_with([' ', '#']))
-                .filter_map(keys)
-                .flatten()
-                .collect()
+            text.lines().filter(|it| !it.starts_with([' ', '#'])).flat_map(keys).flatten().collect()
         };
-        Self { place, keys: keys(text).unwrap_or_else(by_lines), bytes, is_writable: true }
+        let read = keys(text);
+        Self {
+            place,
+            invalid_line: read.as_ref().err().copied(),
+            keys: read.unwrap_or_else(|_| by_lines()),
+            bytes,
+            is_writable: true,
+        }
     }
 
     /// Whether the key has this value. `None` demands that it is absent.
     pub(crate) fn has(&self, key: &str, value: Option<&str>) -> bool {
-        self.keys.get(key).filter(|it| !it.is_null()).map(unquoted)
-            == value.map(|it| unquoted(&parsed(it)))
+        values::get(&self.keys, key).map(unquoted) == value.map(|it| unquoted(&parsed(it)))
     }
 
     pub(crate) fn has_all(&self, settings: &Settings) -> bool {
         settings.iter().all(|(key, value)| self.has(key, value.as_deref()))
+    }
+
+    /// Returns the settings that would undo these.
+    pub(crate) fn undoing(&self, settings: &Settings) -> Settings {
+        let changed = settings.iter().filter(|(key, value)| !self.has(key, value.as_deref()));
+        changed
+            .map(|(key, _)| (key.clone(), written(&String::from_utf8_lossy(&self.bytes), key)))
+            .collect()
     }
 
     pub(crate) fn forces_gossip(&self) -> bool {
@@ -85,14 +82,35 @@ impl Configuration {
     }
 }
 
+/// Whether the server can read this value for a key whose type in `system.config` is `kind`. It would only log the
+/// error, and start with its default.
+pub(super) fn fits(kind: &str, key: &str, value: &str) -> bool {
+    let value = unquoted(&parsed(value));
+    match kind {
+        "compression parameters" | "advanced rpc compressor config" => true,
+        _ if kind.ends_with("map") => key.contains('.') || value.is_object(),
+        _ if key.contains('.') => false,
+        "integer" => value.is_i64() || value.is_u64(),
+        "float" | "double" => value.is_number(),
+        "bool" => value.is_boolean(),
+        "string" => !value.is_array() && !value.is_object(),
+        _ => {
+            value.is_array()
+                || !(kind.ends_with("list")
+                    || matches!(kind, "seed provider" | "experimental features"))
+        }
+    }
+}
+
 impl InEffect {
     /// Says which of these changes the server certainly lacks. It respells texts, lists and maps, so only
     /// their source is judged.
     pub(super) fn miss(&self, settings: &Settings) -> Option<String> {
         settings.iter().find_map(|(key, wanted)| {
-            let [source, kind, value] = self.rows.get(key)?;
+            let [source, kind, value] = self.rows.get(values::top(key))?;
             let Some(wanted) = wanted else {
-                return (source == "config").then(|| format!("it still has {key} from its file"));
+                return (source == "config" && !key.contains('.'))
+                    .then(|| format!("it still has {key} from its file"));
             };
             let (has, wants) = (unquoted(&parsed(value)), unquoted(&parsed(wanted)));
             // A float has six digits in that table.
@@ -107,7 +125,7 @@ impl InEffect {
                 _ => format!("system.config names the source {source}"),
             };
             match kind.as_str() {
-                _ if has == wants || is_near => None,
+                _ if has == wants || is_near || !fits(kind, key, wanted) => None,
                 "integer" | "float" | "double" | "bool" => {
                     Some(format!("it runs with {key}: {value}, not {wanted}. {why}"))
                 }
@@ -151,7 +169,7 @@ mod tests {
         for (row, wanted, is_miss) in [
             (["config", "float", "0.100000001"], Some("0.1"), false),
             (["config", "integer", "1000000"], Some("1000001"), true),
-            (["default", "integer", "5000"], Some("10s"), true),
+            (["default", "integer", "5000"], Some("-1"), true),
             (["config", "restriction mode", "\"1\""], Some("true"), false),
             (["cli", "string", "\"a\""], Some("b"), true),
             (["config", "bool", "true"], None, true),

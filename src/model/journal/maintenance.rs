@@ -1,9 +1,9 @@
 //! The record of `roll` and `upgrade`: their intent, and the facts that no later observation shows.
 
-use super::Roll;
+use super::{Job, Roll};
 use crate::model::{
     observe::PodName,
-    request::{Changes, Goal, Request, Scope, Settings},
+    request::{Request, Scope, Settings},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -12,7 +12,6 @@ use std::{
     fmt,
     hash::{Hash, Hasher},
 };
-use uuid::Uuid;
 
 /// The default of `--wait` once the work has begun.
 const WAIT: SignedDuration = SignedDuration::from_mins(10);
@@ -29,6 +28,15 @@ pub struct Maintenance {
     pub(crate) has_repaired: bool,
     /// When the topology was first seen on its way to Raft. `None` once the cluster has rested.
     pub(crate) moving_at: Option<Timestamp>,
+    /// The tags of the snapshots that this run, or one that it continues or undoes, has requested.
+    #[serde(default)]
+    pub(crate) snapshot_tags: BTreeSet<String>,
+    /// Whether clients can be watched, or why not. `None` before the first count.
+    #[serde(skip)]
+    pub(crate) clients: Option<Result<(), String>>,
+    /// Whether the user's check has passed once.
+    #[serde(skip)]
+    pub(crate) has_tried_check: bool,
     /// The purpose of the journal's roll. The file keeps both together.
     #[serde(skip)]
     pub(crate) job: Option<Job>,
@@ -50,29 +58,6 @@ impl Hash for Maintenance {
     }
 }
 
-/// The purpose of one roll, and the things that it leaves on the machines.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub(crate) struct Job {
-    pub goal: Goal,
-    pub changes: Changes,
-    pub began_at: Timestamp,
-    /// The hosts that the user has chosen. Empty for all.
-    pub chosen: BTreeSet<Uuid>,
-    /// The path of `scylla.yaml` on each prepared host, and that of its copy.
-    pub copies: BTreeMap<Uuid, [String; 2]>,
-    /// The hosts with a whole snapshot. A second turn keeps it: it is from before the failed one.
-    #[serde(default)]
-    pub snapshots: BTreeSet<Uuid>,
-}
-
-impl Job {
-    /// Names the copies and the snapshots of this roll.
-    pub fn tag(&self) -> String {
-        self.began_at.strftime("%Y%m%dT%H%M%S").to_string()
-    }
-}
-
 /// A write of `roll` or `upgrade` on machines. Each may be repeated.
 #[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
@@ -88,8 +73,22 @@ pub enum MaintenanceTask {
     SaveSchema { file: String },
     /// Prepare a node while it still serves.
     Prepare(Box<Preparation>),
-    /// Restart each of these `nodes` if its precondition still holds. `install` runs while it is stopped.
-    Restart { nodes: BTreeMap<PodName, String>, install: Option<String> },
+    /// Restart each of these `nodes` if its precondition still holds. `install` runs while it is stopped. With
+    /// `needs_clean_stop`, a node that does not stop cleanly is only started again.
+    Restart {
+        nodes: BTreeMap<PodName, String>,
+        install: Option<Box<Install>>,
+        needs_clean_stop: bool,
+    },
+}
+
+/// The work on a node between its stop and its start.
+#[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Install {
+    /// The value of `--install`.
+    pub command: String,
+    /// The release that it must install.
+    pub release: String,
 }
 
 /// The work on a node before its stop, in this order.
@@ -99,8 +98,14 @@ pub struct Preparation {
     pub tag: String,
     /// The keys to change. One without a value is removed.
     pub settings: Settings,
+    /// The values that the file must still have, unless it has the new ones.
+    pub replaced: Settings,
+    /// The release whose packages are downloaded.
+    pub release: Option<String>,
     /// Whether a snapshot is taken.
     pub snapshot: bool,
+    /// The keyspaces of the snapshot. Empty for all.
+    pub keyspaces: Vec<String>,
     /// The user's command.
     pub command: Option<String>,
 }

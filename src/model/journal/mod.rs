@@ -8,6 +8,7 @@
 mod action;
 mod database;
 mod hosts;
+mod job;
 mod maintenance;
 mod recovery;
 mod roll;
@@ -20,8 +21,8 @@ pub use database::{
 };
 pub use group0_types::{RecoveryPlan, RecoveryStep};
 pub use hosts::{Loss, LossEvidence, UnresponsiveHost};
-pub(crate) use maintenance::Job;
-pub use maintenance::{Maintenance, MaintenanceTask, Preparation};
+pub(crate) use job::{Former, Job, Recent, Watch};
+pub use maintenance::{Install, Maintenance, MaintenanceTask, Preparation};
 pub(crate) use recovery::for_each_step;
 pub use recovery::{
     Donor, MAX_PLAN_BYTES, Recovery, ReplanEvent, ReplanReason, Step, approval_hash, frozen_plan,

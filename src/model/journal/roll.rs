@@ -1,12 +1,13 @@
 //! The record of a rolling restart of ScyllaDB nodes, on machines and in pods.
 
+use crate::model::request::Risk;
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
-/// The nodes of one roll. Their order is chosen anew before each stop.
+/// The nodes of one roll.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Roll {
     pub(crate) turns: Vec<Turn>,
@@ -28,7 +29,30 @@ pub(crate) struct Turn {
     pub requested_at: Option<Timestamp>,
     /// Since when the node is back without a break.
     pub back_at: Option<Timestamp>,
+    /// The first line says why it has failed. Further lines are from a log.
     pub error: Option<String>,
+    /// The risk that the user must accept before the roll goes on beside this node.
+    pub alarm: Option<Risk>,
+    /// The UID of the pod that has raised that alarm.
+    pub failed_pod: Option<String>,
+    /// A crash from this time on counts against the change.
+    pub watched_from: Option<Timestamp>,
+    /// The start time of the first process that has served after the stop, and the UID of its pod.
+    pub returned: Option<(Timestamp, String)>,
+    /// The release that it ran before the stop.
+    pub release: Option<String>,
+    /// Whether it has failed after its stop in an earlier turn.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_suspect: bool,
+    /// The last sign that its start advances, and when that was first seen.
+    #[serde(skip)]
+    pub advance: Option<(String, Timestamp)>,
+    /// Whether this run has already given it another chance.
+    #[serde(skip)]
+    pub is_retried: bool,
+    /// What the person is told when it is done.
+    #[serde(skip)]
+    pub remark: Option<String>,
     /// Whether its configuration has lacked the change at some time during its restart.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub was_reverted: bool,
@@ -69,7 +93,25 @@ impl Turn {
 
     /// Lets the node have its turn again.
     pub fn reset(&mut self) {
-        *self = Self { host: self.host, node: std::mem::take(&mut self.node), ..Self::default() };
+        let is_suspect = self.is_suspect || (self.stage == TurnStage::Failed && self.was_stopped());
+        *self = Self {
+            host: self.host,
+            node: std::mem::take(&mut self.node),
+            is_suspect,
+            is_retried: self.is_retried,
+            ..Self::default()
+        };
+    }
+
+    pub const fn was_stopped(&self) -> bool {
+        self.requested_at.is_some()
+    }
+
+    /// Lets a node that has the change prove itself again, without a restart.
+    pub fn watch_again(&mut self, now: Timestamp) {
+        self.reset();
+        (self.stage, self.requested_at, self.watched_from) =
+            (TurnStage::Restarting, Some(now), Some(now));
     }
 }
 
@@ -91,14 +133,14 @@ impl Roll {
         self.turns.iter().all(|it| it.stage == TurnStage::Done || hosts.contains(&it.host))
     }
 
-    /// Continues after a person has run the command again: a failed node gets another turn.
+    /// Continues after a person has run the command again.
     pub(crate) fn resume(&mut self, now: Timestamp) {
         for turn in &mut self.turns {
             match turn.stage {
                 // The person may have undone the change.
-                TurnStage::Failed | TurnStage::Prepared => turn.reset(),
+                TurnStage::Prepared => turn.reset(),
                 TurnStage::Restarting => turn.requested_at = Some(now),
-                TurnStage::Waiting | TurnStage::Done => {}
+                TurnStage::Waiting | TurnStage::Done | TurnStage::Failed => {}
             }
         }
     }

@@ -66,6 +66,10 @@ pub struct Home {
     pub creation: Option<String>,
     /// The last inspection, unless the operator has changed the place since.
     pub inspection: Option<Inspection>,
+    /// The requests of its clients just before this observation, or why they cannot be counted.
+    pub traffic: Option<Result<super::Traffic, String>>,
+    /// The result of the user's check, if it has run for this observation.
+    pub check: Option<Result<(), String>>,
 }
 
 /// What Kubernetes remembers of the node in a pod.

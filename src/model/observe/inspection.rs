@@ -21,6 +21,27 @@ pub struct Inspection {
     pub release: Option<String>,
     /// The free space for data.
     pub free_bytes: Option<u64>,
+    /// The size of the data, without snapshots.
+    pub data_bytes: Option<u64>,
+    /// The precondition of a restart in any state. `None` while a stop or a command of a roll runs.
+    pub claim: Option<String>,
+    /// The last crash, or else the last failure of a restart.
+    pub mishap: Option<Mishap>,
+    /// Whether every crash would be a mishap here.
+    pub shows_crashes: bool,
+    /// Changes while an install or a start advances.
+    pub advance: Option<String>,
+}
+
+/// Something that went wrong with a server, even if it runs again.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Mishap {
+    /// It happened at this time of our clock, or a moment later.
+    pub at: Timestamp,
+    /// Whether the server has ended without a request.
+    pub is_crash: bool,
+    /// The first line says what happened. Further lines are from a log.
+    pub text: String,
 }
 
 /// The state of a server.
@@ -42,6 +63,8 @@ pub struct Configuration {
     pub(crate) bytes: Vec<u8>,
     pub(crate) keys: Map<String, Value>,
     pub(crate) is_writable: bool,
+    /// The line at which it stops being YAML.
+    pub(crate) invalid_line: Option<u64>,
 }
 
 /// The content may have passwords.

@@ -10,6 +10,7 @@ mod hosting;
 mod inspection;
 mod pod;
 mod set;
+mod traffic;
 
 pub(crate) use facts::NodeFacts;
 pub use group0_types::{
@@ -17,9 +18,10 @@ pub use group0_types::{
     UpgradeState, UpgradeStep, Wait, WaitKind,
 };
 pub use hosting::{Claim, Fence, Home, Hosting, Seeding, Traces};
-pub use inspection::{Configuration, InEffect, Inspection, Service};
+pub use inspection::{Configuration, InEffect, Inspection, Mishap, Service};
 pub use pod::{KubernetesNode, Pod, PodState};
 pub use set::{Owner, Set};
+pub use traffic::Traffic;
 
 use k8s_openapi::jiff::SignedDuration;
 use serde::{Deserialize, Serialize};

@@ -27,6 +27,8 @@ pub struct Machine {
     /// Why the last start has failed.
     pub error: Option<&'static str>,
     pub is_broken: bool,
+    /// When its server has crashed, unless it was stopped in order since.
+    pub crashed_at: Option<Millis>,
     /// How long after a start its last peer sees it up, and how long it lags in group 0.
     pub seen_after: Millis,
     pub level_after: Millis,
@@ -64,6 +66,7 @@ impl Cluster {
         self.stop(of, is_orderly, now);
         let machine = &mut self.hosts[of].machine;
         (machine.next_start, machine.error) = (Some((now + SECOND, takes)), None);
+        machine.crashed_at = (!is_orderly).then_some(now);
         if let Some(former) = machine.restored_in_stop.take_if(|_| is_orderly) {
             machine.file = former;
         }
@@ -74,6 +77,10 @@ impl Cluster {
         let (host, is_new) = (&self.hosts[of], release == Some(Family::V2026_2));
         let has = |key| host.machine.file.contains_key(key);
         let errors = [
+            (
+                !is_new && self.members().all(|it| it.1.machine.release == Some(Family::V2026_2)),
+                "a feature of 2026.2 was previously enabled",
+            ),
             (
                 !is_new && has(GOSSIP_KEY) && self.has_left_gossip,
                 "Feature 'TABLETS' was previously enabled",

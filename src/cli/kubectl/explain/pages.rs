@@ -38,6 +38,9 @@ pages! {
     "scylladb/recover",
     "scylladb/recover-by-hand",
     "scylladb/releases",
+    "scylladb/roll",
+    "scylladb/rollback",
+    "scylladb/safety-checks",
     "scylladb/ssh",
     "scylladb/upgrade",
 }

@@ -27,12 +27,19 @@ pub(in crate::dialect::scylla) fn audit(
     let (run, after, action) =
         (before.maintenance.as_ref()?, plan.journal.maintenance.as_ref()?, plan.actions.first()?);
     let has = |step| run.approved.as_ref().is_some_and(|it| it.steps.contains(step));
-    let rolls = |node: &PodName| {
-        let host =
+    let host_of = |node: &PodName| {
+        let answered =
             observed.nodes.get(node).and_then(|it| it.node.known()).map(|it| it.facts.host_id);
+        answered.or_else(|| Some(observed.reach.hosting.homes.get(node)?.host?.0))
+    };
+    let rolls = |node: &PodName| {
+        let host = host_of(node);
         after.job.as_ref().filter(|job| {
             run.approved.as_ref().zip(host).is_some_and(|(it, host)| it.hosts.contains(&host))
                 && match job.goal {
+                    Goal::Restart if job.undoes.is_some() => {
+                        has("rollBack") && run.request.undoes == Some(job.origin())
+                    }
                     Goal::Restart => has("restart") && job.changes == run.request.changes,
                     Goal::WithoutForcedGossip => has("restartWithoutForcedGossip"),
                     Goal::Release(target) => has("install") && run.request.target == Some(target),
@@ -52,14 +59,16 @@ pub(in crate::dialect::scylla) fn audit(
                     && observed.answers().all(|it| it.facts.topology == Migration::Raft)
             }
             Task::SaveSchema { .. } => has("saveSchema"),
-            Task::Prepare(work) => rolls(node).is_some_and(|it| {
-                (&it.changes.settings, &it.changes.prepare) == (&work.settings, &work.command)
+            Task::Prepare(work) => rolls(node).zip(host_of(node)).is_some_and(|(it, host)| {
+                (it.settings(host), &it.changes.prepare) == (&work.settings, &work.command)
+                    && (it.undoes.is_some() || it.former.contains_key(&host))
             }),
-            Task::Restart { nodes, install } => {
+            Task::Restart { nodes, install, .. } => {
                 !run.owes_repair
                     && nodes.keys().all(|node| {
                         rolls(node).is_some_and(|job| {
-                            job.changes.install == *install && may_stop(observed, plan, job, node)
+                            job.changes.install.as_ref() == install.as_ref().map(|it| &it.command)
+                                && may_stop(observed, plan, job, node)
                         })
                     })
             }
@@ -83,7 +92,7 @@ fn may_stop(observed: &Observation, plan: &Plan, job: &Job, node: &PodName) -> b
         && match job.goal {
             Goal::Restart => {
                 job.changes.is_empty()
-                    || would_start(observed, node, |it| it.has_all(&job.changes.settings))
+                    || would_start(observed, node, |it| it.has_all(job.settings(turn.host)))
             }
             Goal::WithoutForcedGossip => would_start(observed, node, |it| !it.forces_gossip()),
             Goal::Release(_) => {

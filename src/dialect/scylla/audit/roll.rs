@@ -24,7 +24,7 @@ pub(in crate::dialect::scylla) fn stop(
         .collect();
     let is_open = |host: &Uuid| {
         let process = view.survey.vitals.get(host).and_then(|it| it.started);
-        process.is_some()
+        (process.is_some() || terms.stranded.contains(host))
             && !done.contains(host)
             && roll.turns.iter().any(|it| it.host == *host && it.process.or(process) == process)
     };
@@ -38,23 +38,29 @@ pub(in crate::dialect::scylla) fn stop(
         .joint
         .as_ref()
         .map_or(std::slice::from_ref(&view.reference.voters), |sets| sets);
+    let any_serves = !racks.is_empty();
     let broken = [
         (!hosts.iter().all(is_open), "to stop a node that is down, has had its turn, or has none"),
         (!those(TurnStage::Failed).is_empty(), "to stop a node although another has failed"),
         (!away.is_empty() && !hosts.is_subset(&away), "to stop a node before the last one is back"),
         (
-            away.is_empty()
+            any_serves
+                && away.is_empty()
                 && hosts.len() > 1
                 && (!terms.is_parallel || done.is_empty() || racks.len() > 1),
             "to stop these nodes together",
         ),
         (
-            voters
-                .iter()
-                .any(|all| !all.is_empty() && all.intersection(&up).count() * 2 <= all.len()),
+            any_serves
+                && voters
+                    .iter()
+                    .any(|all| !all.is_empty() && all.intersection(&up).count() * 2 <= all.len()),
             "to take the majority of group 0 away",
         ),
-        (!keeps_replicas(view, terms, hosts, &up), "to take replicas away that clients need"),
+        (
+            any_serves && !keeps_replicas(view, terms, hosts, &up),
+            "to take replicas away that clients need",
+        ),
     ];
     broken.into_iter().find(|it| it.0).map_or(Ok(()), |it| Err(it.1))
 }

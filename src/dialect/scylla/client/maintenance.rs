@@ -92,13 +92,20 @@ impl Access {
         self.repair(route, AUTH, &Scope::PrimaryRanges).await
     }
 
-    /// Takes a snapshot of all tables, in place of one with this tag, which a kill may have left half done.
-    pub(crate) async fn snapshot(&self, route: &Route, tag: &str) -> Result<(), Failure> {
+    /// Takes a snapshot of these keyspaces, or else of all. It replaces one with this tag, which a kill may have
+    /// left half done.
+    pub(crate) async fn snapshot(
+        &self,
+        route: &Route,
+        tag: &str,
+        keyspaces: &[String],
+    ) -> Result<(), Failure> {
         // An empty tag would delete every snapshot.
         let path = format!("/storage_service/snapshots?tag=group0-{tag}");
         let mut rest = self.loopback(route).await?.patient();
         rest.delete(&path).await?;
-        Ok(rest.order(&path).await?)
+        let only = if keyspaces.is_empty() { "" } else { "&kn=" };
+        Ok(rest.order(&format!("{path}{only}{}", keyspaces.join(","))).await?)
     }
 }
 

@@ -12,6 +12,7 @@ mod gossip;
 pub(crate) mod job;
 mod json;
 mod maintenance;
+mod metrics;
 mod placement;
 pub(crate) mod poll;
 pub mod recovery;

@@ -7,9 +7,10 @@ use super::{
     route::Stream,
 };
 use bytes::Bytes;
-use http_body_util::{BodyExt as _, Empty};
+use http_body_util::{BodyExt as _, Empty, Limited};
 use hyper::{
-    Method, Request,
+    Method, Request, Response,
+    body::Incoming,
     client::conn::http1::{self, SendRequest},
     header,
 };
@@ -24,6 +25,11 @@ const ITEMS_MAX: usize = crate::dialect::scylla::cluster::rows::HOSTS_MAX;
 
 /// The most bytes that wait for the splitter, and the limit for the headers of an answer.
 const BUFFER_BYTES: usize = 64 << 10;
+
+/// The most bytes of an answer that is no JSON.
+const TEXT_MAX: usize = 32 << 20;
+
+type AnyError = Box<dyn std::error::Error + Send + Sync>;
 
 /// A connection that carries one request at a time.
 pub struct Connection {
@@ -102,6 +108,29 @@ impl Connection {
         self.answer(Method::DELETE, path, Splitter::default(), |_| Ok(())).await.map(drop)
     }
 
+    /// Sends `GET path`, whose answer is plain text.
+    pub(super) async fn text(&mut self, path: &str) -> Result<String, Error> {
+        let limit = self.limit;
+        let exchange = async {
+            let response = self.send(Method::GET, path).await?;
+            if !response.status().is_success() {
+                return Err(AnyError::from(response.status().to_string()));
+            }
+            Ok(Limited::new(response.into_body(), TEXT_MAX).collect().await?.to_bytes())
+        };
+        let body = timeout(limit, exchange)
+            .await
+            .map_err(|_| Error::Timeout { path: path.into(), limit })?;
+        body.map(|it| String::from_utf8_lossy(&it).into())
+            .map_err(|why| Error::Broken { path: path.into(), why: why.to_string() })
+    }
+
+    async fn send(&mut self, method: Method, path: &str) -> Result<Response<Incoming>, AnyError> {
+        self.sender.ready().await?;
+        let request = Request::builder().method(method).uri(path).header(header::HOST, "localhost");
+        Ok(self.sender.send_request(request.body(Empty::new())?).await?)
+    }
+
     /// Sends a request. Returns what the splitter leaves of the body.
     async fn answer(
         &mut self,
@@ -110,20 +139,18 @@ impl Connection {
         splitter: Splitter,
         mut item: impl FnMut(&[u8]) -> Result<(), Malformed>,
     ) -> Result<Vec<u8>, Error> {
+        let limit = self.limit;
         let exchange = async {
-            self.sender.ready().await?;
-            let request = Request::builder().method(method).uri(path);
-            let request = request.header(header::HOST, "localhost").body(Empty::new())?;
-            let response = self.sender.send_request(request).await?;
+            let response = self.send(method, path).await?;
             let status = response.status().as_u16();
             let mut splitter = if status == 200 { splitter } else { Splitter::default() };
             let mut body = response.into_body();
             while let Some(frame) = body.frame().await {
                 splitter.feed(&frame?.into_data().unwrap_or_default(), &mut item)?;
             }
-            Ok::<_, Box<dyn std::error::Error + Send + Sync>>((status, splitter.finish()?))
+            Ok::<_, AnyError>((status, splitter.finish()?))
         };
-        let (answer, path) = (timeout(self.limit, exchange).await, path.to_owned());
+        let (answer, path) = (timeout(limit, exchange).await, path.to_owned());
         match answer {
             Ok(Ok((200, body))) => Ok(body),
             Ok(Ok((status, body))) => {
@@ -135,7 +162,7 @@ impl Connection {
                 })
             }
             Ok(Err(why)) => Err(Error::Broken { path, why: why.to_string() }),
-            Err(_) => Err(Error::Timeout { path, limit: self.limit }),
+            Err(_) => Err(Error::Timeout { path, limit }),
         }
     }
 }

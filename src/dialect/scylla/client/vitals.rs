@@ -75,7 +75,7 @@ impl Session {
             let joining = self.addresses(JOINING).await;
             vitals.changing = joining.zip(self.addresses(LEAVING).await).map(Into::into);
         }
-        if let Some(rest) = self.rest().ok().filter(|_| vitals.transition.is_some()) {
+        if let Some(rest) = self.rest().ok().filter(|_| !facts.is_group0_node()) {
             vitals.repairs =
                 rest.list(ACTIVE_REPAIRS, |_: IgnoredAny| ()).await.ok().map(|it| !it.is_empty());
         }

@@ -37,8 +37,8 @@ impl Target {
         );
         Some(if to < from {
             format!(
-                "{self} is older than {from}, which a node runs. To go back, follow the \
-                 rollback in ScyllaDB's upgrade guide."
+                "{self} is older than {from}, which a node runs. `upgrade --rollback` undoes \
+                 an unfinished upgrade."
             )
         } else if series == self.series || successors(series).contains(&self.series) {
             return None;

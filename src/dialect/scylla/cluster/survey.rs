@@ -76,7 +76,7 @@ pub(crate) struct Vitals {
     /// The addresses that join and that leave a topology on gossip. Gossip itself calls a node normal
     /// until it has left.
     pub changing: Option<[BTreeSet<IpAddr>; 2]>,
-    /// Whether it leads a repair of vnodes. Read only while an operation runs.
+    /// Whether it leads a repair of vnodes. Only the REST API tells.
     pub repairs: Option<bool>,
 }
 

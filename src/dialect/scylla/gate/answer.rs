@@ -83,6 +83,8 @@ pub(crate) enum Gap {
     Clients,
     /// Requests that fail with or without the stop.
     Failing,
+    /// A repair that the stop can make fail.
+    Repairs,
     /// A finding that the user has allowed.
     Allowed,
 }

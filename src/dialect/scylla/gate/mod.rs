@@ -58,6 +58,14 @@ pub(crate) fn doubts(findings: &[ExplainedFinding]) -> Ruling {
     ruling
 }
 
+/// Names the repairs that run. Each also works on other replicas than the node that leads it.
+pub(super) fn repairs(view: &View<'_>) -> Option<String> {
+    let leading = view.those(|it| view.vitals(it).is_some_and(|it| it.repairs == Some(true)));
+    (!leading.is_empty()).then(|| {
+        format!("A repair runs on {}. It fails if one of its replicas stops.", names(&leading))
+    })
+}
+
 impl Gate<'_> {
     /// Says whether these members may stop together.
     pub fn stop(&self, hosts: &BTreeSet<Uuid>) -> Ruling {
@@ -102,6 +110,9 @@ impl Gate<'_> {
             .max_by_key(|it| self.allowed.contains(&it.code));
         for message in self.operations(&mut ruling).into_iter().chain(moves) {
             self.unless_allowed(Ground::Operation, message, cause, &mut ruling);
+        }
+        if let Some(text) = repairs(view) {
+            ruling.except(Gap::Repairs, text);
         }
         self.replicas(hosts, &running, &mut ruling);
         ruling

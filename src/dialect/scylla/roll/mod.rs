@@ -4,6 +4,10 @@
 //! A request to stop names the process that it means, so a late or a repeated one hits no other. No
 //! further node stops until that process has a successor.
 
+pub(super) mod clients;
+pub(super) mod diff;
+pub(crate) mod ending;
+pub(super) mod hazards;
 mod order;
 mod returned;
 pub(crate) mod terms;
@@ -18,7 +22,7 @@ use terms::Terms;
 use uuid::Uuid;
 
 pub(super) use order::upcoming;
-pub(super) use returned::{Effect, follow, process};
+pub(super) use returned::{Effect, Fault, follow, process, release};
 
 /// A request that has left the node's process running is repeated after this time.
 const REPEAT_AFTER: SignedDuration = SignedDuration::from_secs(10);
@@ -55,7 +59,8 @@ pub(crate) fn include(roll: &mut Roll, view: &View<'_>, hosts: &BTreeSet<Uuid>) 
 /// Returns the hosts whose stop was requested a while ago, but whose process still serves.
 pub(crate) fn unstopped(roll: &Roll, view: &View<'_>) -> Batch {
     let is_due = |it: &&Turn| {
-        it.process == returned::process(view, it.host)
+        it.process.is_some()
+            && it.process == returned::process(view, it.host)
             && it.requested_at.is_none_or(|at| view.age(at).abs() >= REPEAT_AFTER)
     };
     roll.in_stage(TurnStage::Restarting).filter(is_due).map(|it| it.host).collect()
@@ -100,6 +105,8 @@ pub(crate) fn begin(
         turn.stage = TurnStage::Restarting;
         turn.process = returned::process(view, turn.host);
         turn.requested_at = Some(view.survey.at);
+        turn.watched_from.get_or_insert(view.survey.at);
+        turn.release = returned::release(view, turn.host).map(|it| it.to_string());
         turn.was_reverted = false;
     }
     Ok(())
@@ -112,5 +119,13 @@ pub(crate) fn preview(
     terms: &Terms,
 ) -> Result<Vec<Batch>, Vec<Objection>> {
     let mut chooser = Chooser::new(roll, view, terms);
+    if !terms.stranded.is_empty() {
+        // The gate can judge the others only when these are back.
+        let others = upcoming(roll, view, &terms.order)
+            .into_iter()
+            .map(|it| it.host_id)
+            .filter(|it| !terms.stranded.contains(it));
+        return Ok([chooser.batch()?].into_iter().chain(others.map(|it| [it].into())).collect());
+    }
     std::iter::from_fn(|| chooser.has_more().then(|| chooser.batch())).collect()
 }

@@ -1,5 +1,5 @@
 //! Chooses the nodes that stop next: rack after rack, with the leader of group 0 last, because its stop
-//! costs an election.
+//! costs an election. A node that has failed goes first, and an approved order holds.
 
 use super::{returned, terms::Terms};
 use crate::{
@@ -10,7 +10,7 @@ use crate::{
     },
     model::{
         finding::Code,
-        journal::{Roll, TurnStage},
+        journal::{Roll, Turn, TurnStage},
         request::Goal,
     },
 };
@@ -18,12 +18,19 @@ use std::collections::BTreeSet;
 use uuid::Uuid;
 
 /// Returns the members that are still to stop, in their order.
-pub(crate) fn upcoming<'a>(roll: &Roll, view: &'a View<'_>) -> Vec<&'a Member> {
+pub(crate) fn upcoming<'a>(roll: &Roll, view: &'a View<'_>, approved: &[Uuid]) -> Vec<&'a Member> {
     let open = roll.turns.iter().filter(|it| it.stage != TurnStage::Done);
-    let mut left: Vec<_> = open.filter_map(|it| Some((it.stage, view.member(it.host)?))).collect();
+    let mut left: Vec<_> = open.filter_map(|it| Some((it, view.member(it.host)?))).collect();
     let last_rack = left.iter().find(|it| it.1.leader == Some(true)).map(|it| rack(it.1));
-    left.sort_by_cached_key(|(stage, it)| {
-        (it.leader == Some(true), *stage == TurnStage::Waiting, Some(rack(it)) == last_rack)
+    left.sort_by_cached_key(|(turn, it)| {
+        let place = approved.iter().position(|host| *host == turn.host).unwrap_or(usize::MAX);
+        (
+            !turn.is_suspect,
+            place,
+            it.leader == Some(true),
+            turn.stage == TurnStage::Waiting,
+            Some(rack(it)) == last_rack,
+        )
     });
     left.into_iter().map(|it| it.1).collect()
 }
@@ -43,8 +50,8 @@ impl<'a> Chooser<'a> {
     pub fn new(roll: &'a Roll, view: &'a View<'a>, terms: &'a Terms) -> Self {
         Self {
             findings: findings::of(view, STUCK_AFTER),
-            left: upcoming(roll, view),
-            is_proven: roll.in_stage(TurnStage::Done).any(|it| it.process.is_some()),
+            left: upcoming(roll, view, &terms.order),
+            is_proven: roll.in_stage(TurnStage::Done).any(Turn::was_stopped),
             roll,
             view,
             terms,
@@ -57,6 +64,10 @@ impl<'a> Chooser<'a> {
 
     /// Takes the next hosts that may stop together.
     pub fn batch(&mut self) -> Result<BTreeSet<Uuid>, Vec<Objection>> {
+        if !self.terms.stranded.is_empty() {
+            return self.permit_stranded().map(|()| self.terms.stranded.clone());
+        }
+        let room = self.terms.limit.saturating_sub(self.roll.turns.len() - self.left.len());
         let mut batch: BTreeSet<_> = self.left.iter().take(1).map(|it| it.host_id).collect();
         self.permit(&batch)?;
         let own = self
@@ -67,13 +78,28 @@ impl<'a> Chooser<'a> {
         for other in self.left.iter().skip(1).filter(|it| Some(rack(it)) == own) {
             let is_early = other.leader == Some(true) && batch.len() + 1 < self.left.len();
             batch.insert(other.host_id);
-            if is_early || self.permit(&batch).is_err() {
+            if is_early || batch.len() > room || self.permit(&batch).is_err() {
                 batch.remove(&other.host_id);
             }
         }
         self.left.retain(|it| !batch.contains(&it.host_id));
         self.is_proven = true;
         Ok(batch)
+    }
+
+    /// A node that its peers see down serves nobody. Of any other, only votes and replicas count, because its
+    /// findings are the reason for the restart.
+    fn permit_stranded(&self) -> Result<(), Vec<Objection>> {
+        let hosts = &self.terms.stranded;
+        let witnesses = self.view.those(|it| it.is_witness).len().max(1);
+        let is_off = |it: &Member| {
+            it.failure.is_some() && (it.state.is_dead() || it.unseen_by.len() >= witnesses)
+        };
+        if hosts.iter().all(|it| self.view.member(*it).is_some_and(is_off)) {
+            return Ok(());
+        }
+        let objections = self.terms.gate(self.view, &[]).stop(hosts).objections;
+        if objections.is_empty() { Ok(()) } else { Err(objections) }
     }
 
     /// Asks the gate, after the roll's own rules.

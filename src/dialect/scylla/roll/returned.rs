@@ -6,22 +6,39 @@ use crate::{
     dialect::scylla::cluster::{
         answer::ReadFailure,
         members::State,
+        release::Release,
         states::Mode,
         survey::{Barrier, Vitals},
         view::View,
     },
     model::{
         journal::{Roll, Turn, TurnStage},
-        request::Goal,
+        request::{Goal, Risk},
         text::listed,
     },
 };
-use k8s_openapi::jiff::Timestamp;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use uuid::Uuid;
+
+/// A start that keeps advancing fails after this time all the same.
+const ADVANCE_MAX: SignedDuration = SignedDuration::from_hours(24);
+/// A node may refuse logins for a moment after its start.
+const REFUSAL_MAX: SignedDuration = SignedDuration::from_mins(1);
 
 /// Returns the start of the process that serves CQL for this host. ScyllaDB never uses one twice.
 pub(crate) fn process(view: &View<'_>, host: Uuid) -> Option<Timestamp> {
     view.survey.vitals.get(&host)?.started
+}
+
+/// Returns the release that this host runs.
+pub(crate) fn release(view: &View<'_>, host: Uuid) -> Option<Release> {
+    view.facts().find(|it| it.host_id == host)?.version.parse().ok()
+}
+
+/// A sign that the change does not work on a node.
+pub(crate) struct Fault {
+    pub why: String,
+    pub alarm: Option<Risk>,
 }
 
 /// The evidence on whether one node has the change of its roll.
@@ -35,6 +52,13 @@ pub(crate) struct Effect {
     pub is_unread: bool,
     /// The error of its server, if nothing will start that.
     pub ended: Option<String>,
+    pub fault: Option<Fault>,
+    /// The trial that it must still pass once it is back.
+    pub trial: Option<String>,
+    /// Changes while its start advances.
+    pub advance: Option<String>,
+    /// Whether it is done without a restart.
+    pub is_settled: bool,
 }
 
 /// Records which nodes are done, have failed, or need another turn. Returns what each restarting node still lacks.
@@ -69,6 +93,10 @@ fn update(turn: &mut Turn, view: &View<'_>, terms: &Terms, effect: Effect) -> Op
     // A process does not show every value, so a plain roll believes only one whose file has kept the change.
     let is_doubtful = terms.goal == Goal::Restart && (effect.is_reverted || turn.was_reverted);
     match (turn.stage, effect.miss, lack) {
+        (TurnStage::Restarting | TurnStage::Done, ..) if let Some(fault) = &effect.fault => {
+            turn.fail(fault.why.clone());
+            turn.alarm = fault.alarm;
+        }
         (TurnStage::Restarting, ..)
             if let Some(error) = effect.ended.as_ref().filter(|_| !is_new) =>
         {
@@ -87,26 +115,61 @@ fn update(turn: &mut Turn, view: &View<'_>, terms: &Terms, effect: Effect) -> Op
         (TurnStage::Restarting, _, None) => {
             if view.age(*turn.back_at.get_or_insert(view.survey.at)).abs() < terms.pause {
                 return Some(format!("it is back, and must stay so for {:#}", terms.pause));
+            } else if effect.trial.is_some() {
+                return effect.trial;
             }
-            turn.stage = TurnStage::Done;
+            (turn.stage, turn.is_suspect) = (TurnStage::Done, false);
         }
         (TurnStage::Restarting, _, Some(lack)) => {
             turn.back_at = None;
-            let is_stopped = process(view, turn.host) != turn.process;
-            if !is_stopped
-                || turn.requested_at.is_none_or(|at| view.age(at) - terms.pause < terms.patience)
-            {
+            let is_stopped = turn.process.is_none() || process(view, turn.host) != turn.process;
+            let Some(patience) =
+                is_stopped.then(|| overdue(turn, view, terms, effect.advance)).flatten()
+            else {
                 return Some(lack);
-            }
-            turn.fail(format!("it is not back after {:#}: {lack}", terms.patience));
+            };
+            turn.fail(format!("it is not back after {patience:#} without an advance: {lack}"));
+        }
+        (TurnStage::Waiting | TurnStage::Prepared, None, _) if effect.is_settled => {
+            turn.stage = TurnStage::Done;
         }
         // Somebody else has restarted or repaired it.
-        (_, None, None) if terms.goal != Goal::Restart => {
-            (turn.stage, turn.error) = (TurnStage::Done, None);
+        (TurnStage::Waiting | TurnStage::Prepared, None, None) if terms.goal != Goal::Restart => {
+            if turn.is_suspect {
+                turn.watch_again(view.survey.at);
+            } else {
+                turn.stage = TurnStage::Done;
+            }
         }
         _ => {}
     }
     None
+}
+
+/// Records the advance of a start. Returns the limit that the node has exceeded.
+fn overdue(
+    turn: &mut Turn,
+    view: &View<'_>,
+    terms: &Terms,
+    advance: Option<String>,
+) -> Option<SignedDuration> {
+    let failure = view.member(turn.host).and_then(|it| it.failure.as_ref());
+    // The log of a server that has finished its start grows, too.
+    let (sign, patience) = match failure {
+        Some(ReadFailure::Other(_)) => (advance, terms.patience),
+        Some(_) if advance.is_some() => (Some(String::new()), terms.patience.min(REFUSAL_MAX)),
+        _ => (None, terms.patience),
+    };
+    let requested = turn.requested_at?;
+    if let Some(sign) = sign.filter(|it| {
+        view.age(requested) < ADVANCE_MAX
+            && turn.advance.as_ref().is_none_or(|known| known.0 != *it)
+    }) {
+        turn.advance = Some((sign, view.survey.at));
+    }
+    let since = turn.advance.as_ref().map_or(requested, |it| it.1);
+    let pause = turn.returned.as_ref().map(|_| terms.pause).unwrap_or_default();
+    (view.age(since) - pause >= patience).then_some(patience)
 }
 
 fn lack(turn: &Turn, view: &View<'_>) -> Option<String> {

@@ -56,10 +56,16 @@ pub(crate) struct Terms {
     pub is_parallel: bool,
     /// Whether anything must be done to a node before its stop.
     pub prepares: bool,
-    /// A node that is not back this long after the request has failed.
+    /// A node that is not back this long after the request, or after its last advance, has failed.
     pub patience: SignedDuration,
     /// A node is done when it has been back for this time.
     pub pause: SignedDuration,
+    /// The order that the person has approved.
+    pub order: Vec<Uuid>,
+    /// No batch may bring the finished nodes above this number.
+    pub limit: usize,
+    /// The failed nodes that restart first, in whatever state they are.
+    pub stranded: BTreeSet<Uuid>,
 }
 
 impl Terms {
@@ -76,13 +82,17 @@ impl Terms {
             prepares: true,
             patience: SignedDuration::from_mins(30),
             pause: SignedDuration::ZERO,
+            order: Vec::new(),
+            limit: usize::MAX,
+            stranded: BTreeSet::new(),
         }
     }
 
     /// Returns the terms that the options of a command give to a roll.
     pub fn of(request: &Request, goal: Goal) -> Self {
         let installs = matches!(goal, Goal::Release(_));
-        let cures = goal == Goal::WithoutForcedGossip
+        let cures = request.undoes.is_some()
+            || goal == Goal::WithoutForcedGossip
             || request.changes.settings.get(GOSSIP_KEY) == Some(&None);
         Self {
             goal,
@@ -95,9 +105,12 @@ impl Terms {
                 .chain(cures.then_some(Code::GossipForced))
                 .collect(),
             is_parallel: request.is_parallel && !installs,
-            prepares: goal != Goal::Restart || !request.changes.is_empty(),
+            prepares: goal != Goal::Restart
+                || !request.changes.is_empty()
+                || request.undoes.is_some(),
             patience: request.return_within,
             pause: request.pause.or(installs.then_some(RELEASE_PAUSE)).unwrap_or_default(),
+            ..Self::new(goal)
         }
     }
 

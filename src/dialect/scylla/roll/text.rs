@@ -1,28 +1,23 @@
-//! Words a roll: its plan, the states of its nodes, and the way back.
+//! Words the plan of a roll.
 
 use super::{
     Batch,
     terms::{GOSSIP_KEY, Terms},
 };
 use crate::{
-    dialect::scylla::{
-        cluster::{view::View, voters::rack},
-        findings::finding::Remedy,
-        procedure::commands::Commands,
-    },
+    dialect::scylla::cluster::{view::View, voters::rack},
     model::{
-        guidance::Advice,
-        journal::{Job, Roll, Turn, TurnStage},
+        journal::Job,
         outline::{Entry, Section},
-        request::{Goal, Means},
-        text::{counted, listed, shell_word},
+        request::{BeforeLast, Goal, Request},
+        text::{counted, listed},
     },
 };
 
 /// Describes a roll in this order.
 pub(crate) fn plan(
     job: &Job,
-    means: &Means,
+    request: &Request,
     view: &View<'_>,
     terms: &Terms,
     order: &[Batch],
@@ -30,6 +25,10 @@ pub(crate) fn plan(
     let count = counted(order.iter().map(Batch::len).sum(), "node");
     let title = match job.goal {
         Goal::Release(target) => format!("Install {target} on {count}, in this order:"),
+        _ if let Some(release) = job.restored_release() => {
+            format!("Roll {count} back to release {release}, in this order:")
+        }
+        _ if job.undoes.is_some() => format!("Roll the settings of {count} back, in this order:"),
         _ => format!("Restart {count}, in this order:"),
     };
     let batch = |hosts: &Batch| {
@@ -46,8 +45,14 @@ pub(crate) fn plan(
             "The leader of group 0 will go last. Without --ssh it is not known.",
         ));
     }
+    entries.extend(terms.stranded.iter().map(|it| {
+        Entry::Item(format!(
+            "{} has failed or does not serve, so it restarts first, in whatever state it is.",
+            view.name(*it)
+        ))
+    }));
     entries.push(Entry::Heading("For each of them:".into()));
-    entries.extend(tasks(job, means));
+    entries.extend(tasks(job, request));
     let pause = if terms.pause.is_zero() {
         String::new()
     } else {
@@ -56,24 +61,33 @@ pub(crate) fn plan(
     entries.push(Entry::Item(format!(
         "Wait until it serves CQL, is seen up by all, and has caught up in group 0{pause}."
     )));
+    entries.extend(request.check.iter().flat_map(|it| {
+        [Entry::item("Run your check here, with $NODE:"), Entry::Command(it.clone())]
+    }));
+    if terms.limit < usize::MAX {
+        entries.push(Entry::Item(format!(
+            "This run ends with the change on {}.",
+            counted(terms.limit, "node")
+        )));
+    } else if request.before_last == BeforeLast::Ask && matches!(job.goal, Goal::Release(_)) {
+        entries.push(Entry::item("You are asked again before the last node."));
+    }
     entries.extend(
         order.last().and_then(|it| end_of_the_way_back(job.goal, view, it)).map(Entry::Item),
     );
     Section::new(title, entries)
 }
 
-fn tasks(job: &Job, means: &Means) -> Vec<Entry> {
+fn tasks(job: &Job, request: &Request) -> Vec<Entry> {
+    let means = &request.means;
     let (changes, tag, mut all) = (&job.changes, job.tag(), Vec::new());
     let place = if means.has_hooks { "here, with $NODE" } else { "as root on its machine" };
     if !changes.is_empty() && means.keeps_copy {
         all.push(Entry::Item(format!("Copy scylla.yaml to scylla.yaml.before-group0-{tag}.")));
     }
-    all.extend(changes.settings.iter().map(|(key, value)| {
-        Entry::Item(value.as_ref().map_or_else(
-            || format!("Remove {key} from scylla.yaml."),
-            |it| format!("Set in scylla.yaml: {key}: {it}"),
-        ))
-    }));
+    if !changes.settings.is_empty() {
+        all.push(Entry::item("Change scylla.yaml as the diff below shows."));
+    }
     all.extend(
         changes
             .prepare
@@ -81,15 +95,31 @@ fn tasks(job: &Job, means: &Means) -> Vec<Entry> {
             .flat_map(|it| [Entry::Item(format!("Run {place}:")), Entry::Command(it.clone())]),
     );
     if let Goal::Release(_) = job.goal {
+        let tables = if request.snapshots_only_system { "the system" } else { "all" };
+        all.push(Entry::Item(format!(
+            "Take the snapshot group0-{tag} of {tables} tables. It stays on the node's disk, so \
+             it is no backup."
+        )));
+    }
+    let install = changes.install.as_deref().unwrap_or("# your --install");
+    if changes.installs_packages() {
+        all.push(Entry::Item(format!(
+            "Download the packages with {install}. Check that it may stop, stop it, install them, \
+             and start it."
+        )));
+    } else if changes.install.is_some() || matches!(job.goal, Goal::Release(_)) {
         all.extend([
-            Entry::Item(format!(
-                "Take the snapshot group0-{tag}. It stays on the node's disk, so it is no backup."
-            )),
             Entry::Item(format!(
                 "Check that it may stop, stop it, run this {place}, and start it:"
             )),
-            Entry::Command(changes.install.as_deref().unwrap_or("# your --install").into()),
+            Entry::Command(install.into()),
         ]);
+        if job.undoes.is_none() && changes.reinstall().is_none() {
+            all.push(Entry::item(
+                "That command does not mention $RELEASE, so a rollback will need its own \
+                 --install.",
+            ));
+        }
     } else if means.has_hooks {
         all.push(Entry::item("Check that it may stop, and restart it with your command."));
     } else {
@@ -124,64 +154,4 @@ pub(crate) fn end_of_the_way_back(goal: Goal, view: &View<'_>, last: &Batch) -> 
         "The way back ends before the last restart, that of {}. After it, {loss}.",
         listed(&last.iter().map(|it| view.name(*it)).collect::<Vec<_>>())
     ))
-}
-
-pub(crate) fn states(roll: &Roll) -> String {
-    let stages = [
-        TurnStage::Done,
-        TurnStage::Failed,
-        TurnStage::Restarting,
-        TurnStage::Prepared,
-        TurnStage::Waiting,
-    ];
-    let each = stages.into_iter().filter_map(|stage| {
-        let nodes: Vec<_> = roll.in_stage(stage).map(|it| &it.node).collect();
-        (!nodes.is_empty()).then(|| format!("{}: {}", stage.name(), listed(&nodes)))
-    });
-    format!("The nodes of the roll are {}.", each.collect::<Vec<_>>().join("; "))
-}
-
-/// Returns the error of a node, and the commands that undo its change. `writer` is `None` if hooks run the node.
-pub(crate) fn failure(job: &Job, roll: &Roll, turn: &Turn, writer: Option<&Commands>) -> Advice {
-    let (node, was_stopped) = (&turn.node, turn.process.is_some());
-    let remedy =
-        |it| writer.filter(|_| was_stopped).into_iter().flat_map(move |by| by.remedy(node, &it));
-    let mut commands: Vec<_> = remedy(Remedy::Log).collect();
-    commands
-        .extend(job.changes.prepare.as_ref().map(|_| "# undo what your --prepare has done".into()));
-    if was_stopped && job.changes.install.is_some() {
-        commands.push(
-            "# install the former release, as under Rollback in ScyllaDB's upgrade guide".into(),
-        );
-        commands.extend(writer.map(|_| "sudo systemctl daemon-reload".into()));
-    }
-    commands.extend(
-        job.copies
-            .get(&turn.host)
-            .map(|[file, copy]| format!("sudo cp -p {} {}", shell_word(copy), shell_word(file))),
-    );
-    let uncopied = job.changes.settings.keys().filter(|_| !job.copies.contains_key(&turn.host));
-    commands.extend(uncopied.map(|key| format!("# give {key} its former value in scylla.yaml")));
-    // A node that runs must not be stopped without the gate, so this only starts one.
-    commands.extend(remedy(Remedy::Start));
-    let is_last = roll.turns.iter().all(|it| it.process.is_some() || it.stage == TurnStage::Done);
-    let state = match (was_stopped, is_last && job.goal != Goal::Restart) {
-        (false, _) => "It was not stopped.",
-        (_, false) => "If it runs, ask `ok-to-stop` before you stop it.",
-        (_, true) => {
-            "It is the last node: if it has joined the others with its change, repair it, \
-             and undo nothing."
-        }
-    };
-    let error = turn.error.as_deref().unwrap_or_default();
-    let undo = if commands.is_empty() {
-        String::new()
-    } else {
-        format!(" To undo its change, run on {node}:")
-    };
-    let text = format!(
-        "{node} has failed: {error}. {state} No further node stops. Once it serves, this \
-         command or a corrected one goes on.{undo}"
-    );
-    Advice { text, commands }
 }

@@ -1,19 +1,19 @@
 //! Compares the journal's roll with the cluster. A node counts as done only while it shows the change.
 
-use super::step::Context;
+use super::{crashes, rollback, step::Context, trial};
 use crate::{
     dialect::scylla::{
         cluster::view::View,
-        roll::{self, Effect, terms::GOSSIP_KEY},
+        roll::{self, Effect, Fault, terms::GOSSIP_KEY},
     },
     model::{
         journal::{Job, Journal, Roll, Turn, TurnStage},
-        observe::{Inspection, PodName, PodState, Service},
+        observe::{Inspection, PodName, Service},
         request::{Changes, Goal},
     },
 };
-use k8s_openapi::jiff::SignedDuration;
-use std::collections::{BTreeMap, BTreeSet};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use std::collections::BTreeSet;
 use uuid::Uuid;
 
 /// The time between two inspections of a machine for which a run waits. Each leaves a line in its log.
@@ -25,13 +25,17 @@ const BELIEVED_FOR: SignedDuration = SignedDuration::from_hours(7 * 24);
 
 /// Returns the job for this goal. It keeps the tag and the records of an unfinished one.
 pub(super) fn wanted(context: Context<'_>, goal: Goal) -> Job {
-    let (request, input) = (context.run().map(|it| &it.request), context.input);
+    if context.is_rollback() {
+        return rollback::job(context)
+            .unwrap_or_else(|| Job::new(goal, Changes::default(), new_start(context, goal)));
+    }
+    let request = context.run().map(|it| &it.request);
     let changes = match request.filter(|_| goal != Goal::WithoutForcedGossip) {
         Some(request) => request.changes.clone(),
         None => Changes { settings: [(GOSSIP_KEY.into(), None)].into(), ..Changes::default() },
     };
     let chosen = request.map(|it| it.chosen.clone()).unwrap_or_default();
-    let stored = context.run().and_then(|it| it.job.as_ref());
+    let stored = context.run().and_then(|it| it.job.as_ref()).filter(|it| it.undoes.is_none());
     let is_same = |it: &&Job| {
         it.goal == goal
             && (goal != Goal::Restart
@@ -40,12 +44,50 @@ pub(super) fn wanted(context: Context<'_>, goal: Goal) -> Job {
     if let Some(same) = stored.filter(is_same) {
         return Job { changes, ..same.clone() };
     }
-    // Each roll needs a tag of its own.
-    let second = SignedDuration::from_secs(1);
+    let mut job = Job {
+        chosen,
+        former_release: rollback::oldest_release(context),
+        ..Job::new(goal, changes, new_start(context, goal))
+    };
+    // A roll that corrects a value is compared with the time before the wrong one, and its rollback leads there.
+    let is_corrected = |it: &&Job| {
+        it.goal == goal
+            && it.changes.settings.keys().any(|it| job.changes.settings.contains_key(it))
+    };
+    if let Some(wrong) = stored.filter(is_corrected) {
+        (job.former, job.watch.before) = (wrong.former.clone(), wrong.watch.before.clone());
+        for settings in job.former.values_mut().flat_map(|it| &mut it.settings) {
+            settings.retain(|key, _| job.changes.settings.contains_key(key));
+        }
+    }
+    job
+}
+
+/// Each roll needs a tag of its own.
+pub(super) fn new_start(context: Context<'_>, goal: Goal) -> Timestamp {
+    let (input, second) = (context.input, SignedDuration::from_secs(1));
     let began_at = input.journal.started_at.unwrap_or(input.now)
         + second * i32::from(matches!(goal, Goal::Release(_)));
-    let began_at = stored.map_or(began_at, |it| began_at.max(it.began_at + second));
-    Job { goal, changes, began_at, chosen, copies: BTreeMap::new(), snapshots: BTreeSet::new() }
+    context
+        .run()
+        .and_then(|it| it.job.as_ref())
+        .map_or(began_at, |it| began_at.max(it.began_at + second))
+}
+
+/// Whether this run asks for the roll of the journal.
+pub(super) fn continues(context: Context<'_>, job: &Job) -> bool {
+    context.run().is_none_or(|run| match job.goal {
+        Goal::Restart => {
+            !run.request.is_upgrade && wanted(context, job.goal).began_at == job.began_at
+        }
+        Goal::WithoutForcedGossip => run.request.is_upgrade,
+        Goal::Release(target) => run.request.target == Some(target),
+    })
+}
+
+/// Whether this run answers for the nodes of that roll. The move has its own checks.
+pub(super) fn is_current(context: Context<'_>, job: &Job) -> bool {
+    continues(context, job) && !(job.goal == Goal::WithoutForcedGossip && context.has_begun())
 }
 
 fn has_expired(context: Context<'_>, job: &Job) -> bool {
@@ -67,16 +109,23 @@ pub(super) fn stored(context: Context<'_>) -> Option<Job> {
 pub(super) fn is_reverted(context: Context<'_>, job: &Job, host: Uuid) -> bool {
     context.inspection(host).and_then(Inspection::file).is_some_and(|file| match job.goal {
         Goal::WithoutForcedGossip => file.forces_gossip(),
-        _ => !file.has_all(&job.changes.settings),
+        _ => !file.has_all(job.settings(host)),
     })
 }
 
 pub(super) fn of(context: Context<'_>, view: &View<'_>, job: &Job, turn: &Turn) -> Effect {
-    let (inspection, settings) = (context.inspection(turn.host), &job.changes.settings);
+    let (inspection, settings) = (context.inspection(turn.host), job.settings(turn.host));
     let process = roll::process(view, turn.host);
     let values =
         inspection.and_then(|it| it.in_effect.as_ref()).filter(|it| Some(it.started) == process);
     let miss = view.facts().find(|it| it.host_id == turn.host).and_then(|it| job.goal.miss(it));
+    let running = roll::release(view, turn.host).map(|it| it.to_string());
+    let miss = miss.or_else(|| {
+        running
+            .zip(job.restored_release())
+            .filter(|(is, wanted)| is != wanted)
+            .map(|(is, wanted)| format!("it runs release {is}, not {wanted}"))
+    });
     let fresh = inspection.filter(|it| it.age.is_zero());
     Effect {
         miss: miss.or_else(|| values.filter(|_| job.goal == Goal::Restart)?.miss(settings)),
@@ -88,24 +137,86 @@ pub(super) fn of(context: Context<'_>, view: &View<'_>, job: &Job, turn: &Turn) 
         ended: fresh.and_then(|it| {
             if let Some(Service::Ended(why)) = &it.service { Some(why.clone()) } else { None }
         }),
+        advance: inspection.and_then(|it| it.advance.clone()),
+        is_settled: rollback::is_settled(context, view, job, turn.host),
+        ..Effect::default()
+    }
+}
+
+/// Adds whether the change works.
+fn judged(context: Context<'_>, view: &View<'_>, job: &Job, turn: &Turn) -> Effect {
+    let keeps_release = !matches!(job.goal, Goal::Release(_))
+        && turn.stage == TurnStage::Restarting
+        && job.undoes.is_none();
+    let releases = turn
+        .release
+        .as_ref()
+        .zip(roll::release(view, turn.host))
+        .filter(|(was, is)| keeps_release && **was != is.to_string());
+    let jump = releases.map(|(was, is)| Fault {
+        why: format!(
+            "its restart has changed its release from {was} to {is}. Go on with `upgrade --to \
+             {is}`, or back with `upgrade --rollback`"
+        ),
+        alarm: None,
+    });
+    let effect = of(context, view, job, turn);
+    match crashes::fault(context, view, turn)
+        .or(jump)
+        .map_or_else(|| trial::of(context, view, job, turn), Err)
+    {
+        Ok(trial) => Effect {
+            trial: trial.or_else(|| {
+                crashes::has_gone(view, turn).then(|| "its machine is not read yet".into())
+            }),
+            ..effect
+        },
+        Err(fault) => Effect { fault: Some(fault), ..effect },
     }
 }
 
 /// Returns the journal with the present state of its roll, and what each restarting node still lacks.
 pub(super) fn follow(context: Context<'_>) -> (Journal, Vec<String>) {
     let mut journal = context.input.journal.clone();
-    let job = stored(context).and_then(|job| Some((context.terms(job.goal)?, job)));
-    let (Some(record), Some(view), Some((terms, job))) = (&mut journal.roll, context.view, job)
-    else {
+    let Some(view) = context.view else { return (journal, Vec::new()) };
+    if let Some(run) = &mut journal.maintenance {
+        trial::note(context, view, run);
+        run.job.iter_mut().for_each(|it| rollback::spare_later_edits(context, it));
+    }
+    let job = journal.maintenance.as_ref().map_or_else(|| stored(context), |it| it.job.clone());
+    // A rollback takes the roll that it undoes as the last run has left it.
+    let job = job
+        .filter(|it| !context.is_rollback() || continues(context, it))
+        .and_then(|it| Some((context.terms(it.goal)?, it)));
+    let Some((record, (terms, job))) = journal.roll.as_mut().zip(job) else {
         return (journal, Vec::new());
     };
-    let lacks = roll::follow(record, view, &terms, |turn| of(context, view, &job, turn));
-    for turn in record.turns.iter_mut().filter(|it| it.stage == TurnStage::Failed) {
-        let pod = context.node(turn.host).and_then(|it| context.input.pod(it));
-        // Its server has crashed while the budget held the eviction back.
-        if pod.is_some_and(|it| Some(&it.uid) == turn.pod.as_ref() && it.state == PodState::Running)
-        {
-            turn.reset();
+    let (before, is_current) = (record.clone(), is_current(context, &job));
+    record.turns.iter_mut().for_each(|it| crashes::note_process(context, view, it));
+    let lacks = roll::follow(record, view, &terms, |turn| {
+        if is_current { judged(context, view, &job, turn) } else { of(context, view, &job, turn) }
+    });
+    let is_continued = continues(context, &job);
+    for turn in &mut record.turns {
+        let is_read = context.inspection(turn.host).is_some();
+        match (turn.stage, &mut journal.maintenance) {
+            (TurnStage::Failed, None) => {
+                crashes::retry_pod(context, view, turn, &of(context, view, &job, turn));
+            }
+            (TurnStage::Failed, Some(run))
+                if is_continued && is_read && run.approved.is_none() && !turn.is_retried =>
+            {
+                crashes::retry(context, view, job.goal, turn, &of(context, view, &job, turn));
+            }
+            (TurnStage::Done, Some(run))
+                if before.in_stage(TurnStage::Restarting).any(|it| it.host == turn.host) =>
+            {
+                turn.remark = run
+                    .job
+                    .as_mut()
+                    .and_then(|it| trial::conclude(context, it, &before, turn.host));
+            }
+            _ => {}
         }
     }
     (journal, lacks)

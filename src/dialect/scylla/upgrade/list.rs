@@ -40,6 +40,11 @@ pub(super) fn open(context: Context<'_>) -> Steps<'_> {
 /// Adds a roll with the steps that it needs first, unless no node is left to restart.
 fn add_roll<'a>(all: &mut Steps<'a>, context: Context<'a>, goal: Goal) {
     let Some(roll) = Restarts::of(context, goal).filter(|it| !it.record.is_done()) else { return };
+    if roll.is_urgent() {
+        // No earlier step can be judged while a node is down.
+        *all = vec![Box::new(roll)];
+        return;
+    }
     if logins::are_at_stake(context, goal) {
         all.push(Box::new(RaiseLogins::before(context, goal)));
         all.push(Box::new(RepairLogins(context)));

@@ -6,6 +6,7 @@
 //! A [`spec`] or a [`command`] gives the approval. They differ in how they ask and report, not in the steps.
 
 mod command;
+mod crashes;
 mod effect;
 mod gossip_key;
 mod list;
@@ -13,10 +14,12 @@ mod logins;
 mod permission;
 mod preflight;
 mod restarts;
+mod rollback;
 mod schema;
 mod spec;
 mod step;
 mod topology;
+mod trial;
 mod verify;
 
 use super::{node::PlanInput, plan::answers, readiness::verdict::Verdict};

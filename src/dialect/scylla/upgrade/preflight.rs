@@ -1,24 +1,30 @@
 //! Judges the machines of a roll: before the question, and again before each stop.
 
-use super::step::Context;
+use super::{effect::INSPECT_EVERY, rollback, step::Context};
 use crate::{
     dialect::scylla::{
+        cluster::release::Release,
         gate::room::gigabytes,
         plan::answers::with_returned_gossip_key,
         procedure::runner::Wait,
-        roll::{Batch, terms::GOSSIP_KEY},
+        roll::{self, Batch, diff, hazards::Change, terms::GOSSIP_KEY},
+        settings::values::{self, Keys},
     },
     model::{
         guidance::Notice,
         journal::Job,
-        observe::{PodName, Service},
+        observe::{Inspection, PodName, Service},
         outline::{Entry, Section},
-        request::Goal,
+        request::{Goal, Request, Risk},
         text::listed,
     },
 };
 use k8s_openapi::jiff::SignedDuration;
 use std::collections::{BTreeMap, BTreeSet};
+use uuid::Uuid;
+
+/// A snapshot first flushes the memtables, which needs at least this much space.
+const FREE_MIN: u64 = 256 << 20;
 
 /// Fails unless this very observation has inspected these machines.
 pub(super) fn inspected(context: Context<'_>, nodes: BTreeSet<PodName>) -> Result<(), Wait> {
@@ -29,54 +35,256 @@ pub(super) fn inspected(context: Context<'_>, nodes: BTreeSet<PodName>) -> Resul
 /// Refuses a plan that would fail on one of these hosts.
 pub(super) fn check(context: Context<'_>, job: &Job, hosts: &Batch) -> Result<(), Wait> {
     inspected(context, context.all_nodes())?;
-    let all = faults(context, job, hosts);
+    let mut all = faults(context, job, hosts);
+    all.extend(mistyped(context, job));
     if all.is_empty() { Ok(()) } else { Err(Wait::telling(Notice::Refused(all))) }
 }
 
+/// Fails if these hosts cannot have their turn now. Only a fault of ssh or of the service may pass by itself.
+pub(super) fn recheck(context: Context<'_>, job: &Job, hosts: &Batch) -> Result<(), Wait> {
+    let all = faults(context, job, hosts);
+    if all.is_empty() {
+        return Ok(());
+    }
+    let may_pass = hosts
+        .iter()
+        .filter_map(|it| context.inspection(*it))
+        .any(|it| it.fault.is_some() || matches!(it.service, Some(Service::Ended(_))));
+    let notice = if may_pass { Notice::Held(all) } else { Notice::Refused(all) };
+    Err(Wait::telling(notice).needing(context.nodes(hosts.iter().copied())).lasting(INSPECT_EVERY))
+}
+
 /// Returns the reasons for which these hosts cannot have their turn, each with its nodes.
-pub(super) fn faults(context: Context<'_>, job: &Job, hosts: &Batch) -> Vec<Entry> {
+fn faults(context: Context<'_>, job: &Job, hosts: &Batch) -> Vec<Entry> {
     let endangered: BTreeSet<_> = with_returned_gossip_key(context.input).collect();
-    let fault = |node: &PodName| {
-        let seen = context.hosting().inspection(node)?;
-        if seen.fault.is_some() {
-            return seen.fault.clone();
-        } else if !job.changes.settings.is_empty()
-            && context.run().is_some_and(|it| !it.request.means.can_configure)
-        {
-            return Some("its scylla.yaml must change. Add --ssh, or give --configure".into());
-        } else if let Some(Service::Ended(why)) = &seen.service {
-            return Some(format!(
-                "the node answers, but its machine reports this: {why}. Name its systemd unit \
-                 with --unit, or check your --restart and --is-running"
-            ));
-        } else if job.goal == Goal::Restart
-            && endangered.contains(node)
-            && !job.changes.settings.contains_key(GOSSIP_KEY)
-        {
-            return Some(format!(
-                "the node runs without {GOSSIP_KEY}, but its scylla.yaml has that key, so it may \
-                 not start again. Add --unset {GOSSIP_KEY}"
-            ));
-        }
-        match seen.configuration.as_ref().filter(|_| !job.changes.is_empty())? {
-            Err(why) => Some(why.clone()),
-            Ok(file) => context
-                .run()
-                .filter(|it| it.request.means.keeps_copy)
-                .and(file.changed(&job.changes.settings).err()),
-        }
-    };
+    let Some(run) = context.run() else { return Vec::new() };
     let mut all = BTreeMap::<String, Vec<_>>::new();
-    for node in context.nodes(hosts.iter().copied()) {
-        if let Some(why) = fault(&node) {
-            all.entry(why).or_default().push(node.name);
+    for &host in hosts {
+        let Some((node, seen)) = context.node(host).zip(context.inspection(host)) else { continue };
+        let machine = Machine { context, job, host, seen, request: &run.request };
+        let returned_key = || {
+            (job.goal == Goal::Restart
+                && endangered.contains(node)
+                && !job.changes.settings.contains_key(GOSSIP_KEY))
+            .then(|| {
+                format!(
+                    "the node runs without {GOSSIP_KEY}, but its scylla.yaml has that key, so it \
+                     may not start again. Add --unset {GOSSIP_KEY}"
+                )
+            })
+        };
+        let fault = machine
+            .access()
+            .or_else(returned_key)
+            .or_else(|| machine.file())
+            .or_else(|| machine.settings())
+            .or_else(|| machine.release())
+            .or_else(|| machine.space());
+        if let Some(why) = fault {
+            all.entry(why).or_default().push(&node.name);
         }
+    }
+    for nodes in all.values_mut() {
+        nodes.sort();
     }
     all.iter().map(|(why, nodes)| Entry::Item(format!("{}: {why}", listed(nodes)))).collect()
 }
 
+/// Names a key to remove that neither a server nor a file knows.
+fn mistyped(context: Context<'_>, job: &Job) -> Option<Entry> {
+    let seen = || context.hosting().homes.values().filter_map(|it| it.inspection.as_ref());
+    let lacks = |it: &Inspection, key: &str| {
+        it.in_effect.as_ref().zip(it.file()).is_some_and(|(server, file)| {
+            let is_known = server.rows.get(values::top(key)).is_some_and(|[.., value]| {
+                key.split('.').skip(1).all(|it| value.contains(&format!("\"{it}\"")))
+            });
+            !is_known && file.has(key, None)
+        })
+    };
+    let mut removed = job
+        .changes
+        .settings
+        .iter()
+        .filter(|it| it.1.is_none() && job.goal == Goal::Restart && job.former.is_empty());
+    let (key, _) =
+        removed.find(|(key, _)| seen().next().is_some() && seen().all(|it| lacks(it, key)))?;
+    Some(Entry::Item(format!(
+        "Neither system.config nor any scylla.yaml has {key}. Check the spelling of --unset."
+    )))
+}
+
+/// Each check returns why the node of this machine must not stop.
+struct Machine<'a> {
+    context: Context<'a>,
+    request: &'a Request,
+    job: &'a Job,
+    host: Uuid,
+    seen: &'a Inspection,
+}
+
+impl Machine<'_> {
+    fn unless(&self, risk: Risk, why: &str) -> Option<String> {
+        (!self.context.accepts(risk))
+            .then(|| format!("{why}. To go on all the same, add --accept {}", risk.name()))
+    }
+
+    fn running(&self) -> Option<Release> {
+        roll::release(self.context.view?, self.host)
+    }
+
+    fn access(&self) -> Option<String> {
+        match &self.seen.service {
+            _ if self.seen.fault.is_some() => self.seen.fault.clone(),
+            _ if !self.job.changes.settings.is_empty() && !self.request.means.can_configure => {
+                Some("its scylla.yaml must change. Add --ssh, or give --configure".into())
+            }
+            _ if self.job.changes.installs_packages() && self.request.means.has_hooks => Some(
+                "apt and dnf need the built-in form, because --install would run on this \
+                 computer. Give your own --install, or leave out --restart and --stop"
+                    .into(),
+            ),
+            Some(Service::Ended(why)) if self.running().is_some() => Some(format!(
+                "the node answers, but its machine reports this: {}. Name its systemd unit with \
+                 --unit, or check your --restart and --is-running",
+                why.lines().next().unwrap_or_default()
+            )),
+            _ => None,
+        }
+    }
+
+    fn file(&self) -> Option<String> {
+        let file = match self.seen.configuration.as_ref() {
+            None => {
+                return (self.job.undoes.is_some()
+                    && !self.job.changes.settings.is_empty()
+                    && self.request.means.can_restart)
+                    .then(|| {
+                        "a rollback must read scylla.yaml, to spare later edits. Add --show-config"
+                            .into()
+                    });
+            }
+            Some(Err(why)) => {
+                return (!self.job.changes.is_empty() || !self.request.means.has_hooks)
+                    .then(|| why.clone());
+            }
+            Some(Ok(file)) => file,
+        };
+        let invalid = file.invalid_line.and_then(|line| {
+            self.unless(
+                Risk::UnparsedFile,
+                &format!(
+                    "{} is no valid YAML at line {line}, so the node would not start. Correct it",
+                    file.place
+                ),
+            )
+        });
+        invalid.or_else(|| {
+            file.changed(self.job.settings(self.host))
+                .err()
+                .filter(|_| self.request.means.keeps_copy && !self.job.changes.is_empty())
+        })
+    }
+
+    /// The former values of a rollback have worked before.
+    fn settings(&self) -> Option<String> {
+        if self.job.undoes.is_some() {
+            return None;
+        }
+        let unknown = Keys::new();
+        let change = Change::new(
+            self.seen.file().map_or(&unknown, |it| &it.keys),
+            &self.job.changes.settings,
+        );
+        let in_vain = self
+            .seen
+            .in_effect
+            .as_ref()
+            .and_then(|it| change.without_effect(it, self.job.changes.prepare.is_some()));
+        in_vain.or_else(|| {
+            change
+                .risks(self.request.means.entrance, self.job.chosen.len() != 1)
+                .find_map(|(risk, why)| self.unless(risk, &why))
+        })
+    }
+
+    fn release(&self) -> Option<String> {
+        if let Some(former) = self.job.restored_release() {
+            let can = self.job.changes.install.is_some()
+                || rollback::has_former_packages(self.context, self.job, self.host) == Some(true);
+            return (!can).then(|| {
+                format!(
+                    "no command installs {former} again. Add --install apt, --install dnf, or \
+                     --install with your own command, which gets $RELEASE"
+                )
+            });
+        }
+        let (installed, running): (Release, _) =
+            (self.seen.release.as_ref()?.parse().ok()?, self.running()?);
+        let is_expected = installed == running
+            || matches!(self.job.goal, Goal::Release(it) if it.is(installed))
+            || self.job.snapshots.contains(&self.host);
+        (!is_expected).then(|| {
+            format!(
+                "the node runs {running}, but {installed} is installed, so a restart would change \
+                 its release. Install {running} again. Only the last step of `upgrade --to` may \
+                 change a release"
+            )
+        })
+    }
+
+    /// Compaction writes all data anew in the end, while the snapshot keeps the former files.
+    fn space(&self) -> Option<String> {
+        let free = self.seen.free_bytes.filter(|_| {
+            matches!(self.job.goal, Goal::Release(_)) && !self.job.snapshots.contains(&self.host)
+        })?;
+        let kept = self
+            .seen
+            .data_bytes
+            .filter(|_| !self.request.snapshots_only_system)
+            .unwrap_or_default();
+        let way = if free < FREE_MIN { "" } else { ", or add --snapshot system" };
+        let why = format!(
+            "its disk has {} of free space, and the snapshot can come to take {}. Free some \
+             space{way}",
+            gigabytes(free),
+            gigabytes(kept + FREE_MIN)
+        );
+        self.unless(Risk::LittleSpace, &why).filter(|_| free < kept + FREE_MIN)
+    }
+}
+
+/// Shows the change of `scylla.yaml`, once for all nodes on which it is the same.
+pub(super) fn diffs(context: Context<'_>, job: &Job, hosts: &Batch) -> Vec<Entry> {
+    let mut all = BTreeMap::<_, Vec<_>>::new();
+    for &host in hosts.iter().filter(|_| !job.changes.settings.is_empty()) {
+        let lines = diff::lines(
+            context.inspection(host).and_then(Inspection::file).map(|it| &it.keys),
+            job.settings(host),
+        );
+        let foreign = job.former.get(&host).map(|it| it.foreign.clone()).unwrap_or_default();
+        all.entry((lines, foreign)).or_default().extend(context.node(host).map(|it| &it.name));
+    }
+    let mut entries = Vec::new();
+    for ((lines, foreign), mut nodes) in all {
+        nodes.sort();
+        entries.push(Entry::Heading(format!(
+            "scylla.yaml of {}{}",
+            listed(&nodes),
+            if lines.is_empty() { " stays as it is." } else { " changes:" }
+        )));
+        entries.extend(lines.into_iter().map(Entry::Diff));
+        entries.extend(foreign.iter().map(|it| {
+            Entry::Item(format!(
+                "Somebody else has changed {it} since the roll. That edit stays, and the restart \
+                 puts it into effect."
+            ))
+        }));
+    }
+    entries
+}
+
 /// Describes the installed releases and the fullest disk, as far as the machines tell.
-pub(super) fn summary(context: Context<'_>, hosts: &Batch) -> Option<Section> {
+pub(super) fn summary(context: Context<'_>, job: &Job, hosts: &Batch) -> Option<Section> {
     let nodes = context.nodes(hosts.iter().copied());
     let seen = || nodes.iter().filter_map(|it| Some((it, context.hosting().inspection(it)?)));
     let mut releases = BTreeMap::<_, Vec<_>>::new();
@@ -84,11 +292,25 @@ pub(super) fn summary(context: Context<'_>, hosts: &Batch) -> Option<Section> {
         releases.entry(release).or_default().push(&node.name);
     }
     let least = seen().filter_map(|(node, it)| Some((it.free_bytes?, node))).min();
+    let snapshots = matches!(job.goal, Goal::Release(_))
+        && context.run().is_some_and(|it| !it.request.snapshots_only_system);
+    let gap = |what, lacks: &dyn Fn(&Inspection) -> bool| {
+        let nodes: Vec<_> = seen()
+            .filter(|it| it.1.service.is_some() && lacks(it.1))
+            .map(|it| &it.0.name)
+            .collect();
+        (!nodes.is_empty())
+            .then(|| format!("{what} of {} cannot be read, and is not covered.", listed(&nodes)))
+    };
     let entries: Vec<_> = releases
         .iter()
         .map(|(release, nodes)| format!("Release {release} is installed on {}.", listed(nodes)))
         .chain(least.map(|(bytes, node)| {
             format!("{node} has the least free space for data: {}.", gigabytes(bytes))
+        }))
+        .chain(gap("The installed release", &|it| it.release.is_none()))
+        .chain(gap("The room for the snapshot", &|it| {
+            snapshots && it.data_bytes.and(it.free_bytes).is_none()
         }))
         .map(Entry::Item)
         .collect();

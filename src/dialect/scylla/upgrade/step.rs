@@ -21,7 +21,7 @@ use crate::{
         observe::{HostId, Hosting, Inspection, PodName},
         outline::Section,
         plan::Plan,
-        request::Goal,
+        request::{Goal, Risk},
     },
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -52,6 +52,16 @@ pub(super) trait UpgradeStep: Step {
     /// Whether its own gate judges the cluster now, in place of the preconditions of the upgrade.
     fn is_under_way(&self) -> bool {
         false
+    }
+
+    /// Whether it brings a failed node back, for which no obstacle of the upgrade counts.
+    fn is_urgent(&self) -> bool {
+        false
+    }
+
+    /// Returns the hosts that it restarts, in their order.
+    fn order(&self) -> Vec<Uuid> {
+        Vec::new()
     }
 
     /// Records that it is the present step, and the action that it begins. Returns the phase.
@@ -95,6 +105,14 @@ impl<'a> Context<'a> {
     /// Returns the run of `roll` or `upgrade`. `None` if a spec gives the orders.
     pub fn run(self) -> Option<&'a Maintenance> {
         self.input.journal.maintenance.as_deref()
+    }
+
+    pub fn accepts(self, risk: Risk) -> bool {
+        self.run().is_some_and(|it| it.request.accepted.contains(&risk))
+    }
+
+    pub fn is_rollback(self) -> bool {
+        self.run().is_some_and(|it| it.request.undoes.is_some())
     }
 
     pub const fn hosting(self) -> &'a Hosting {

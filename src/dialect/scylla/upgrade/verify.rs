@@ -33,6 +33,14 @@ impl Verify<'_> {
 
     fn check_roll(&self) -> Result<(), Wait> {
         let (context, job) = (self.0, effect::wanted(self.0, Goal::Restart));
+        if context.is_rollback()
+            && context
+                .run()
+                .and_then(|it| it.job.as_ref())
+                .is_none_or(|it| it.began_at != job.began_at)
+        {
+            return Ok(());
+        }
         let turns = || context.input.journal.roll.iter().flat_map(|it| &it.turns);
         if !job.changes.settings.is_empty() {
             runner::reread(context.input, context.nodes(turns().map(|it| it.host)))?;

@@ -95,6 +95,7 @@ impl Hooks {
                 lacks(&self.is_running),
                 "Whether a server has ended, so a failed start looks slow. Add --is-running.",
             ),
+            (has_hooks, "Whether a server has stopped cleanly, and a crash before it serves."),
             (lacks(&self.show_log), "The error of a failed start. Add --show-log."),
             (lacks(&self.show_release), "The installed release. Add --show-release."),
             (lacks(&self.show_free_space), "The free disk space. Add --show-free-space."),
@@ -115,6 +116,7 @@ impl Hooks {
             unit: self.unit().into(),
             keeps_copy,
             gaps,
+            ..Means::default()
         }
     }
 

@@ -2,6 +2,8 @@
 //! [`systemd`] through ssh, and the user's [`hooks`].
 
 pub(crate) mod hooks;
+mod log;
+pub(super) mod script;
 mod systemd;
 
 use crate::{
@@ -19,6 +21,7 @@ use crate::{
     },
 };
 use hooks::{Hooks, shell};
+use script::Script;
 use std::{sync::Arc, time::Duration};
 use systemd::Systemd;
 use tokio::time::timeout;
@@ -27,20 +30,17 @@ use uuid::Uuid;
 /// The time for a command that only reads. The `nodetool` of earlier releases starts a JVM.
 pub(super) const READING_MAX: Duration = Duration::from_mins(1);
 
-/// The first line of a server's log, and the signs of its end.
-const START: &str = "Scylla version";
-const SIGNS: [&str; 7] = [
-    START,
-    "Startup failed",
-    "Bad configuration",
-    "configuration file",
-    "Aborting",
-    "Segmentation fault",
-    "process exited",
-];
+const ENDED: &str = "the server has ended";
 
-/// How far back the log of an ended server is searched, in seconds.
-const DAY: i64 = 86_400;
+/// A request to restart a server.
+#[derive(Default)]
+pub(super) struct Restart {
+    /// Under systemd nothing happens unless this text of an inspection is empty, or still holds.
+    pub precondition: String,
+    /// Runs while the server is stopped.
+    pub install: Option<String>,
+    pub needs_clean_stop: bool,
+}
 
 #[derive(Clone, Copy)]
 pub(super) struct Host<'a> {
@@ -75,16 +75,15 @@ impl<'a> Host<'a> {
         machine.identify(self.access, own).await
     }
 
-    /// Reads the state and the configuration. With the node's id, it also checks that ssh leads to that node,
-    /// and reads the installed release and the free disk space.
+    /// Reads the state and the configuration. With the node's id, it also checks that ssh leads to that node.
     pub async fn inspect(self, own: Option<Uuid>) -> Inspection {
-        let mut seen = Inspection::default();
+        let mut seen = Inspection { claim: Some(String::new()), ..Inspection::default() };
         let read = async {
             self.read_state(&mut seen).await?;
-            if let Some(own) = own {
-                self.read_installation(own, &mut seen).await?;
-            }
-            Ok(())
+            let Some(own) = own.filter(|_| self.manager().or(self.editor()).is_some()) else {
+                return Ok(());
+            };
+            self.identify(own).await.map_err(|it| it.reason().to_owned())
         };
         seen.fault = timeout(READING_MAX, read)
             .await
@@ -99,11 +98,11 @@ impl<'a> Host<'a> {
     async fn read_state(self, seen: &mut Inspection) -> Result<(), String> {
         if let Some(machine) = self.manager().or(self.editor()) {
             match machine.inspect().await {
-                Ok((service, file)) => {
-                    (seen.service, seen.configuration) = (
-                        self.manager().map(|_| service),
-                        self.editor().map(|_| file.map(Arc::new)),
-                    );
+                Ok((state, file)) => {
+                    if self.manager().is_some() {
+                        *seen = state;
+                    }
+                    seen.configuration = self.editor().map(|_| file.map(Arc::new));
                 }
                 // A plain restart by the user's command needs no file.
                 Err(why) if self.manager().is_none() => {
@@ -132,31 +131,38 @@ impl<'a> Host<'a> {
                 }
             };
         }
-        if let Some(Service::Ended(error)) = &mut seen.service
-            && error.is_empty()
-        {
-            let state = self.manager().map_or_else(
-                || "the server has ended".into(),
-                |it| format!("systemd does not run the service {}", it.unit),
-            );
-            *error = self
-                .last_error(DAY)
-                .await
-                .map_or(state, |it| format!("the server has ended: {it}"));
+        if let Some(it) = seen.mishap.as_mut().filter(|it| it.is_crash || it.text.is_empty()) {
+            let text = if it.is_crash { &it.text } else { ENDED };
+            it.text = self.explained(text).await.unwrap_or_else(|| text.into());
+        }
+        if let Some(Service::Ended(error)) = &mut seen.service {
+            let state = || {
+                self.manager().map_or_else(
+                    || ENDED.into(),
+                    |it| format!("systemd does not run the service {}", it.unit),
+                )
+            };
+            *error = match &seen.mishap {
+                Some(it) => it.text.clone(),
+                None => self.explained(ENDED).await.unwrap_or_else(state),
+            };
         }
         Ok(())
     }
 
-    async fn read_installation(self, own: Uuid, seen: &mut Inspection) -> Result<(), String> {
-        if self.manager().or(self.editor()).is_some() {
-            self.identify(own).await.map_err(|it| it.reason().to_owned())?;
+    /// Returns a text that changes while an install or a start advances.
+    pub async fn advance(self) -> Option<String> {
+        match self.manager() {
+            Some(machine) => machine.advance().await,
+            None => self.last_message().await,
         }
-        let (mut release, mut free) = (String::new(), String::new());
-        if let Some(machine) = self.manager() {
-            let folder =
-                seen.file().and_then(Configuration::data_folder).unwrap_or("/var/lib/scylla");
-            (release, free) = machine.survey(folder).await.unwrap_or_default();
-        }
+    }
+
+    /// Adds the installed release and the free disk space. If it `measures`, it also adds the size of the data.
+    pub async fn survey(self, seen: &mut Inspection, measures: bool) -> Result<(), String> {
+        let folder = seen.file().and_then(Configuration::data_folder).unwrap_or("/var/lib/scylla");
+        let built_in = async { self.manager()?.survey(folder, measures).await };
+        let [mut release, mut free, data] = built_in.await.unwrap_or_default();
         if let Some(command) = &self.hooks.show_release {
             release = hooks::read("--show-release", &mut shell(command, self.route)).await?.text();
         }
@@ -164,41 +170,20 @@ impl<'a> Host<'a> {
             free = hooks::read("--show-free-space", &mut shell(command, self.route)).await?.text();
         }
         seen.release = release.split_whitespace().next().map(|it| shortened(it, 64));
-        seen.free_bytes =
-            free.split_whitespace().last().and_then(|it| it.parse::<u64>().ok()?.checked_mul(1024));
+        [seen.free_bytes, seen.data_bytes] = [free, data]
+            .map(|it| it.split_whitespace().last()?.parse::<u64>().ok()?.checked_mul(1024));
         Ok(())
     }
 
-    /// Returns the lines of the log that show a start or an end.
-    async fn log(self, seconds: i64) -> Option<Vec<String>> {
-        let seconds = seconds.to_string();
-        let output = match &self.hooks.show_log {
-            Some(command) => {
-                hooks::read("--show-log", shell(command, self.route).env("LOG_SECONDS", seconds))
-                    .await
-                    .ok()?
-            }
-            None => self.built_in()?.log(&seconds, &SIGNS).await.ok()?,
-        };
-        let all = output.text() + &output.errors;
-        Some(
-            all.lines()
-                .filter(|line| SIGNS.iter().any(|it| line.contains(it)))
-                .map(|it| shortened(it, 300))
-                .collect(),
-        )
-    }
-
-    /// Returns the first error of the newest process, if it has started within this time, and has ended.
-    pub async fn last_error(self, seconds: i64) -> Option<String> {
-        let lines = self.log(seconds).await?;
-        lines.get(lines.iter().rposition(|it| it.contains(START))? + 1).cloned()
-    }
-
-    /// Changes `scylla.yaml`. `tag` names the roll, for which the built-in form keeps one copy.
-    pub async fn configure(self, settings: &Settings, tag: Option<&str>) -> Result<(), Failure> {
+    /// Changes `scylla.yaml`. A roll gives its tag, for which the built-in form keeps one copy, and the values
+    /// that the file must still have.
+    pub async fn configure(
+        self,
+        settings: &Settings,
+        roll: Option<(&str, &Settings)>,
+    ) -> Result<(), Failure> {
         if let Some(machine) = self.editor() {
-            return machine.configure(settings, tag).await;
+            return machine.configure(settings, roll).await;
         }
         for (key, value) in settings {
             let command = self.hooks.configure.as_ref().ok_or_else(|| lacking("--configure"))?;
@@ -213,6 +198,31 @@ impl<'a> Host<'a> {
         Ok(())
     }
 
+    /// Fails if this script certainly cannot run.
+    pub async fn check(self, script: Script<'_>) -> Result<(), String> {
+        let result = match self.manager() {
+            Some(machine) => machine.check(&script.check()).await.map_err(|it| {
+                format!(
+                    "{}. Correct that on the machine. To send a script from this computer, write \
+                     @FILE",
+                    it.reason()
+                )
+            }),
+            None if self.hooks.run_server() => {
+                hooks::read("check", &mut shell(&script.check(), self.route)).await.map(drop)
+            }
+            None => Ok(()),
+        };
+        result.map_err(|why| format!("`{}` cannot run: {why}", shortened(script.name, 80)))
+    }
+
+    /// Runs the user's `--check` on this computer.
+    pub async fn judge(self, command: &str) -> Result<(), String> {
+        hooks::read("--check", &mut shell(&format!("exec >&2\n{command}"), self.route))
+            .await
+            .map(drop)
+    }
+
     pub async fn prepare(self, command: &str) -> Result<(), Failure> {
         match self.manager() {
             Some(machine) => machine.prepare(command).await,
@@ -221,11 +231,11 @@ impl<'a> Host<'a> {
     }
 
     /// Stops the server, runs `install`, and starts the server. These go on together if this program is killed.
-    /// Under systemd nothing happens unless the `precondition` of an inspection is empty, or still holds.
-    pub async fn restart(self, precondition: &str, install: Option<&str>) -> Result<(), Failure> {
+    pub async fn restart(self, order: &Restart) -> Result<(), Failure> {
+        let install = order.install.as_deref();
         match (self.hooks, install) {
             (Hooks { restart: Some(command), .. }, None) => {
-                self.hooks.act(&mut shell(command, self.route)).await
+                self.hooks.act(&mut shell(&format!("trap '' INT\n{command}"), self.route)).await
             }
             (Hooks { stop: Some(stop), start: Some(start), .. }, _) => {
                 let mut all = shell(include_str!("restart-by-hooks.sh"), self.route);
@@ -234,20 +244,12 @@ impl<'a> Host<'a> {
             _ if self
                 .manager()
                 .ok_or_else(|| lacking("--stop and --start"))?
-                .restart(precondition, install)
+                .restart(order)
                 .await? =>
             {
                 Ok(())
             }
-            _ => {
-                // systemd may have begun the next attempt already.
-                let lines = self.log(DAY).await.unwrap_or_default();
-                let error = lines.rsplit(|it| it.contains(START)).take(2).find_map(<[_]>::first);
-                Err(Failure::Refused(format!(
-                    "the server has ended{}",
-                    error.map(|it| format!(": {it}")).unwrap_or_default()
-                )))
-            }
+            _ => Err(Failure::Refused(self.explained(ENDED).await.unwrap_or_else(|| ENDED.into()))),
         }
     }
 

@@ -1,6 +1,7 @@
 //! The built-in form of a machine: ssh, sudo and systemd, as ScyllaDB's packages install them. Nothing here
 //! touches the node's data.
 
+use super::Restart;
 use crate::{
     dialect::scylla::client::{
         ask::Access,
@@ -12,10 +13,12 @@ use crate::{
     },
     model::{
         act::Failure,
-        observe::{Configuration, Service},
+        observe::{Configuration, Inspection, Mishap, Service},
         request::Settings,
+        text::counted,
     },
 };
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use sha2::{Digest as _, Sha256};
 use uuid::Uuid;
 
@@ -26,8 +29,44 @@ pub(super) struct Systemd<'a> {
     pub user: User,
 }
 
+const fn flag(is_set: bool) -> &'static str {
+    if is_set { "yes" } else { "" }
+}
+
 fn succeeded(output: Output) -> Result<Output, Failure> {
     if output.is_success { Ok(output) } else { Err(Failure::Refused(last_line(&output.errors))) }
+}
+
+/// Keeps all lines of an error that the script has worded.
+fn reported(output: Output) -> Result<Output, Failure> {
+    let own: Vec<_> = output
+        .errors
+        .lines()
+        .skip_while(|it| !it.starts_with("the ") && !it.starts_with("it "))
+        .collect();
+    if output.is_success || own.is_empty() {
+        succeeded(output)
+    } else {
+        Err(Failure::Refused(own.join("\n")))
+    }
+}
+
+/// Reads a line of the script. An ended server gets its text from the log.
+fn mishap(line: &str, asked_at: Timestamp) -> Option<Mishap> {
+    let (kind, rest) = line.split_once(' ')?;
+    let (age, text) = rest.split_once(' ')?;
+    let text = match kind {
+        "crash" => format!(
+            "the server has crashed {}, and systemd has started it again",
+            counted(text.parse().ok()?, "time")
+        ),
+        _ => text.replace('\r', "\n"),
+    };
+    Some(Mishap {
+        at: asked_at.checked_sub(SignedDuration::from_millis(age.parse().ok()?)).ok()?,
+        is_crash: kind == "crash",
+        text,
+    })
 }
 
 impl Systemd<'_> {
@@ -66,11 +105,12 @@ impl Systemd<'_> {
         })
     }
 
-    /// The error of an ended server is empty unless a command of a roll has failed.
-    pub async fn inspect(self) -> Result<(Service, Result<Configuration, String>), Failure> {
+    /// Returns the state of the service without anything from the log, and the file.
+    pub async fn inspect(self) -> Result<(Inspection, Result<Configuration, String>), Failure> {
+        let asked_at = Timestamp::now();
         let output = self.task("inspect", &[]).await?;
-        let mut parts = output.bytes.splitn(5, |it| *it == b'\n');
-        let [state, detail, path, access] = [(); 4]
+        let mut parts = output.bytes.splitn(7, |it| *it == b'\n');
+        let [state, detail, claim, last, path, access] = [(); 6]
             .map(|()| String::from_utf8_lossy(parts.next().unwrap_or_default()).into_owned());
         let service = match state.as_str() {
             "active" => Service::Runs(detail),
@@ -84,17 +124,42 @@ impl Systemd<'_> {
             }),
             None => Err(format!("{path} does not exist, or may not be read")),
         };
-        Ok((service, file))
+        let seen = Inspection {
+            service: Some(service),
+            mishap: mishap(&last, asked_at).filter(|_| !claim.is_empty()),
+            claim: Some(claim).filter(|it| !it.is_empty()),
+            shows_crashes: last != "unknown",
+            ..Inspection::default()
+        };
+        Ok((seen, file))
     }
 
-    /// Returns the installed release, and the free KiB in this folder.
-    pub async fn survey(self, folder: &str) -> Option<(String, String)> {
-        let text = self.task("survey", &[("folder", folder)]).await.ok()?.text();
-        text.split_once('\n').map(|(release, free)| (release.into(), free.into()))
+    /// Returns the installed release, the free KiB in this folder, and if it `measures` those of the data.
+    pub async fn survey(self, folder: &str, measures: bool) -> Option<[String; 3]> {
+        let text = self
+            .task("survey", &[("folder", folder), ("measures", flag(measures))])
+            .await
+            .ok()?
+            .text();
+        let mut lines = text.lines();
+        Some([(); 3].map(|()| lines.next().unwrap_or_default().into()))
+    }
+
+    pub async fn advance(self) -> Option<String> {
+        Some(self.task("advance", &[]).await.ok()?.text())
+    }
+
+    pub async fn check(self, script: &str) -> Result<(), Failure> {
+        succeeded(self.run(&[], script).await?).map(drop)
     }
 
     /// Changes `scylla.yaml`. With a tag, one copy has the file from before all changes with that tag.
-    pub async fn configure(self, settings: &Settings, tag: Option<&str>) -> Result<(), Failure> {
+    pub async fn configure(
+        self,
+        settings: &Settings,
+        roll: Option<(&str, &Settings)>,
+    ) -> Result<(), Failure> {
+        let (tag, replaced) = roll.unzip();
         let file = self.inspect().await?.1.map_err(Failure::Refused)?;
         let after = file.changed(settings).map_err(Failure::Refused)?;
         let copy = tag.map(|it| file.copy(it)).unwrap_or_default();
@@ -103,6 +168,8 @@ impl Systemd<'_> {
         }
         if file.has_all(settings) {
             return Ok(());
+        } else if replaced.is_some_and(|it| !file.has_all(it)) {
+            return Err(Failure::Refused(format!("{} was changed meanwhile", file.place)));
         }
         let sum = format!("{:x}", Sha256::digest(&file.bytes));
         let variables = [
@@ -115,18 +182,21 @@ impl Systemd<'_> {
     }
 
     pub async fn prepare(self, command: &str) -> Result<(), Failure> {
-        self.task("prepare", &[("command", command)]).await.map(drop)
+        reported(self.attempt("prepare", &[("command", command)]).await?).map(drop)
     }
 
     /// Returns `false` if the start has failed.
-    pub async fn restart(self, expected: &str, install: Option<&str>) -> Result<bool, Failure> {
-        let output = self
-            .task("restart", &[("expected", expected), ("command", install.unwrap_or_default())])
-            .await?;
+    pub async fn restart(self, order: &Restart) -> Result<bool, Failure> {
+        let variables = [
+            ("expected", order.precondition.as_str()),
+            ("command", order.install.as_deref().unwrap_or_default()),
+            ("needs_clean_stop", flag(order.needs_clean_stop)),
+        ];
+        let output = reported(self.attempt("restart", &variables).await?)?;
         Ok(output.text().trim() != "failed")
     }
 
-    /// Returns the last lines with one of these signs.
+    /// Returns the last lines with one of these signs, each with some lines before it.
     pub async fn log(self, seconds: &str, signs: &[&str]) -> Result<Output, Failure> {
         self.task("log", &[("seconds", seconds), ("signs", &signs.join("\n"))]).await
     }

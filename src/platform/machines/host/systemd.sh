@@ -45,32 +45,92 @@ open_lock() {
   umask 022
 }
 
+# Changes with each restart by this script, and with nothing that the server does.
+claim() { echo "any $(cat /proc/sys/kernel/random/boot_id) $(cat /run/group0-roll.turn 2>/dev/null)"; }
+
+# Keeps its input for a later run, and prints it as the error.
+report() { (umask 077; tee "$error" >&2); }
+
 # The command gets neither the lock nor the connection, which a daemon would keep open.
 run_command() {
   (umask 077; : >>"$log")
+  size=$(wc -c <"$log")
   (trap - PIPE; exec sh -ec "$command") >>"$log" 2>&1 9>&- || {
-    echo "your command has ended with code $?, and $log ends: $(tail -n 1 "$log")" | tee "$error" >&2
-    exit 1
+    code=$?
+    lines=$(tail -c "+$((size + 1))" "$log" | tr -d '\r\000' | grep -a . | tail -n 25 | cut -c-300)
+    printf '%s\n' "the $1 has ended with code $code, and $log ends: $(printf '%s\n' "$lines" | tail -n 1)" "$lines" | report
+    return 1
   }
+}
+
+# An install that replaces scylla.yaml would start the node with the package's addresses and folders.
+install() {
+  kept=$(mktemp /run/group0-roll.XXXXXX)
+  cp -pL -- "$file" "$kept"
+  result=0
+  run_command install || result=1
+  if [ "$(sha256sum <"$kept")" != "$(sha256sum <"$file")" ]; then
+    cp -pL -- "$file" "$file.from-install" || true
+    cp -p -- "$kept" "$file"
+    [ $result = 1 ] || echo "the install has changed $file. The former file is back, and the changed one is $file.from-install" | report
+    result=1
+  fi
+  rm -f "$kept"
+  return $result
+}
+
+# A start can take hours or hang, and a rollback must be able to end it. So the lock ends once systemd has the job.
+start() {
+  (sleep 2; flock -u 9) >/dev/null 2>&1 &
+  systemctl "$1" -- "$unit" 9>&- || echo failed
+  flock -u 9
+}
+
+# Prints the kind of the last mishap, its age in milliseconds, and its text with \r between the lines.
+mishap() {
+  if [ -s "$error" ] && [ -r "$error" ]; then
+    printf '%s\n' "error $(($(date +%s%3N) - $(date -r "$error" +%s%3N))) $(tr '\n' '\r' <"$error")"
+    return
+  fi
+  systemctl show -p NRestarts -p SubState -p ExecMainStartTimestampMonotonic -p StateChangeTimestampMonotonic -- "$unit" 2>/dev/null |
+    awk -F= -v now="$(cut -d' ' -f1 /proc/uptime)" '{ is[$1] = $2 } END {
+      if (is["SubState"] ~ /auto-restart/) printf "crash 0 %d\n", is["NRestarts"] + 1
+      else if (is["NRestarts"] > 0) printf "crash %.0f %d\n", now * 1000 - is["ExecMainStartTimestampMonotonic"] / 1000, is["NRestarts"]
+      else if (is["SubState"] == "failed") printf "ended %.0f \n", now * 1000 - is["StateChangeTimestampMonotonic"] / 1000
+      else print ("NRestarts" in is ? "none" : "unknown") }'
 }
 
 case $task in
 inspect)
-  # Prints the state, its precondition or its error, the path of the file, its access, and then its content.
+  # Prints a line each: the state, its precondition, the claim, the mishap, the path of the file, and its access.
+  # The content of the file follows.
   settings
   state=busy
   if [ "$(id -u)" != 0 ] || { open_lock; flock -sn 9; }; then state=$(property ActiveState); fi
   echo "${state:-inactive}"
-  if [ "$state" = active ]; then precondition; else head -n 1 "$error" 2>/dev/null | grep . || echo; fi
+  if [ "$state" = active ]; then precondition; else echo; fi
+  if [ "$state" = busy ]; then echo; else claim; fi
+  mishap
   echo "$file"
   real=$(readlink -f -- "$file" || true)
   if [ ! -r "$file" ]; then echo none; exit; elif [ -w "$real" ] && [ -w "${real%/*}/" ]; then echo write; else echo read; fi
   cat -- "$file"
   ;;
 survey)
-  # Prints the installed release, and the free KiB in $folder. A line is empty if that is not known.
+  # Prints the installed release, the free KiB in $folder, and with $measures the KiB of its data. A line is empty if
+  # that is not known.
   timeout 10 scylla --version 2>/dev/null | head -n 1 | grep . || echo
-  df -Pk -- "$folder" 2>/dev/null | awk 'NR == 2 { print $4 }'
+  df -Pk -- "$folder" 2>/dev/null | awk 'NR == 2 { print $4 }' | grep . || echo
+  [ ! -d "$folder/data" ] || folder=$folder/data
+  [ -z "$measures" ] || timeout 20 du -sk --exclude=snapshots --exclude=backups -- "$folder/" 2>/dev/null | cut -f1
+  ;;
+advance)
+  # Prints a sum that changes with each new message of the install or the server. A repeated one is no advance.
+  {
+    cat "$log" 2>/dev/null || true
+    property StatusText
+    journalctl -u "$unit" -n 5000 -o cat | sed -E 's/[0-9-]{10}[ T][0-9:,.]+//'
+  } | sort -u | cksum
   ;;
 keep)
   [ ! -e "$copy" ] || exit 0
@@ -81,26 +141,44 @@ keep)
 prepare)
   open_lock
   flock 9
-  run_command
+  # The node has not failed, so a later run needs no record.
+  error=/dev/null
+  run_command preparation
+  # The command may have changed the unit.
+  systemctl daemon-reload
   ;;
 restart)
   open_lock
   settings
   # A request that waited for the lock would act on an outdated answer of the gate.
   flock -w 1 9 || exit 0
-  [ -z "$expected" ] || { [ "$(property ActiveState)" = active ] && [ "$(precondition)" = "$expected" ]; } || exit 0
+  case $expected in
+  '') ;;
+  any*) [ "$(claim)" = "$expected" ] || exit 0 ;;
+  *) { [ "$(property ActiveState)" = active ] && [ "$(precondition)" = "$expected" ]; } || exit 0 ;;
+  esac
+  cat /proc/sys/kernel/random/uuid >/run/group0-roll.turn
   rm -f "$error"
-  if [ -z "$command" ]; then
-    systemctl restart -- "$unit" || echo failed
-  else
-    systemctl stop -- "$unit"
-    run_command
+  systemctl reset-failed -- "$unit" 2>/dev/null || true
+  if [ -z "$command$needs_clean_stop" ]; then start restart; exit; fi
+  systemctl stop -- "$unit"
+  stop=$(property Result)
+  systemctl reset-failed -- "$unit" 2>/dev/null || true
+  if [ -n "$needs_clean_stop" ] && [ "${stop:-success}" != success ]; then
+    # Only the same release is sure to read the commit log that is left.
+    lines=$(journalctl -u "$unit" -n 8 -o cat | cut -c-300)
+    start start
+    printf '%s\n' "it did not stop cleanly (systemd reports $stop), so it was not drained. It was only started again. To go on after such a stop, add --accept unclean-stop" "$lines" | report
+    exit 1
+  elif [ -n "$command" ]; then
+    install
     systemctl daemon-reload
-    systemctl start -- "$unit" || echo failed
   fi
+  start start
   ;;
 log)
-  journalctl -u "$unit" --since "-${seconds}s" -o cat | grep -F -e "$signs" | tail -n 20
+  journalctl --sync 2>/dev/null || true
+  journalctl -u "$unit" --since "-${seconds}s" -o cat | grep -aF -B 3 -e "$signs" | tail -n 80
   ;;
 nodetool)
   # shellcheck disable=SC2086

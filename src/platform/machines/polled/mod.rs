@@ -248,7 +248,15 @@ impl Machines {
                 let service = self.inspections.of(node, self.now()).and_then(|it| it.service);
                 let precondition = if let Some(Service::Runs(it)) = &service { it } else { "" };
                 // The planner takes the silence after a restart for normal, so it would not show this.
-                self.host(route).restart(precondition, None).await.inspect_err(|why| {
+                let order = super::host::Restart {
+                    precondition: precondition.into(),
+                    ..Default::default()
+                };
+                let first_line = |why| match why {
+                    Failure::Refused(it) => Failure::Refused(it.lines().take(1).collect()),
+                    other => other,
+                };
+                self.host(route).restart(&order).await.map_err(first_line).inspect_err(|why| {
                     self.events.say(format!(
                         "the restart of {node}: {why}. The recovery goes on when the node answers"
                     ));

@@ -76,7 +76,8 @@ pub(crate) async fn try_routes(
             plan.led.is_some()
                 && hooks.show_config.is_none()
                 && (hooks.configure.is_some() || !has_ssh),
-            "not covered: whether another writer takes recovery_leader out of scylla.yaml again. Suspend such tools, or give --show-config",
+            "not covered: whether another writer takes recovery_leader out of scylla.yaml again. \
+             Suspend such tools, or give --show-config",
         ),
         (
             !has_ssh,
@@ -127,6 +128,7 @@ impl Trial<'_> {
                 match (seen.fault, seen.service) {
                     (Some(why), _) => return Err(why),
                     (_, Some(Service::Ended(why))) => {
+                        let why = why.lines().next().unwrap_or_default();
                         return Err(format!("{why}. Name its unit with --unit, or give --restart"));
                     }
                     _ => format!("sudo systemctl restart {}", self.host.hooks.unit()),

@@ -128,6 +128,8 @@ pub(super) fn can_press_enter() -> bool {
 
 /// Returns the next line of standard input, or `None` at its end.
 pub(crate) async fn read_line() -> Option<String> {
-    let line = tokio::task::spawn_blocking(|| std::io::stdin().lock().lines().next()?.ok());
+    // A blocking task of the runtime would keep the program from ending after Ctrl-C.
+    let (sender, line) = tokio::sync::oneshot::channel();
+    std::thread::spawn(|| sender.send(std::io::stdin().lock().lines().next().and_then(Result::ok)));
     line.await.ok().flatten()
 }

@@ -2,13 +2,14 @@
 //! that the last plan has asked for. [`tasks`] has the writes.
 
 pub(crate) mod journal;
+mod machines;
 pub(crate) mod reading;
 mod tasks;
 
 use super::{
     file::JournalFile,
     host::{Host, hooks::Hooks},
-    inspections::{self, Inspections},
+    inspections::Inspections,
     lock::Lock,
     site::{Halt, Site},
     standin,
@@ -19,7 +20,6 @@ use crate::{
         scylla::{
             HeartbeatLog,
             client::{ask::Access, route::Route, sessions::Sessions},
-            roll::terms::GOSSIP_KEY,
         },
     },
     engine::act::Platform,
@@ -28,12 +28,12 @@ use crate::{
         crd::{Group0Upgrade, Group0UpgradeStatus},
         guidance::Needs,
         journal::{Action, Maintenance},
-        observe::{Home, HostId, Hosting, Inspection, Part, PodName, Service},
+        observe::{Home, HostId, Hosting, Part, PodName, Traffic},
         progress::Events,
         request::Request,
     },
 };
-use futures::{StreamExt as _, future::join_all, stream};
+use futures::future::join_all;
 use journal::RollJournal;
 use k8s_openapi::jiff::Timestamp;
 use reading::{Reader, Reading};
@@ -79,6 +79,9 @@ pub(crate) struct Sampled<R> {
     /// The errors of restarts that have failed.
     errors: BTreeMap<PodName, String>,
     heartbeats: BTreeMap<PodName, HeartbeatLog>,
+    /// The results for the present observation.
+    traffic: BTreeMap<PodName, Result<Traffic, String>>,
+    checks: BTreeMap<PodName, Result<(), String>>,
     began: Instant,
 }
 
@@ -91,7 +94,8 @@ impl<R: Reader> Sampled<R> {
     ) -> Self {
         let lock =
             Lock::new(if request.is_upgrade { "upgrade" } else { "roll" }, channels.events.clone());
-        let (inspections, identified, restarts, errors, heartbeats) = Default::default();
+        let (inspections, identified, restarts, errors, heartbeats, traffic, checks) =
+            Default::default();
         let (object, began) = (stored.resume(request, Timestamp::now()), Instant::now());
         Self {
             object,
@@ -108,6 +112,8 @@ impl<R: Reader> Sampled<R> {
             errors,
             heartbeats,
             began,
+            traffic,
+            checks,
         }
     }
 
@@ -139,48 +145,6 @@ impl<R: Reader> Sampled<R> {
                 sleep(KNOCK_EVERY).await;
             }
         }
-    }
-
-    async fn inspect(&self, node: &PodName, keys: &BTreeSet<String>) -> Inspection {
-        let Some(route) = self.reading.routes.get(node) else {
-            return Inspection { fault: Some("it has no address".into()), ..Inspection::default() };
-        };
-        if let Some(error) = self.errors.get(node) {
-            return Inspection {
-                service: Some(Service::Ended(error.clone())),
-                ..Inspection::default()
-            };
-        }
-        let is_restarting = self.restarts.get(node).is_some_and(|it| !it.is_finished());
-        let is_first =
-            !self.identified.contains(node) || self.run().is_some_and(|it| it.approved.is_none());
-        let own = self.reading.answer(node).filter(|_| is_first).map(|it| it.facts.host_id);
-        let mut seen = self.host(route).inspect(own).await;
-        if !keys.is_empty() {
-            seen.in_effect =
-                self.channels.sessions.in_effect(&self.channels.access, route, keys).await;
-        }
-        Inspection { service: is_restarting.then_some(Service::Busy).or(seen.service), ..seen }
-    }
-
-    async fn inspect_all(&mut self, nodes: &BTreeSet<PodName>) {
-        let changes = self
-            .run()
-            .into_iter()
-            .flat_map(|it| it.job.iter().map(|it| &it.changes).chain([&it.request.changes]));
-        let mut keys: BTreeSet<_> = changes.flat_map(|it| it.settings.keys().cloned()).collect();
-        keys.extend(self.run().filter(|it| it.request.is_upgrade).map(|_| GOSSIP_KEY.into()));
-        let each: Vec<_> = nodes
-            .iter()
-            .map(|node| async { (node.clone(), Box::pin(self.inspect(node, &keys)).await) })
-            .collect();
-        let seen: Vec<_> =
-            stream::iter(each).buffer_unordered(inspections::AT_ONCE).collect().await;
-        let sound = seen
-            .iter()
-            .filter(|(node, it)| it.fault.is_none() && self.reading.answer(node).is_some());
-        self.identified.extend(sound.map(|it| it.0.clone()));
-        self.inspections.renew(seen, Timestamp::now());
     }
 
     /// Comes last, because a proof of life is soon outdated.
@@ -223,11 +187,13 @@ impl<R: Reader> Site for Sampled<R> {
 
     async fn refresh(&mut self, needs: &Needs, pause: Duration) -> Result<(), Halt> {
         let is_brief = !needs.awaited.is_empty();
+        let pause = if needs.traffic { pause.min(KNOCK_EVERY) } else { pause };
         if is_brief {
             drop(timeout(READ_EVERY, self.await_return(&needs.awaited, pause)).await);
         } else {
             sleep(pause.min(READ_EVERY)).await;
         }
+        Box::pin(self.run_trials(needs)).await;
         self.lock().await?;
         // A process is read before the reading that permits its stop, so a request never hits a later one.
         self.inspect_all(&needs.machines.iter().chain(self.errors.keys()).cloned().collect()).await;
@@ -270,6 +236,8 @@ impl<R: Reader> Platform for Sampled<R> {
                 Home {
                     host: Some(HostId(*host)),
                     inspection: self.inspections.of(name, self.now()),
+                    traffic: self.traffic.get(name).cloned(),
+                    check: self.checks.get(name).cloned(),
                     ..Home::default()
                 },
             )

@@ -7,8 +7,12 @@ use crate::{
         act::Failure,
         journal::{Action, MaintenanceTask as Task, Preparation},
         observe::PodName,
+        request::Changes,
     },
-    platform::machines::{file, host::Host},
+    platform::machines::{
+        file,
+        host::{Host, Restart, script::Script},
+    },
 };
 use std::path::Path;
 use tokio::time::timeout;
@@ -37,7 +41,33 @@ impl<R: Reader> Sampled<R> {
         }
     }
 
+    async fn prepare(
+        &self,
+        route: &Route,
+        work: &Preparation,
+        changes: &Changes,
+    ) -> Result<(), Failure> {
+        let (host, release) = (self.host(route), work.release.as_deref());
+        host.configure(&work.settings, Some((&work.tag, &work.replaced))).await?;
+        if let Some(name) = &work.command {
+            host.prepare(&Script { name, changes }.run(release, "")).await?;
+        }
+        match &changes.install {
+            Some(name) if changes.installs_packages() => {
+                host.prepare(&Script { name, changes }.run(release, "download")).await?;
+            }
+            Some(name) => host.check(Script { name, changes }).await.map_err(Failure::Refused)?,
+            None => {}
+        }
+        if work.snapshot {
+            self.channels.access.snapshot(route, &work.tag, &work.keyspaces).await?;
+        }
+        Ok(())
+    }
+
     async fn maintain(&mut self, route: &Route, task: &Task) -> Result<(), Failure> {
+        let changes =
+            &self.run().and_then(|it| Some(it.job.as_ref()?.changes.clone())).unwrap_or_default();
         let access = &self.channels.access;
         match task {
             Task::RaiseLogins { statement } => access.raise_logins(route, statement).await?,
@@ -58,15 +88,7 @@ impl<R: Reader> Sampled<R> {
                 file::replace(Path::new(file), text.as_bytes()).map_err(Failure::Refused)?;
             }
             Task::Prepare(work) => {
-                let Preparation { settings, tag, snapshot, command } = &**work;
-                let prepared = async {
-                    self.host(route).configure(settings, Some(tag)).await?;
-                    if *snapshot {
-                        access.snapshot(route, tag).await?;
-                    }
-                    let Some(command) = command else { return Ok(()) };
-                    self.host(route).prepare(command).await
-                };
+                let prepared = Box::pin(self.prepare(route, work, changes));
                 let limit = self
                     .run()
                     .map(|it| it.request.return_within.unsigned_abs())
@@ -76,18 +98,20 @@ impl<R: Reader> Sampled<R> {
                 };
                 timeout(limit, prepared).await.map_err(slow)??;
             }
-            Task::Restart { nodes, install } => {
+            Task::Restart { nodes, install, needs_clean_stop } => {
+                let install = install
+                    .as_ref()
+                    .map(|it| Script { name: &it.command, changes }.run(Some(&it.release), ""));
                 for (node, precondition) in nodes.clone() {
-                    let (access, hooks, route, install) = (
-                        access.clone(),
-                        self.channels.hooks.clone(),
-                        self.route(Some(&node))?,
-                        install.clone(),
-                    );
+                    let (access, hooks, route) =
+                        (access.clone(), self.channels.hooks.clone(), self.route(Some(&node))?);
+                    let order = Restart {
+                        precondition,
+                        install: install.clone(),
+                        needs_clean_stop: *needs_clean_stop,
+                    };
                     let restart = async move {
-                        Host { access: &access, hooks: &hooks, route: &route }
-                            .restart(&precondition, install.as_deref())
-                            .await
+                        Host { access: &access, hooks: &hooks, route: &route }.restart(&order).await
                     };
                     self.restarts.insert(node, tokio::spawn(restart));
                 }

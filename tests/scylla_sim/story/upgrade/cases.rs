@@ -23,14 +23,14 @@ pub(super) fn on_raft(count: usize) -> World<Upgrade> {
     world
 }
 
-fn in_pods() -> World<Upgrade> {
+pub(super) fn in_pods() -> World<Upgrade> {
     let mut world = calm_world(0, (3, 3));
     world.story.is_in_pods = true;
     world
 }
 
 #[track_caller]
-fn expect(world: &mut World<Upgrade>, line: &str, code: u8, words: &str) {
+pub(super) fn expect(world: &mut World<Upgrade>, line: &str, code: u8, words: &str) {
     let (ended, events) = world.run(line);
     assert_eq!(world.cluster.harm, [""; 0]);
     assert!(ended == Some(code) && events.contains(words), "{ended:?} {events}");

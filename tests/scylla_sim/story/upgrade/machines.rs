@@ -18,16 +18,16 @@ use group0_operator::{
     model::{
         act::Failure,
         journal::{Action, DatabaseTask, MaintenanceTask, Write},
-        observe::{Home, HostId, InEffect, Inspection, Part, PodName, Service},
+        observe::{Home, HostId, InEffect, Inspection, Mishap, Part, PodName, Service, Traffic},
     },
 };
-use k8s_openapi::jiff::Timestamp;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
 use std::{collections::BTreeMap, future::pending, sync::mpsc::channel, time::Duration};
 
 pub const SETTING: &str = "compaction_static_shares";
 pub const ROLL: &str = "roll --yes --set compaction_static_shares=100";
-pub const INSTALL: &str = "upgrade --yes --to 2026.2 --install new --pause 5s";
+pub const INSTALL: &str = "upgrade --yes --to 2026.2 --install $RELEASE --pause 5s";
 
 impl simulation::World for World<Upgrade> {
     fn time(&self) -> Timestamp {
@@ -47,6 +47,18 @@ impl simulation::World for World<Upgrade> {
         let home = |it: &Host| Home {
             host: Some(HostId(it.id)),
             wants_replacement: self.lost.contains(&it.id),
+            traffic: Some(self.story.errors.ok_or_else(|| "no metrics".into()).map(|errors| {
+                Traffic {
+                    millis: 5_000,
+                    requests: 100,
+                    errors: [(
+                        "invalid".into(),
+                        if it.machine.loaded.contains_key(SETTING) { errors } else { 2 },
+                    )]
+                    .into(),
+                    ..Traffic::default()
+                }
+            })),
             ..Home::default()
         };
         self.cluster
@@ -81,7 +93,19 @@ impl simulation::World for World<Upgrade> {
             started: self.started(of),
             rows: [(SETTING.into(), row.map(Into::into))].into(),
         });
-        Inspection { service: Some(service), in_effect, ..machine::inspection(&machine.file) }
+        let mishap = machine.crashed_at.map(|at| Mishap {
+            at: self.now() - SignedDuration::from_millis(self.now - at),
+            is_crash: true,
+            text: "it has crashed".into(),
+        });
+        Inspection {
+            service: Some(service),
+            in_effect,
+            mishap,
+            shows_crashes: true,
+            claim: Some(self.claim(of)),
+            ..machine::inspection(&machine.file)
+        }
     }
 
     async fn apply(&mut self, action: &Action) -> Result<(), Failure> {
@@ -144,10 +168,16 @@ impl World<Upgrade> {
                 }
                 self.story.snapshots.extend(work.snapshot.then_some(of));
             }
-            MaintenanceTask::Restart { nodes, install } => {
+            MaintenanceTask::Restart { nodes, install, .. } => {
                 self.request(
                     &nodes.iter().map(|(node, it)| (node.ordinal as usize, it.clone())).collect(),
-                    install.is_some(),
+                    install.as_ref().map(|it| {
+                        if it.release.starts_with("2026.2") {
+                            Family::V2026_2
+                        } else {
+                            Family::V2026_1
+                        }
+                    }),
                 );
             }
             other => self.cluster.harm.push(format!("no machine knows {other:?}")),
@@ -206,12 +236,16 @@ impl World<Upgrade> {
     /// Runs a command until it says that it is complete, and demands that every member shows its effect then.
     pub(super) fn complete(&mut self, line: &str, shows: impl Fn(&Host) -> bool) {
         (self.story.stopped, self.story.readings) = Default::default();
+        let mut consent = "";
         while self.cluster.harm.is_empty() {
-            match self.run(line) {
+            match self.run(&[line, consent].concat()) {
                 (Some(0), _) => break,
                 (None, _) => self.pass(SECOND),
                 (Some(1 | 2), events) if self.story.excuses > 0 && !events.contains("audit") => {
                     self.story.excuses -= 1;
+                    if events.contains("--accept crash") {
+                        consent = " --accept crash";
+                    }
                     self.repair_machines();
                 }
                 (Some(code), events) => {
@@ -225,7 +259,9 @@ impl World<Upgrade> {
         self.plan.clear();
         self.story.restored_after_write.clear();
         self.cluster.hosts.iter_mut().for_each(|it| it.machine.restored_in_stop = None);
-        self.story.journal = Value::Null;
+        if line.starts_with("recover") {
+            self.story.journal = Value::Null;
+        }
     }
 
     pub(super) fn move_to_raft(&mut self) {
@@ -265,6 +301,7 @@ impl World<Upgrade> {
                 "the upgrade must name the recovery",
             )],
         );
+        self.story.journal = Value::Null;
         format!("recover --yes --lost {}", lost.join(","))
     }
 
@@ -283,7 +320,12 @@ impl World<Upgrade> {
     pub(super) fn journey(&mut self, has_setting: bool, has_loss: bool) {
         self.move_to_raft();
         if has_setting {
+            self.story.errors = Some(2);
             self.roll_setting();
+            self.story.errors = None;
+            if self.dice.coin() {
+                self.undo_setting();
+            }
         }
         if has_loss && self.cluster.harm.is_empty() {
             self.lose_and_recover();

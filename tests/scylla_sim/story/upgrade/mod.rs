@@ -9,6 +9,7 @@ mod cases;
 mod machines;
 mod pods;
 mod released;
+mod rollbacks;
 mod stops;
 
 use super::{Story, assert_harmless};
@@ -50,8 +51,8 @@ pub enum Trap {
 }
 
 pub enum Happening {
-    /// A request to stop arrives, with its precondition, and with whether it installs.
-    Arrive(usize, String, bool),
+    /// A request to stop arrives, with its precondition, and with the release that it installs.
+    Arrive(usize, String, Option<Family>),
     /// Another writer restores this file.
     Restore(usize, File),
 }
@@ -79,6 +80,10 @@ pub struct Upgrade {
     crashes: u64,
     /// The node that does not start after its first change.
     broken: Option<usize>,
+    /// The percentage of requests that fail on a node with the change. `None` without clients.
+    errors: Option<u64>,
+    /// Whether the new release crashes after some seconds.
+    is_unstable: bool,
     /// How many runs may still fail, because of something that has happened.
     excuses: u32,
     /// The changes of configuration so far, and those that are reverted, by their numbers.
@@ -160,6 +165,15 @@ impl Story for Upgrade {
     }
 
     fn step(world: &mut World<Self>, _: Millis) {
+        for of in 0..world.cluster.hosts.len() {
+            let host = &world.cluster.hosts[of];
+            if world.story.is_unstable
+                && host.machine.release == Some(Family::V2026_2)
+                && host.is_normal(world.now - 20 * SECOND)
+            {
+                world.cycle(of, false);
+            }
+        }
         let of = world.dice.index(world.cluster.hosts.len());
         if world.story.crashes > 0
             && world.cluster.hosts[of].is_normal(world.now)

@@ -50,7 +50,7 @@ impl World<Upgrade> {
             }
             Action::Recreate { uid, .. } => {
                 assert_eq!(self.api.object.status.as_ref()?.nodes[of].step, "restarting");
-                self.request(&[(of, uid.clone())].into(), false);
+                self.request(&[(of, uid.clone())].into(), None);
                 return Some(Err(Failure::Unknown("no answer".into())));
             }
             _ => return None,
@@ -99,6 +99,13 @@ impl World<Upgrade> {
                 self.pass(1_000 * SECOND);
             } else if self.cluster.hosts.iter().any(|it| it.machine.error.is_some()) {
                 self.repair_machines();
+            } else if status.blocked_by == "RollFailed" && self.story.excuses > 0 {
+                // The person deletes the pod that has crashed.
+                self.story.excuses -= 1;
+                let of = status.nodes.iter().position(|it| it.step == "failed").unwrap();
+                self.api.delete_pod(of);
+                self.cycle(of, true);
+                self.pass(90 * SECOND);
             }
         }
     }

@@ -18,6 +18,10 @@ impl World<Upgrade> {
         }
     }
 
+    pub(super) fn claim(&self, of: usize) -> String {
+        format!("any {}", self.api.pod(of).uid)
+    }
+
     pub(super) fn cycle(&mut self, of: usize, is_orderly: bool) {
         let takes = self.dice.signed(3..10) * SECOND + if is_orderly { 0 } else { 30 * SECOND };
         let lags: &[Millis] = if self.story.is_rough { &[0, 0, 15 * SECOND] } else { &[0] };
@@ -31,12 +35,13 @@ impl World<Upgrade> {
         }
     }
 
-    pub(super) fn arrive(&mut self, of: usize, precondition: &str, installs: bool) {
-        if precondition != self.precondition(of) {
+    pub(super) fn arrive(&mut self, of: usize, precondition: &str, installs: Option<Family>) {
+        if precondition != self.precondition(of) && precondition != self.claim(of) {
             return self.arm([(Trap::RequestLate, true)]);
         }
         let machine = &mut self.cluster.hosts[of].machine;
-        machine.installed = installs.then_some(Family::V2026_2).or(machine.installed);
+        machine.installed = installs.or(machine.installed);
+        machine.is_broken = false;
         if self.story.broken.take_if(|it| *it == of).is_some() {
             machine.is_broken = true;
             self.story.excuses += 1;
@@ -76,7 +81,11 @@ impl World<Upgrade> {
     }
 
     /// Sends requests to stop, each with its precondition. They are harm if the last reading has spoken against them.
-    pub(super) fn request(&mut self, batch: &BTreeMap<usize, String>, installs: bool) {
+    pub(super) fn request(&mut self, batch: &BTreeMap<usize, String>, installs: Option<Family>) {
+        let is_forced = batch.values().all(|it| it.starts_with("any"));
+        if is_forced {
+            self.story.open.retain(|of, _| !batch.contains_key(of));
+        }
         let is_new = self.story.open.is_empty();
         let is_early = !is_new && batch.keys().any(|it| !self.story.open.contains_key(it));
         self.story.open.extend(batch.keys().map(|it| (*it, self.cluster.hosts[*it].process.since)));
@@ -95,8 +104,7 @@ impl World<Upgrade> {
                 * 2
                 <= all.len()
         });
-        let release =
-            |of: usize| installs.then_some(Family::V2026_2).or(cluster.hosts[of].machine.installed);
+        let release = |of: usize| installs.or(cluster.hosts[of].machine.installed);
         let reads_auth = cluster.needs_login && cluster.topology == Topology::NotUpgraded;
         let is_orderly = [Trap::Reverted, Trap::Crash, Trap::NoReturn]
             .iter()
@@ -104,7 +112,10 @@ impl World<Upgrade> {
         let is_last = story.stopped.len() + batch.len() >= cluster.members().count();
         let harm = [
             (is_early, "the last node is not back"),
-            (ends_quorum, "that takes a quorum away"),
+            (
+                ends_quorum && batch.keys().any(|it| cluster.hosts[*it].is_normal(self.now)),
+                "that takes a quorum away",
+            ),
             (
                 batch.keys().any(|it| cluster.refusal(*it, release(*it)).is_some()),
                 "it would not start",
@@ -114,13 +125,13 @@ impl World<Upgrade> {
                 "that locks users out",
             ),
             (
-                installs
+                installs == Some(Family::V2026_2)
                     && !(story.has_saved_schema
                         && batch.keys().all(|it| story.snapshots.contains(it))),
                 "it has no snapshot",
             ),
             (
-                installs
+                installs == Some(Family::V2026_2)
                     && !matches!(cluster.topology, Topology::Done(at) if self.now - at >= 60 * SECOND),
                 "the move has not rested",
             ),
@@ -140,7 +151,7 @@ impl World<Upgrade> {
         self.judge(batch, &harm);
         self.arm([(Trap::StopTogether, batch.len() > 1)]);
         for (of, precondition) in batch {
-            let delays = if self.story.is_rough && is_new {
+            let delays = if self.story.is_rough && is_new && !is_forced {
                 self.dice.pick::<&[i64]>(&[&[0], &[0], &[0, 30], &[25], &[]])
             } else {
                 &[0]

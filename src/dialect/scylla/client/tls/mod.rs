@@ -70,6 +70,11 @@ pub struct Tls {
 }
 
 impl Tls {
+    /// Whether it offers a client certificate.
+    pub(crate) fn has_certificate(&self) -> bool {
+        self.config.client_auth_cert_resolver.has_certs()
+    }
+
     /// Reads the certificates and the key. An error names the part that cannot be used.
     pub(crate) fn with(pem: &Pem<'_>, options: Options<'_>) -> Result<Self, SetupError> {
         let provider = Arc::new(ring::default_provider());

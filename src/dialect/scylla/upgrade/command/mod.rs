@@ -2,44 +2,39 @@
 //! asks the person before any step that the approved plan lacks.
 
 mod obstacles;
+mod stops;
 
 use super::{
-    effect::{self, INSPECT_EVERY},
+    effect,
     list::{self, Steps},
     logins::RepairLogins,
-    preflight,
+    preflight, rollback,
     step::{self, Consent, Context},
     topology::Settle,
 };
 use crate::{
     dialect::scylla::{
         cluster::view::View,
-        plan::due,
         procedure::runner::{self, Wait},
-        roll::{self, text},
+        roll::{self, ending},
     },
     model::{
         crd::Phase,
-        guidance::{Advice, Notice},
-        journal::{Action, FailedAction, Job, Maintenance, MaintenanceTask, Roll, TurnStage},
+        guidance::Notice,
+        journal::{Action, FailedAction, Maintenance, MaintenanceTask},
         observe::Part,
         outline::{Entry, Section},
         plan::Plan,
-        request::{Goal, Scope},
+        request::Scope,
     },
 };
 use k8s_openapi::jiff::SignedDuration;
 use obstacles::refused;
 
-const MEANWHILE: &str = "Until the end, nobody may change the schema, repair, or add, remove or restart nodes. \
-     Suspend ScyllaDB Manager, and tools that write scylla.yaml. If force_gossip_topology_changes \
-     returns to a file, it is removed again.";
-const PENDING: &str = "The journal has another roll, whose last request to stop a node may still arrive. \
-     Finish that roll. To give it up, make sure that no node restarts, and delete the \
-     journal.";
-
-/// The pause between two readings once a server answers. It delays each node, so it is short at first.
-const RETURN_EVERY: SignedDuration = SignedDuration::from_millis(200);
+const MEANWHILE: &str = "Until the end, nobody may change the schema, repair, or add, remove or \
+                         restart nodes. Suspend ScyllaDB Manager, and tools that write \
+                         scylla.yaml. If force_gossip_topology_changes returns to a file, it is \
+                         removed again.";
 
 pub(super) fn decide(context: Context<'_>, run: &Maintenance) -> Plan {
     next(context, run)
@@ -68,13 +63,25 @@ fn next(context: Context<'_>, run: &Maintenance) -> Result<Plan, Wait> {
         // Users may be locked out meanwhile, and the person has approved it before.
         return Ok(step::take(input, &RepairLogins(context)));
     }
-    let stored = run.job.as_ref().zip(input.journal.roll.as_ref());
+    // A rollback waits for no node of the roll that it undoes.
+    let stored = run
+        .job
+        .as_ref()
+        .filter(|it| !context.is_rollback() || effect::continues(context, it))
+        .zip(input.journal.roll.as_ref());
     if let Some((job, record)) = stored {
-        finish_stops(context, view, run, job, record)?;
+        stops::finish(context, view, run, job, record)?;
     }
     if context.hosting().is_brief {
         let watched = stored.filter(|_| run.approved.is_some()).map(|(job, record)| {
-            let next = roll::upcoming(record, view).iter().take(1).map(|it| it.host_id).collect();
+            let order = run
+                .approved
+                .iter()
+                .flat_map(|it| it.orders.values())
+                .next()
+                .map_or(&[][..], |it| it);
+            let next =
+                roll::upcoming(record, view, order).iter().take(1).map(|it| it.host_id).collect();
             effect::watched(context, job, record, &next)
         });
         return Err(Wait::inspecting(watched.unwrap_or_else(|| context.all_nodes())));
@@ -82,6 +89,13 @@ fn next(context: Context<'_>, run: &Maintenance) -> Result<Plan, Wait> {
     let steps = list::open(context);
     if request.is_upgrade {
         obstacles::check(context, view, run, &steps)?;
+    } else if context.is_rollback() {
+        preflight::inspected(
+            context,
+            context.nodes(view.those(|it| it.failure.is_some()).iter().map(|it| it.host_id)),
+        )
+        .map_err(|it| it.needing(context.all_nodes()))?;
+        rollback::refusal(context, view).map_or(Ok(()), |why| Err(refused(why)))?;
     }
     ask(context, view, run, &steps)?;
     let Some(first) = steps.first() else {
@@ -110,55 +124,6 @@ fn unread(context: Context<'_>) -> Wait {
     ))]))
 }
 
-/// Whether this run asks for the roll of the journal.
-fn continues(context: Context<'_>, run: &Maintenance, job: &Job) -> bool {
-    match job.goal {
-        Goal::Restart => {
-            !run.request.is_upgrade && effect::wanted(context, job.goal).began_at == job.began_at
-        }
-        Goal::WithoutForcedGossip => run.request.is_upgrade,
-        Goal::Release(target) => run.request.target == Some(target),
-    }
-}
-
-/// Fails while a stopped node is not back, also one of an earlier run.
-fn finish_stops(
-    context: Context<'_>,
-    view: &View<'_>,
-    run: &Maintenance,
-    job: &Job,
-    record: &Roll,
-) -> Result<(), Wait> {
-    let writer = (!run.request.means.has_hooks).then(|| due::commands(context.input));
-    let advice: Vec<_> = record
-        .in_stage(TurnStage::Failed)
-        .map(|it| text::failure(job, record, it, writer.as_ref()))
-        .collect();
-    let away = || record.in_stage(TurnStage::Restarting);
-    if !advice.is_empty() && !run.request.is_dry_run {
-        return Err(Wait::telling(Notice::Failed { summary: text::states(record), advice }));
-    } else if away().next().is_none() {
-        return Ok(());
-    } else if run.request.is_dry_run || !roll::unstopped(record, view).is_empty() {
-        return if continues(context, run, job) { Ok(()) } else { Err(refused(PENDING)) };
-    }
-    let needs_inspection = away().filter(|it| {
-        roll::process(view, it.host).is_none()
-            || effect::of(context, view, job, it).is_unread
-            || context
-                .node(it.host)
-                .is_some_and(|it| context.hosting().is_outdated(it, INSPECT_EVERY * 2))
-    });
-    let waited =
-        away().filter_map(|it| it.requested_at).map(|at| view.age(at)).min().unwrap_or_default();
-    let pause = (waited / 50).clamp(RETURN_EVERY, SignedDuration::from_secs(2));
-    let mut wait = Wait::telling(Notice::Returning(context.lacks.to_vec()))
-        .needing(context.nodes(needs_inspection.map(|it| it.host)))
-        .lasting(pause);
-    wait.guidance.needs.awaited = context.nodes(away().map(|it| it.host));
-    Err(wait)
-}
-
 /// Fails with the plan, unless the person has approved the next step that needs that.
 fn ask(
     context: Context<'_>,
@@ -174,6 +139,7 @@ fn ask(
     let scope = Scope {
         steps: steps.iter().map(|it| it.name()).collect(),
         hosts: members.filter(|it| chosen.is_empty() || chosen.contains(it)).collect(),
+        ..Scope::default()
     };
     let covers = |it: &Scope| {
         next.consent() == Consent::Implied
@@ -197,12 +163,29 @@ fn ask(
         remarks.extend(new);
     }
     let unfinished =
-        run.job.as_ref().zip(context.input.journal.roll.as_ref()).filter(|it| !it.1.is_done());
+        run.job.as_ref().zip(context.input.journal.roll.as_ref()).filter(|(job, record)| {
+            if context.is_rollback() {
+                Some(job.origin()) == run.request.undoes
+            } else {
+                !record.is_done()
+            }
+        });
     let earlier = unfinished.map(|(job, record)| {
-        let verb = if continues(context, run, job) { "continues" } else { "abandons" };
+        let verb = if effect::continues(context, job) {
+            "continues"
+        } else if context.is_rollback() {
+            "undoes"
+        } else {
+            "abandons"
+        };
         Section::new(
-            format!("This plan {verb} the roll of {:.0}. {}", job.began_at, text::states(record)),
-            [],
+            format!("This plan {verb} the roll of {:.0}. {}", job.began_at, ending::states(record)),
+            (verb == "abandons").then(|| {
+                Entry::item(
+                    "Its changes stay, unless this plan replaces them. To undo them, use \
+                     --rollback first.",
+                )
+            }),
         )
     });
     let gaps = &run.request.means.gaps;
@@ -211,22 +194,20 @@ fn ask(
     );
     remarks.extend(run.request.is_upgrade.then(|| Section::new(MEANWHILE, [])));
     let whole = earlier.into_iter().chain(plan).chain(remarks).collect();
-    Err(Wait::telling(Notice::Ask(scope, whole)).lasting(SignedDuration::ZERO))
+    let orders =
+        steps.iter().map(|it| (it.name(), it.order())).filter(|it| !it.1.is_empty()).collect();
+    Err(Wait::telling(Notice::Ask(Scope { orders, ..scope }, whole)).lasting(SignedDuration::ZERO))
 }
 
 fn complete(context: Context<'_>, view: &View<'_>, run: &Maintenance) -> Notice {
-    if !run.request.is_upgrade {
-        return Notice::Complete("The roll is complete.".into(), None);
-    }
-    let advice = run.job.as_ref().filter(|it| matches!(it.goal, Goal::Release(_))).map(|job| Advice {
-        text: "The snapshots take more and more space. Once you trust the release, run on every node:".into(),
-        commands: vec![format!("nodetool clearsnapshot -t group0-{}", job.tag())],
-    });
-    Notice::Complete(
+    Notice::Complete(if context.is_rollback() {
+        "The rollback is complete: no node has a setting or a release from the last run.".into()
+    } else if run.request.is_upgrade {
         format!(
             "The upgrade is complete, on release {}. {}",
             view.reference.version, context.verdict.summary
-        ),
-        advice,
-    )
+        )
+    } else {
+        "The roll is complete.".into()
+    })
 }

@@ -44,11 +44,12 @@ pub(super) fn check(
     steps: &Steps<'_>,
 ) -> Result<(), Wait> {
     let is_under_way = run.approved.is_some() && steps.first().is_some_and(|it| it.is_under_way());
-    if let Some(notice) = stall(view) {
+    let is_urgent = steps.first().is_some_and(|it| it.is_urgent());
+    if let Some(notice) = stall(view).filter(|_| !is_urgent) {
         return Err(Wait::telling(notice));
     } else if let Some(why) = run.request.target.and_then(|it| refusal(view, it)) {
         return Err(refused(why));
-    } else if is_under_way {
+    } else if is_under_way || is_urgent {
         return Ok(());
     }
     let has_work = steps.iter().any(|it| it.consent() != Consent::Needless);

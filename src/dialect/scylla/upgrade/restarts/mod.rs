@@ -1,12 +1,14 @@
 //! The roll as a step. [`roll::next`] chooses the nodes. [`machines`] and [`pods`] add what their kind of stop
-//! demands.
+//! demands, and [`brakes`] what the user of a command has asked for.
 
+mod brakes;
 mod machines;
 mod pods;
 
 use super::{
-    effect, logins, preflight,
+    effect, logins, preflight, rollback,
     step::{Context, UpgradeStep},
+    trial,
 };
 use crate::{
     dialect::scylla::{
@@ -53,6 +55,7 @@ impl<'a> Restarts<'a> {
             .is_some_and(|it| (it.goal, it.began_at) == (goal, job.began_at));
         let stored = context.input.journal.roll.as_ref().filter(|_| is_same);
         let mut hosts = match goal {
+            _ if context.is_rollback() => rollback::hosts(context, view, &job),
             Goal::Restart if job.chosen.is_empty() => {
                 view.members.iter().map(|it| it.host_id).collect()
             }
@@ -62,7 +65,10 @@ impl<'a> Restarts<'a> {
         hosts.retain(|it| context.run().is_some() || context.node(*it).is_some());
         let mut record = stored.cloned().unwrap_or_default();
         roll::include(&mut record, view, &hosts);
-        Some(Self { context, view, terms, job, record, is_stored: stored.is_some() })
+        let mut step = Self { context, view, terms, job, record, is_stored: stored.is_some() };
+        step.find_stranded();
+        step.apply_wishes();
+        Some(step)
     }
 
     fn node(&self, host: Option<&Uuid>) -> Result<&'a PodName, Wait> {
@@ -141,6 +147,9 @@ impl Step for Restarts<'_> {
         if self.context.run().is_none() {
             self.permit_pods(&next)?;
         }
+        if let Next::Prepare(batch) | Next::Stop(batch) = &next {
+            self.release_brakes(batch)?;
+        }
         match next {
             Next::Prepare(batch) => self.prepare(batch.first()),
             Next::Stop(batch) => self.stop(&batch),
@@ -153,6 +162,7 @@ impl Step for Restarts<'_> {
 impl UpgradeStep for Restarts<'_> {
     fn name(&self) -> &'static str {
         match self.job.goal {
+            Goal::Restart if self.job.undoes.is_some() => "rollBack",
             Goal::Restart => "restart",
             Goal::WithoutForcedGossip => "restartWithoutForcedGossip",
             Goal::Release(_) => "install",
@@ -183,11 +193,26 @@ impl UpgradeStep for Restarts<'_> {
             roll::preview(&self.record, view, &terms).map_err(|all| self.objections(&all))?;
         let hosts = order.iter().flatten().copied().collect();
         preflight::check(context, &self.job, &hosts)?;
-        let own = [
-            text::plan(&self.job, &run.request.means, view, &terms, &order),
-            text::promise(view, &terms, &order),
-        ];
-        Ok(own.into_iter().chain(preflight::summary(context, &hosts)).collect())
+        let mut plan = text::plan(&self.job, &run.request, view, &terms, &order);
+        plan.entries.extend(preflight::diffs(context, &self.job, &hosts));
+        let promise = text::promise(view, &terms, &order);
+        let clients = trial::describe(context, &self.job, &self.record)?;
+        Ok([plan, promise]
+            .into_iter()
+            .chain(clients)
+            .chain(preflight::summary(context, &self.job, &hosts))
+            .collect())
+    }
+
+    fn is_urgent(&self) -> bool {
+        !self.terms.stranded.is_empty()
+    }
+
+    fn order(&self) -> Vec<Uuid> {
+        roll::upcoming(&self.record, self.view, &self.terms.order)
+            .iter()
+            .map(|it| it.host_id)
+            .collect()
     }
 
     fn outlook(&self) -> Option<String> {
@@ -215,7 +240,7 @@ impl UpgradeStep for Restarts<'_> {
         journal: &mut Journal,
         guidance: &mut Guidance,
     ) -> Result<Phase, Wait> {
-        if action.is_none() && !self.is_stored {
+        if action.is_none() && !self.is_stored && self.context.run().is_none() {
             return Ok(Phase::Preflight);
         }
         let (mut record, batch) =
@@ -231,9 +256,12 @@ impl UpgradeStep for Restarts<'_> {
             }
         }
         journal.roll = Some(record);
-        if let Some((run, action)) = journal.maintenance.as_mut().zip(action) {
-            run.job = Some(self.job_with(action, run.request.means.keeps_copy));
-            *guidance = self.guidance(action, &batch);
+        if let Some(run) = &mut journal.maintenance {
+            run.job = Some(self.job.clone());
+            if let Some(action) = action {
+                self.record_preparation(action, run);
+                *guidance = self.guidance(action, &batch);
+            }
         }
         Ok(Phase::Rolling)
     }

@@ -1,46 +1,15 @@
-//! Changes one key in the text of a `scylla.yaml`. A library would write the file anew, without its
-//! comments.
+//! Reads and changes the text of a `scylla.yaml`. A library would write the file anew, without its comments. So
+//! [`edit`] changes lines, and the parser in [`values`] verifies each result.
 
-use serde_json::{Map, Value};
+mod edit;
+#[cfg(test)]
+mod property;
+pub(crate) mod values;
+
+pub(crate) use edit::{edited, written};
+
+use serde_json::Value;
 use std::{collections::BTreeSet, net::IpAddr};
-
-const NOT_PLAIN: &str = "it is not plain YAML with one key a line; write it in that form";
-
-/// Returns YAML with this key set or removed. All other lines stay as they are.
-pub(crate) fn edited(text: &str, key: &str, value: Option<&str>) -> Result<String, &'static str> {
-    let body = text.trim_start_matches('\u{feff}');
-    let end = if body.contains("\r\n") { "\r\n" } else { "\n" };
-    let is_content = |line: &str| {
-        !matches!(line.trim().chars().next(), None | Some('#' | '%')) && !line.starts_with("---")
-    };
-    let depth = |line: &str| line.len() - line.trim_start_matches(' ').len();
-    let first = body.lines().find(|line| is_content(line)).unwrap_or_default();
-    if first.trim_start().starts_with('{')
-        || body.lines().any(|it| it.trim_end().contains(['\r', '\0']))
-    {
-        return Err(NOT_PLAIN);
-    }
-    let indent = &first[..depth(first)];
-    let mut new = value.map(|value| format!("{indent}{key}: {value}{end}"));
-    let (mut result, mut is_own) = (text[..text.len() - body.len()].to_owned(), false);
-    for line in body.split_inclusive('\n') {
-        if is_content(line) && depth(line) <= indent.len() {
-            // Before the first key, a line cannot become part of a value or of another document.
-            result.extend(new.take());
-            let name = line.split_once(':').map(|(name, _)| name.trim().trim_matches(['"', '\'']));
-            is_own = name == Some(key);
-        }
-        if !is_own || !is_content(line) {
-            result += line;
-        } else if let Some((_, comment)) = line.split_once(" #") {
-            result.extend([indent, "#", comment]);
-        }
-    }
-    if let Some(new) = new {
-        result.extend([if body.is_empty() || body.ends_with('\n') { "" } else { end }, &new]);
-    }
-    has_only_changed(text, &result, key, value.is_some()).then_some(result).ok_or(NOT_PLAIN)
-}
 
 /// Returns YAML with this only seed, or with the former seeds, which a comment keeps meanwhile. A replacement
 /// needs a living seed, and refuses to be one itself.
@@ -57,7 +26,9 @@ pub(crate) fn with_seed(text: &str, seed: Option<IpAddr>) -> String {
         .split_inclusive('\n')
         .map(|line| changed(line).unwrap_or_else(|| line.into()))
         .collect();
-    if has_only_changed(text, &result, "seed_provider", true) { result } else { text.into() }
+    let others =
+        |text| values::keys(text).ok().map(|mut it| (it.remove("seed_provider").is_some(), it));
+    if others(text) == others(&result) { result } else { text.into() }
 }
 
 /// Whether [`with_seed`] can change the seeds of this YAML.
@@ -96,17 +67,6 @@ pub(crate) fn edited_bytes(
     let by_bytes = |bytes: &[u8]| bytes.iter().copied().map(char::from).collect::<String>();
     let text = edited(&by_bytes(body), key, value.map(|it| by_bytes(it.as_bytes())).as_deref())?;
     Ok(mark.iter().copied().chain(text.chars().filter_map(|it| it.try_into().ok())).collect())
-}
-
-/// Whether a parser finds all other keys unchanged. ScyllaDB's own parser accepts more, such as a key
-/// that stands twice, so a file that did not parse before is not judged.
-fn has_only_changed(before: &str, after: &str, key: &str, is_set: bool) -> bool {
-    let parse = |text| {
-        let mut keys =
-            serde_saphyr::from_str::<Option<Map<String, Value>>>(text).ok()?.unwrap_or_default();
-        Some((keys.remove(key).is_some(), keys))
-    };
-    parse(before).is_none_or(|(_, others)| parse(after) == Some((is_set, others)))
 }
 
 #[cfg(test)]
@@ -152,6 +112,26 @@ mod tests {
         let text = "a: 1\n\"k\" : # why\n  old\n# next\nb: 2\nk: older";
         assert_eq!(edited(text, "k", None).as_deref(), Ok("a: 1\n# why\n# next\nb: 2\n"));
         assert_eq!(edited("# only", "k", Some("v")).as_deref(), Ok("# only\nk: v\n"));
+    }
+
+    #[test]
+    fn a_value_changes_in_its_place() {
+        for (text, key, value, result) in [
+            ("a: 1\nk: 'x #y' # why\n", "k", Some("2"), "a: 1\nk: 2 # why\n"),
+            ("a:\n- 1\nk:\n- 2\na: [3]\n", "k", None, "a:\n- 1\na: [3]\n"),
+            (
+                "m: # tls\n    on: yes\nb: 1",
+                "m.k",
+                Some("v"),
+                "m: # tls\n    k: v\n    on: yes\nb: 1",
+            ),
+            ("m:\n  a: 007\nm:\n", "m.k", Some("v"), "m:\n  k: v\n  a: 007\n"),
+            ("m: {a: 007}\n", "m.k", Some("v"), "m: {\"a\":\"007\",\"k\":\"v\"}\n"),
+            ("a: 1\nm:\n  k: v\n", "m.k", None, "a: 1\n"),
+        ] {
+            assert_eq!(edited(text, key, value).as_deref(), Ok(result));
+        }
+        assert_eq!(written("m:\n  k: 1.10 # why\n", "m.k").as_deref(), Some("1.10"));
     }
 
     #[test]

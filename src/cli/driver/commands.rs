@@ -1,0 +1,83 @@
+//! Writes the commands that lead on from a run, with the options that the user has given to it.
+
+use crate::{
+    cli::{
+        check::args::CheckArguments,
+        roll::args::{RollArguments, UpgradeArguments},
+    },
+    model::{request::Origin, text::shell_word},
+    platform::machines::host::hooks::Hooks,
+};
+use clap::{Args as _, Command};
+use uuid::Uuid;
+
+pub(super) fn recovery(survivors: &[String], dead: &[Uuid], has_hooks: bool) -> String {
+    let lost: Vec<_> = dead.iter().map(Uuid::to_string).collect();
+    let ssh = (!has_hooks || std::env::args_os().any(|it| it == "--ssh")).then(|| "--ssh".into());
+    let mut words = std::env::args_os().map(|it| it.to_string_lossy().into_owned());
+    let own =
+        [words.next().unwrap_or_default(), "recover".into(), "--hosts".into(), survivors.join(",")];
+    let line = own
+        .into_iter()
+        .chain(ssh)
+        .chain(connection(words, &[]))
+        .chain(["--lost".into(), lost.join(",")]);
+    line.map(|it| shell_word(&it)).collect::<Vec<_>>().join(" ")
+}
+
+pub(super) fn rollback(origin: Origin) -> String {
+    const ALSO: [&str; 7] =
+        ["hosts", "ssh", "journal", "consistency", "ignore-keyspace", "return-within", "allow"];
+    let mut words = std::env::args_os().map(|it| it.to_string_lossy().into_owned());
+    let own = [
+        words.next().unwrap_or_default(),
+        if origin == Origin::Roll { "roll" } else { "upgrade" }.into(),
+        "--rollback".into(),
+    ];
+    own.into_iter()
+        .chain(connection(words, &ALSO))
+        .map(|it| shell_word(&it))
+        .collect::<Vec<_>>()
+        .join(" ")
+}
+
+/// Returns those words of a command line that say how to reach a node and its machine, and `also` these options.
+fn connection(mut words: impl Iterator<Item = String>, also: &[&str]) -> Vec<String> {
+    const OTHERS: [&str; 5] = ["hosts", "ssh", "save", "from", "output"];
+    let shared = Hooks::augment_args(CheckArguments::augment_args(Command::new("")));
+    let all = [
+        RollArguments::augment_args(Command::new("")),
+        UpgradeArguments::augment_args(Command::new("")),
+    ];
+    let mut kept = Vec::new();
+    while let Some(word) = words.next() {
+        let Some(name) = word.strip_prefix("--").and_then(|it| it.split('=').next()) else {
+            continue;
+        };
+        let Some(option) =
+            all.iter().flat_map(Command::get_arguments).find(|it| it.get_long() == Some(name))
+        else {
+            continue;
+        };
+        let value = (option.get_action().takes_values() && !word.contains('='))
+            .then(|| words.next())
+            .flatten();
+        if also.contains(&name)
+            || (!OTHERS.contains(&name)
+                && shared.get_arguments().any(|it| it.get_long() == Some(name)))
+        {
+            kept.extend([word].into_iter().chain(value));
+        }
+    }
+    kept
+}
+
+#[test]
+fn the_recovery_gets_the_login_but_no_confirmation() {
+    let line = "upgrade --hosts a --skip-name-check --yes --user ops --ca=ca.crt --install x \
+         --journal j -o json --ssh-user dba --unit db";
+    assert_eq!(
+        connection(line.split(' ').map(Into::into), &[]).join(" "),
+        "--skip-name-check --user ops --ca=ca.crt --ssh-user dba --unit db"
+    );
+}

@@ -1,0 +1,54 @@
+//! Reads the values of the options of `roll` and `upgrade`.
+
+use crate::model::{error::Error, request::Risk, text::printable};
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use std::{fs::File, io::Read as _};
+
+/// A script travels as one argument of `sh`, which Linux limits to 128 KiB.
+const SCRIPT_MAX: u64 = 64 << 10;
+
+pub(super) fn key(text: &str) -> Result<String, &'static str> {
+    let is_name = |it: &str| {
+        !it.is_empty() && it.bytes().all(|it| it.is_ascii_alphanumeric() || b"_-".contains(&it))
+    };
+    text.split('.')
+        .all(is_name)
+        .then(|| text.into())
+        .ok_or("give KEY or MAP.KEY, with letters, digits, _ and -")
+}
+
+pub(super) fn setting(text: &str) -> Result<(String, String), &'static str> {
+    let (name, value) = text.split_once('=').ok_or("give KEY=VALUE")?;
+    let parsed = serde_saphyr::from_str::<serde_json::Value>(&format!("key: {value}"));
+    if value.contains(char::is_control) || !parsed.is_ok_and(|it| !it["key"].is_null()) {
+        return Err("the value must be one line of YAML, such as 16, \"a: b\" or [a, b]; --unset \
+             removes a key");
+    }
+    Ok((key(name.trim())?, value.trim().into()))
+}
+
+pub(super) fn command(text: &str) -> Result<String, &'static str> {
+    (!text.trim().is_empty()).then(|| text.into()).ok_or("the command is empty")
+}
+
+pub(super) fn risks() -> impl TypedValueParser<Value = Risk> {
+    PossibleValuesParser::new(Risk::ALL.map(Risk::name))
+        .try_map(|name| Risk::ALL.into_iter().find(|it| it.name() == name).ok_or("no such risk"))
+}
+
+/// Returns the text of a local script, as a shell needs it.
+pub(super) fn script(path: &str) -> Result<String, Error> {
+    let wrong = |why: &str| Error::mistake(printable(&format!("the script {path} {why}")));
+    let mut bytes = Vec::new();
+    let read = File::open(path).and_then(|it| it.take(SCRIPT_MAX + 1).read_to_end(&mut bytes));
+    if read.map_err(|why| wrong(&format!("cannot be read: {why}")))? as u64 > SCRIPT_MAX {
+        return Err(wrong("has more than 64 KiB; put it on the machines"));
+    }
+    let text = str::from_utf8(&bytes)
+        .ok()
+        .filter(|it| !it.contains('\0'))
+        .ok_or_else(|| wrong("is not UTF-8; save it so"))?;
+    let text =
+        text.trim_start_matches('\u{feff}').trim_start().replace("\r\n", "\n").replace('\r', "\n");
+    if text.is_empty() { Err(wrong("is empty")) } else { Ok(text) }
+}

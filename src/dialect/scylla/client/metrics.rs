@@ -1,0 +1,101 @@
+//! Counts the requests of a node's clients, by two readings of its Prometheus port.
+
+use super::{ask::Access, error::Error, rest::Connection, route::Route};
+use crate::model::observe::Traffic;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// All metrics of a large node take many megabytes, and some releases accept only one name a request.
+const FAMILIES: [&str; 4] = [
+    "transport_requests_served",
+    "transport_cql_errors_total",
+    "storage_proxy_coordinator_read_latency",
+    "storage_proxy_coordinator_write_latency",
+];
+
+/// Adds one sample of this family. Returns `None` for any other line.
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast saturates")]
+fn add(total: &mut Traffic, family: &str, line: &str) -> Option<()> {
+    let rest = line.strip_prefix("scylla_")?.strip_prefix(family)?;
+    let (suffix, rest) = rest.split_at(rest.find(['{', ' '])?);
+    let (labels, value) = rest.rsplit_once('}').unwrap_or(("", rest));
+    let value = value.split_whitespace().next()?.parse::<f64>().ok()? as u64;
+    let label = |name| {
+        labels
+            .split(['{', ','])
+            .find_map(|it| it.strip_prefix(name))
+            .map(|it: &str| it.trim_matches('"'))
+    };
+    // The server's own work runs in other groups.
+    let is_of_clients =
+        label("scheduling_group_name=").is_none_or(|it| it == "statement" || it.starts_with("sl:"));
+    let count = match suffix {
+        "" if family == FAMILIES[0] => &mut total.requests,
+        "" => total.errors.entry(label("type=")?.into()).or_default(),
+        "_sum" if is_of_clients => &mut total.latency_micros,
+        "_count" if is_of_clients => &mut total.operations,
+        _ => return None,
+    };
+    *count = count.saturating_add(value);
+    Some(())
+}
+
+async fn totals(link: &mut Connection) -> Result<Traffic, Error> {
+    let mut total = Traffic::default();
+    for family in FAMILIES {
+        for line in link.text(&format!("/metrics?__name__={family}")).await?.lines() {
+            add(&mut total, family, line);
+        }
+    }
+    Ok(total)
+}
+
+impl Access {
+    /// Counts for this time. The caller must send no CQL meanwhile: its own requests would count, too.
+    pub(crate) async fn traffic(
+        &self,
+        route: &Route,
+        port: u16,
+        time: Duration,
+    ) -> Result<Traffic, Error> {
+        let read = async || {
+            totals(&mut Connection::start(route.open(port, self.limit).await?, self.limit).await?)
+                .await
+        };
+        let (before, began) = (read().await?, Instant::now());
+        sleep(time).await;
+        let counted = read().await?.merged(&before, u64::saturating_sub);
+        Ok(Traffic {
+            millis: began.elapsed().as_millis().try_into().unwrap_or(u64::MAX),
+            ..counted
+        })
+    }
+}
+
+#[test]
+fn shards_are_added_and_other_lines_are_skipped() {
+    let text = r#"# TYPE scylla_transport_requests_served counter
+scylla_transport_requests_served{shard="0"} 3
+scylla_transport_requests_served{shard="1"} 4.000000
+scylla_transport_cql_errors_total{shard="0",type="invalid"} 2
+scylla_storage_proxy_coordinator_read_latency_sum{scheduling_group_name="sl:default"} 7.04486e+06
+scylla_storage_proxy_coordinator_read_latency_count{scheduling_group_name="sl:default"} 5
+scylla_storage_proxy_coordinator_read_latency_count{scheduling_group_name="gossip"} 63
+scylla_storage_proxy_coordinator_read_latency_summary_count{shard="0"} 63"#;
+    let mut total = Traffic::default();
+    for family in FAMILIES {
+        for line in text.lines() {
+            add(&mut total, family, line);
+        }
+    }
+    assert_eq!(
+        total,
+        Traffic {
+            millis: 0,
+            requests: 7,
+            errors: [("invalid".into(), 2)].into(),
+            operations: 5,
+            latency_micros: 7_044_860
+        }
+    );
+}

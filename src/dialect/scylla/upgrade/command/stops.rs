@@ -1,0 +1,101 @@
+//! Sees each stop of a command to its end: it waits for the node, or reports its failure.
+
+use super::obstacles::refused;
+use crate::{
+    dialect::scylla::{
+        cluster::view::View,
+        procedure::runner::Wait,
+        roll::{self, ending},
+        upgrade::{
+            crashes,
+            effect::{self, INSPECT_EVERY},
+            preflight,
+            step::Context,
+            trial,
+        },
+    },
+    model::{
+        guidance::Notice,
+        journal::{Job, Maintenance, Roll, TurnStage},
+        outline::Entry,
+    },
+};
+use k8s_openapi::jiff::SignedDuration;
+
+const PENDING: &str = "The journal has another roll, whose last request to stop a node may still \
+                       arrive. Finish that roll. To give it up, make sure that no node restarts, \
+                       and delete the journal.";
+
+/// The pause between two readings once a server answers. It delays each node, so it is short at first.
+const RETURN_EVERY: SignedDuration = SignedDuration::from_millis(200);
+
+/// Fails while a stopped node is not back, also one of an earlier run.
+pub(super) fn finish(
+    context: Context<'_>,
+    view: &View<'_>,
+    run: &Maintenance,
+    job: &Job,
+    record: &Roll,
+) -> Result<(), Wait> {
+    let is_current = effect::is_current(context, job);
+    // Only its machine knows why a finished node has gone, and whether a failed one still has the change.
+    let unexplained = record.turns.iter().filter(|it| {
+        is_current
+            && match (it.stage, context.inspection(it.host)) {
+                (TurnStage::Failed, seen) => seen.is_none() && run.approved.is_none(),
+                (TurnStage::Done, seen) => {
+                    crashes::has_gone(view, it)
+                        && seen.is_none_or(|seen| {
+                            seen.age > INSPECT_EVERY || roll::process(view, it.host).is_some()
+                        })
+                }
+                _ => false,
+            }
+    });
+    preflight::inspected(context, context.nodes(unexplained.map(|it| it.host)))?;
+    let advice: Vec<_> = record
+        .in_stage(TurnStage::Failed)
+        .filter(|_| is_current)
+        .flat_map(|it| ending::failure(job, record, it))
+        .collect();
+    let away = || record.in_stage(TurnStage::Restarting);
+    if !advice.is_empty() && !run.request.is_dry_run {
+        return Err(Wait::telling(Notice::Failed { summary: ending::states(record), advice }));
+    } else if away().next().is_none() {
+        return Ok(());
+    } else if run.request.is_dry_run || !roll::unstopped(record, view).is_empty() {
+        return if effect::continues(context, job) { Ok(()) } else { Err(refused(PENDING)) };
+    }
+    let needs_inspection = away().filter(|it| {
+        roll::process(view, it.host).is_none()
+            || crashes::has_gone(view, it)
+            || effect::of(context, view, job, it).is_unread
+            || context
+                .node(it.host)
+                .is_some_and(|it| context.hosting().is_outdated(it, INSPECT_EVERY * 2))
+    });
+    let waited =
+        away().filter_map(|it| it.requested_at).map(|at| view.age(at)).min().unwrap_or_default();
+    let pause = (waited / 50).clamp(RETURN_EVERY, SignedDuration::from_secs(2));
+    let counts =
+        is_current && trial::watches(context, job) && away().all(|it| it.back_at.is_some());
+    let notice =
+        match record.turns.iter().find(|it| counts && roll::process(view, it.host).is_none()) {
+            Some(it) => Notice::Held(vec![Entry::Item(format!(
+                "{} cannot be read, so the errors of clients cannot be judged. Bring it back.",
+                it.node
+            ))]),
+            None => Notice::Returning(context.lacks.to_vec()),
+        };
+    let mut wait = Wait::telling(notice)
+        .needing(context.nodes(needs_inspection.map(|it| it.host)))
+        .lasting(pause);
+    wait.guidance.needs.traffic = counts;
+    wait.guidance.needs.checks = context.nodes(
+        away()
+            .filter(|it| is_current && trial::is_check_due(context, view, job, it))
+            .map(|it| it.host),
+    );
+    wait.guidance.needs.awaited = context.nodes(away().map(|it| it.host));
+    Err(wait)
+}

@@ -1,0 +1,107 @@
+//! Notices that a node has crashed since its restart, although its service manager has started it again.
+
+use super::step::Context;
+use crate::{
+    dialect::scylla::{
+        cluster::view::View,
+        roll::{self, Effect, Fault},
+    },
+    model::{
+        journal::{Turn, TurnStage},
+        observe::{Pod, PodState},
+        request::{Goal, Risk},
+    },
+};
+
+fn crash(why: impl Into<String>) -> Fault {
+    Fault { why: why.into(), alarm: Some(Risk::Crash) }
+}
+
+/// Returns `None` on machines.
+fn pod<'a>(context: Context<'a>, turn: &Turn) -> Option<&'a Pod> {
+    context.input.pod(context.node(turn.host).filter(|_| context.run().is_none())?)
+}
+
+/// Whether the process that has returned no longer serves.
+pub(super) fn has_gone(view: &View<'_>, turn: &Turn) -> bool {
+    turn.returned.as_ref().is_some_and(|it| Some(it.0) != roll::process(view, turn.host))
+}
+
+/// Records the process that has returned. A successor takes its place if a person is known to have started that:
+/// in a new pod, or between two runs.
+pub(super) fn note_process(context: Context<'_>, view: &View<'_>, turn: &mut Turn) {
+    let Some(process) = roll::process(view, turn.host).filter(|it| Some(*it) != turn.process)
+    else {
+        return;
+    };
+    let uid = pod(context, turn).map(|it| it.uid.clone()).unwrap_or_default();
+    let is_orderly = context.run().is_some_and(|it| it.approved.is_none())
+        && context.inspection(turn.host).is_some_and(|it| it.age.is_zero() && it.shows_crashes);
+    if matches!(turn.stage, TurnStage::Restarting | TurnStage::Done)
+        && (is_orderly || turn.returned.as_ref().is_none_or(|it| it.1 != uid))
+    {
+        turn.returned = Some((process, uid));
+    }
+}
+
+pub(super) fn fault(context: Context<'_>, view: &View<'_>, turn: &Turn) -> Option<Fault> {
+    let (inspection, since) =
+        (context.inspection(turn.host), turn.watched_from.or(turn.requested_at)?);
+    if let Some(it) = inspection.and_then(|it| it.mishap.as_ref()).filter(|it| it.at >= since) {
+        return Some(Fault { why: it.text.clone(), alarm: it.is_crash.then_some(Risk::Crash) });
+    } else if let Some(Pod { uid, state: PodState::Down(why) | PodState::Broken(why), .. }) =
+        pod(context, turn)
+        && turn.pod.as_ref() != Some(uid)
+    {
+        let has_run =
+            why.starts_with("CrashLoopBackOff") || why.starts_with("its container has ended");
+        return Some(Fault { why: why.clone(), alarm: has_run.then_some(Risk::Crash) });
+    }
+    // The next inspection brings the log.
+    let is_read =
+        !context.hosting().inspects_on_demand || inspection.is_some_and(|it| it.age.is_zero());
+    (is_read && has_gone(view, turn) && roll::process(view, turn.host).is_some()).then(|| {
+        crash(
+            "its server has started once more, so it has crashed, or somebody else has restarted \
+             it",
+        )
+    })
+}
+
+/// Gives a failed node another chance once a person has acted. In Kubernetes, that is the deletion of a crashed pod.
+pub(super) fn retry_pod(context: Context<'_>, view: &View<'_>, turn: &mut Turn, effect: &Effect) {
+    let Some(pod) = pod(context, turn) else { return };
+    let crashed = turn.alarm.map(|_| turn.failed_pod.get_or_insert_with(|| pod.uid.clone()));
+    let is_forgiven = crashed.is_none_or(|it| *it != pod.uid);
+    if pod.state != PodState::Running || !is_forgiven {
+        return;
+    }
+    if turn.pod.as_ref() == Some(&pod.uid) {
+        // Its server has crashed while the budget held the eviction back.
+        turn.reset();
+    } else if roll::process(view, turn.host).is_some() && effect.miss.is_none() {
+        turn.watch_again(context.input.now);
+    }
+}
+
+/// On machines, the person runs the command again. A node that serves with a change that has raised an alarm also
+/// needs their consent.
+pub(super) fn retry(
+    context: Context<'_>,
+    view: &View<'_>,
+    goal: Goal,
+    turn: &mut Turn,
+    effect: &Effect,
+) {
+    let has_change =
+        roll::process(view, turn.host).is_some() && effect.miss.is_none() && !effect.is_reverted;
+    match turn.alarm.filter(|_| has_change) {
+        Some(risk) if !context.accepts(risk) => return,
+        Some(_) => turn.watch_again(context.input.now),
+        None if has_change && turn.was_stopped() && goal != Goal::Restart => {
+            turn.watch_again(context.input.now);
+        }
+        None => turn.reset(),
+    }
+    turn.is_retried = true;
+}

@@ -1,0 +1,205 @@
+//! Turns a roll into the one that undoes it. That is a plain roll, in which each node has its own values.
+
+use super::{effect, step::Context};
+use crate::{
+    dialect::scylla::{
+        cluster::{release::Release, view::View},
+        roll::{self, Batch, terms::GOSSIP_KEY},
+    },
+    model::{
+        journal::{Job, Turn, TurnStage},
+        request::{Changes, Goal, Origin},
+    },
+};
+use std::collections::BTreeSet;
+use uuid::Uuid;
+
+fn releases(context: Context<'_>) -> BTreeSet<Release> {
+    context.facts().filter_map(|it| it.version.parse().ok()).collect()
+}
+
+pub(super) fn oldest_release(context: Context<'_>) -> Option<String> {
+    releases(context).first().map(ToString::to_string)
+}
+
+fn turns(context: Context<'_>) -> impl Iterator<Item = &Turn> {
+    context.input.journal.roll.iter().flat_map(|it| &it.turns)
+}
+
+/// Returns the roll to undo. The nodes themselves show an unfinished upgrade, so that needs no journal.
+fn subject(context: Context<'_>) -> Option<Job> {
+    let (run, all) = (context.run()?, releases(context));
+    let stored = run.job.clone().filter(|it| {
+        Some(it.origin()) == run.request.undoes && (run.is_open || it.undoes.is_none())
+    });
+    let newest =
+        all.last().filter(|_| all.len() > 1 && run.request.undoes == Some(Origin::Upgrade));
+    let installs =
+        |it: &Job| run.is_open && matches!(it.undoes.unwrap_or(it.goal), Goal::Release(_));
+    match newest.filter(|_| !stored.as_ref().is_some_and(installs)) {
+        Some(it) => Some(Job::new(
+            Goal::Release(it.to_string().parse().ok()?),
+            Changes::default(),
+            context.input.now,
+        )),
+        None => stored,
+    }
+}
+
+/// Returns the job of the rollback, or `None` if there is nothing to undo.
+pub(super) fn job(context: Context<'_>) -> Option<Job> {
+    let (mut job, given) = (subject(context)?, &context.run()?.request.changes);
+    if job.undoes.is_none() {
+        // A journal of a former release has no record of the former state.
+        let is_stored = context.run()?.job.as_ref() == Some(&job);
+        for turn in turns(context).filter(|it| is_stored && it.was_stopped()) {
+            job.former.entry(turn.host).or_default().is_pending =
+                turn.stage == TurnStage::Restarting;
+        }
+        let oldest = || {
+            oldest_release(context)
+                .filter(|_| context.view.is_some_and(|it| !job.goal.missed_by(it).is_empty()))
+        };
+        let former_release = job.former_release.clone().or_else(oldest);
+        let install = job.changes.reinstall().map(Into::into);
+        let changes = Changes { install, prepare: None, ..job.changes };
+        job = Job {
+            former: job.former,
+            former_release,
+            undoes: Some(job.goal),
+            ..Job::new(Goal::Restart, changes, effect::new_start(context, Goal::Restart))
+        };
+    }
+    job.changes.install =
+        given.install.clone().filter(|_| job.restored_release().is_some()).or(job.changes.install);
+    job.changes.prepare = given.prepare.clone().or(job.changes.prepare);
+    job.changes.scripts.extend(given.scripts.clone());
+    spare_later_edits(context, &mut job);
+    Some(job)
+}
+
+/// A key that has neither our value nor its former one belongs to somebody else.
+pub(super) fn spare_later_edits(context: Context<'_>, job: &mut Job) {
+    for (host, former) in job.former.iter_mut().filter(|_| job.undoes.is_some()) {
+        let file = context
+            .inspection(*host)
+            .and_then(|it| it.file())
+            .filter(|it| it.invalid_line.is_none());
+        let Some((file, settings)) = file.zip(former.settings.as_mut()) else { continue };
+        let ours = |key: &String| job.changes.settings.get(key).and_then(Option::as_deref);
+        let foreign = settings.extract_if(.., |key, value| {
+            !file.has(key, value.as_deref()) && !file.has(key, ours(key))
+        });
+        former.foreign.extend(foreign.map(|it| it.0));
+    }
+}
+
+/// Whether the packages of this host are known to be those of the former release.
+pub(super) fn has_former_packages(context: Context<'_>, job: &Job, host: Uuid) -> Option<bool> {
+    let installed: Release = context.inspection(host)?.release.as_ref()?.parse().ok()?;
+    Some(installed.to_string() == job.restored_release()?)
+}
+
+/// Whether this node is as it was before the roll, without a restart.
+pub(super) fn is_settled(context: Context<'_>, view: &View<'_>, job: &Job, host: Uuid) -> bool {
+    let (former, process) = (job.former.get(&host), roll::process(view, host));
+    if job.undoes.is_none()
+        || former.is_some_and(|it| it.is_pending || job.changes.prepare.is_some())
+    {
+        return false;
+    }
+    if let Some(wanted) = job.restored_release() {
+        let runs_former =
+            roll::release(view, host).map_or(former.is_none(), |it| it.to_string() == wanted);
+        return runs_former
+            && (former.is_none() || has_former_packages(context, job, host) != Some(false));
+    }
+    let file = context.inspection(host).and_then(|it| it.file());
+    former.is_none_or(|it| {
+        (job.settings(host).is_empty() && it.foreign.is_empty())
+            || (process.is_some()
+                && process == it.process
+                && file.is_some_and(|it| it.has_all(job.settings(host))))
+    })
+}
+
+pub(super) fn hosts(context: Context<'_>, view: &View<'_>, job: &Job) -> Batch {
+    view.members
+        .iter()
+        .map(|it| it.host_id)
+        .filter(|it| job.undoes.is_some() && !is_settled(context, view, job, *it))
+        .collect()
+}
+
+/// Whether this host has failed in the roll that is undone.
+pub(super) fn has_failed(context: Context<'_>, host: Uuid) -> bool {
+    turns(context).any(|it| {
+        it.host == host && (it.is_suspect || (it.was_stopped() && it.stage != TurnStage::Done))
+    })
+}
+
+/// Says why there is no rollback.
+pub(super) fn refusal(context: Context<'_>, view: &View<'_>) -> Option<String> {
+    let run = context.run().filter(|_| context.is_rollback())?;
+    let Some(job) = job(context) else {
+        return match run.job.as_ref().map(Job::origin) {
+            last if last == run.request.undoes => None,
+            Some(Origin::Roll) => Some(
+                "No upgrade is unfinished. The journal has a roll, which `roll --rollback` undoes."
+                    .into(),
+            ),
+            Some(Origin::Upgrade) => {
+                Some("The journal has an upgrade, which `upgrade --rollback` undoes.".into())
+            }
+            None => Some(format!(
+                "{} has no run to undo. Give the file of that run with --journal. If all nodes \
+                 run a new release, it is too late.",
+                run.request.journal
+            )),
+        };
+    };
+    // The cluster enables a feature once every node has started with it. One node without it proves that it has not.
+    let mut staying = view.facts().filter(|it| {
+        job.former.get(&it.host_id).is_none_or(|former| {
+            !former.is_pending || former.process != roll::process(view, it.host_id)
+        })
+    });
+    let silent = view.those(|it| it.failure.is_some());
+    let is_open = match job.undoes {
+        Some(Goal::Release(_)) => {
+            staying.any(|it| {
+                roll::release(view, it.host_id).map(|it| it.to_string()) == job.former_release
+            }) || silent.iter().any(|it| {
+                has_former_packages(context, &job, it.host_id) == Some(true)
+                    && context.inspection(it.host_id).is_some_and(|it| it.claim.is_some())
+            })
+        }
+        _ => {
+            job.changes.settings.get(GOSSIP_KEY) != Some(&None)
+                || staying.any(|it| it.forces_gossip)
+        }
+    };
+    if is_open {
+        let is_unknown =
+            !job.changes.settings.is_empty() && job.former.values().any(|it| it.settings.is_none());
+        is_unknown.then(|| {
+            "The journal lacks the former values, because a former release has written it, or \
+             --show-config was missing. Give them to `roll --set`. The copies \
+             scylla.yaml.before-group0-* on the machines have them."
+                .into()
+        })
+    } else if let Some(it) = silent.iter().find(|it| !job.former.contains_key(&it.host_id)) {
+        Some(format!(
+            "Only {} may still lack the change, and it cannot be read. Bring it back, and run \
+             this command again.",
+            it.node
+        ))
+    } else {
+        Some(
+            "It is too late for a rollback: every node has started with the change, or is about \
+             to. The cluster then enables features without which no node starts. Repair a failed \
+             node, and finish the upgrade. Only a backup leads back."
+                .into(),
+        )
+    }
+}

@@ -1,0 +1,123 @@
+//! The purpose of one roll on machines, and the state that a rollback restores.
+
+use crate::model::{
+    observe::Traffic,
+    request::{Changes, Goal, Origin, Settings},
+};
+use k8s_openapi::jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use uuid::Uuid;
+
+/// The purpose of one roll, and the things that it leaves on the machines.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Job {
+    pub goal: Goal,
+    pub changes: Changes,
+    pub began_at: Timestamp,
+    /// The hosts that the user has chosen. Empty for all.
+    pub chosen: BTreeSet<Uuid>,
+    /// The path of `scylla.yaml` on each prepared host, and that of its copy.
+    pub copies: BTreeMap<Uuid, [String; 2]>,
+    /// The hosts with a whole snapshot. A second turn keeps it: it is from before the failed one.
+    #[serde(default)]
+    pub snapshots: BTreeSet<Uuid>,
+    /// Stored for each host before its first change.
+    #[serde(default)]
+    pub former: BTreeMap<Uuid, Former>,
+    /// The release before the roll.
+    pub former_release: Option<String>,
+    /// The goal of the roll that this one undoes. `changes.settings` then are the values that must go.
+    pub undoes: Option<Goal>,
+    #[serde(default)]
+    pub watch: Watch,
+}
+
+impl Job {
+    pub fn new(goal: Goal, changes: Changes, began_at: Timestamp) -> Self {
+        let (chosen, copies, snapshots, former, watch) = Default::default();
+        Self {
+            goal,
+            changes,
+            began_at,
+            chosen,
+            copies,
+            snapshots,
+            former,
+            former_release: None,
+            undoes: None,
+            watch,
+        }
+    }
+
+    /// Returns the values that this host must get.
+    pub fn settings(&self, host: Uuid) -> &Settings {
+        static NONE: Settings = Settings::new();
+        if self.undoes.is_none() {
+            return &self.changes.settings;
+        }
+        self.former.get(&host).and_then(|it| it.settings.as_ref()).unwrap_or(&NONE)
+    }
+
+    /// Returns the release to which a rollback leads.
+    pub fn restored_release(&self) -> Option<&str> {
+        self.former_release.as_deref().filter(|_| matches!(self.undoes, Some(Goal::Release(_))))
+    }
+
+    /// Returns the command that has begun this roll, or the one that it undoes.
+    pub fn origin(&self) -> Origin {
+        if self.undoes.unwrap_or(self.goal) == Goal::Restart {
+            Origin::Roll
+        } else {
+            Origin::Upgrade
+        }
+    }
+
+    /// Names the copies and the snapshots of this roll.
+    pub fn tag(&self) -> String {
+        self.began_at.strftime("%Y%m%dT%H%M%S").to_string()
+    }
+}
+
+/// One node before its change.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(crate) struct Former {
+    /// The start of its process.
+    pub process: Option<Timestamp>,
+    /// The keys that the roll changes here, with their values. `None` if the file could not be read.
+    pub settings: Option<Settings>,
+    /// The keys that a rollback leaves, because somebody else has changed them since.
+    pub foreign: BTreeSet<String>,
+    /// Whether a request to stop that process may still arrive.
+    pub is_pending: bool,
+}
+
+/// The clients of the nodes during one roll.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(crate) struct Watch {
+    /// The traffic of each host before the first stop.
+    pub before: BTreeMap<Uuid, Traffic>,
+    /// By how many millionths the share of errors has risen on untouched nodes.
+    pub drift: u64,
+    /// Whether a changed node has served clients for the whole time of the watch.
+    pub is_proven: bool,
+    /// The recent traffic of each host's present process.
+    #[serde(skip)]
+    pub recent: BTreeMap<Uuid, Recent>,
+    /// The time of the last count, and the number of counts since the last break.
+    #[serde(skip)]
+    pub streak: Option<(Timestamp, u32)>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Recent {
+    pub process: Option<Timestamp>,
+    pub traffic: Traffic,
+    /// How long it was counted with clients.
+    pub served_millis: u64,
+    /// Whether the last count has found clients. `None` if that count has failed.
+    pub has_clients: Option<bool>,
+}
