@@ -12,7 +12,7 @@ use crate::{
         request::{Changes, Goal},
     },
 };
-use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use k8s_openapi::jiff::SignedDuration;
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
@@ -27,7 +27,7 @@ const BELIEVED_FOR: SignedDuration = SignedDuration::from_hours(7 * 24);
 pub(super) fn wanted(context: Context<'_>, goal: Goal) -> Job {
     if context.is_rollback() {
         return rollback::job(context)
-            .unwrap_or_else(|| Job::new(goal, Changes::default(), new_start(context, goal)));
+            .unwrap_or_else(|| Job::new(goal, Changes::default(), context.new_start(goal)));
     }
     let request = context.run().map(|it| &it.request);
     let changes = match request.filter(|_| goal != Goal::WithoutForcedGossip) {
@@ -47,7 +47,7 @@ pub(super) fn wanted(context: Context<'_>, goal: Goal) -> Job {
     let mut job = Job {
         chosen,
         former_release: rollback::oldest_release(context),
-        ..Job::new(goal, changes, new_start(context, goal))
+        ..Job::new(goal, changes, context.new_start(goal))
     };
     // A roll that corrects a value is compared with the time before the wrong one, and its rollback leads there.
     let is_corrected = |it: &&Job| {
@@ -61,17 +61,6 @@ pub(super) fn wanted(context: Context<'_>, goal: Goal) -> Job {
         }
     }
     job
-}
-
-/// Each roll needs a tag of its own.
-pub(super) fn new_start(context: Context<'_>, goal: Goal) -> Timestamp {
-    let (input, second) = (context.input, SignedDuration::from_secs(1));
-    let began_at = input.journal.started_at.unwrap_or(input.now)
-        + second * i32::from(matches!(goal, Goal::Release(_)));
-    context
-        .run()
-        .and_then(|it| it.job.as_ref())
-        .map_or(began_at, |it| began_at.max(it.began_at + second))
 }
 
 /// Whether this run asks for the roll of the journal.

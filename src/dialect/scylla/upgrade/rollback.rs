@@ -1,6 +1,6 @@
 //! Turns a roll into the one that undoes it. That is a plain roll, in which each node has its own values.
 
-use super::{effect, step::Context};
+use super::step::Context;
 use crate::{
     dialect::scylla::{
         cluster::{release::Release, view::View},
@@ -67,7 +67,7 @@ pub(super) fn job(context: Context<'_>) -> Option<Job> {
             former: job.former,
             former_release,
             undoes: Some(job.goal),
-            ..Job::new(Goal::Restart, changes, effect::new_start(context, Goal::Restart))
+            ..Job::new(Goal::Restart, changes, context.new_start(Goal::Restart))
         };
     }
     job.changes.install =

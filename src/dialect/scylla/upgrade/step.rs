@@ -115,6 +115,16 @@ impl<'a> Context<'a> {
         self.run().is_some_and(|it| it.request.undoes.is_some())
     }
 
+    /// Returns the start of a new roll, which gives it a tag of its own.
+    pub fn new_start(self, goal: Goal) -> Timestamp {
+        let (input, second) = (self.input, SignedDuration::from_secs(1));
+        let began_at = input.journal.started_at.unwrap_or(input.now)
+            + second * i32::from(matches!(goal, Goal::Release(_)));
+        self.run()
+            .and_then(|it| it.job.as_ref())
+            .map_or(began_at, |it| began_at.max(it.began_at + second))
+    }
+
     pub const fn hosting(self) -> &'a Hosting {
         &self.input.observed.reach.hosting
     }

@@ -18,8 +18,21 @@ if [ -n "$script" ]; then printf %s "$script" | check_script $command; exit; fi
 sh -nc "$command" || exit 1
 # A failure of the first program may be expected, and a function is no program.
 case $command in *'||'* | *'()'*) exit 0 ;; esac
-first=$(printf '%s\n' "$command" | grep -v '^ *\(#\|$\)' | head -n 1 | sed -E "s/[;&|].*//; s/[\"']([A-Za-z0-9_./+-]+)[\"']/\\1/g")
-set -- $first
+parts=$(printf '%s\n' "$command" | grep -v '^ *#' | sed -E "s/[\"']([A-Za-z0-9_./+-]+)[\"']/\\1/g" | tr ';&|' '[\n*]')
+# Commands that only set the shell up may come first.
+while read -r part; do
+  set -- $part
+  [ $# != 0 ] || continue
+  is_plain "$(echo "$*" | tr -d ' ')" || break
+  case $* in
+  *PATH=*) exit 0 ;;
+  cd\ /*) cd "$2" || exit 1 ;;
+  set\ * | export\ * | umask\ * | echo\ * | true | apt-get\ update*) ;;
+  *) break ;;
+  esac
+done <<END
+$parts
+END
 while is_plain "${1:-}"; do
   case $1 in PATH=* | -*) exit 0 ;; *=* | sudo | env | exec | nice) shift ;; *) break ;; esac
 done

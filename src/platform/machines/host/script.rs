@@ -108,6 +108,7 @@ fn a_command_that_cannot_run_is_noticed_without_running_it() {
         "echo '",
         "@b",
         "no-such-program && x",
+        "set -x; cd / && ./good",
     ] {
         assert!(!passes(name), "{name}");
     }
