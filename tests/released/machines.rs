@@ -48,8 +48,9 @@ fn assert_kept(stored: &Value, today: &Value, path: &str) {
 
 #[test]
 fn the_journal_of_each_step_opens_whole() {
-    let first = serde_json::from_str(include_str!("recover-journal.json")).unwrap();
-    for stored in runs().into_iter().flat_map(|run| run.journals).chain([first]) {
+    let first = [include_str!("recover-journal.json"), include_str!("rollback-journal.json")]
+        .map(|it| serde_json::from_str(it).unwrap());
+    for stored in runs().into_iter().flat_map(|run| run.journals).chain(first) {
         let today = match stored.get("group0Roll") {
             Some(_) => simulation::reopened(stored.clone()).unwrap(),
             None => serde_json::to_value(Group0Upgrade::deserialize(&stored).unwrap()).unwrap(),
