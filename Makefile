@@ -120,7 +120,9 @@ clients:
 .PHONY: ssh
 # --ssh with a real sshd, sudo and systemd before recorded nodes. Needs root.
 ssh: build
-	tests/ssh/run.py $(BUILT)/group0-operator
+	@$(MAKE) --no-print-directory --jobs=2 --output-sync ssh-half-0 ssh-half-1
+ssh-half-%:
+	HALF=$* tests/ssh/run.py $(BUILT)/group0-operator
 
 .PHONY: crash
 # Kill a node at each persisted step, before and after, those of the upgrade ROUNDS times each.

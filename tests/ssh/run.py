@@ -1,6 +1,7 @@
 #!/usr/bin/env -S python3 -B
 """Tests --ssh with a real sshd, sudo and systemd before replayed nodes: run.py PROGRAM [-k PATTERN]"""
 import json
+import os
 import re
 import shlex
 import subprocess
@@ -138,6 +139,12 @@ class Recovery(Case):
             machine.run("echo 'ExecStopPost=-+mv /etc/scylla/source /etc/scylla/scylla.yaml' >>/run/units/scylla-server.service; systemctl daemon-reload")
         self.spawn(*self.recover, "--yes", *self.ssh)
         until(lambda: any(re.search("ID is not present.*Started scylla-server", it.log(), re.S) for it in self.survivors))
+
+
+def load_tests(_, suites, __):
+    """With HALF=0 or HALF=1, only every second test runs. `make ssh` runs both halves at once."""
+    tests, half = [test for suite in suites for test in suite], os.environ.get("HALF")
+    return unittest.TestSuite(tests[int(half)::2] if half else tests)
 
 
 if __name__ == "__main__":
