@@ -1,7 +1,7 @@
 //! A plan for people: a list of [`Section`]s.
 //!
-//! The status and the JSON field `lines` keep the form of former releases: a list of lines, whose
-//! indentation gives the kind of each line. `cli::terminal::plan` lays that form out for every command.
+//! The status and the JSON field `lines` keep the form of former releases: a list of lines.
+//! Indentation marks items and commands. `cli::terminal::plan` formats these lines for the terminal.
 
 use serde::Serialize;
 

@@ -49,7 +49,7 @@ pub(crate) enum Origin {
     Upgrade,
 }
 
-/// What a run does before the last node of its change.
+/// Says whether a run continues, asks or stops before it changes the last node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum BeforeLast {
     #[default]

@@ -50,7 +50,7 @@ pub(crate) struct Turn {
     /// Whether this run has already given it another chance.
     #[serde(skip)]
     pub is_retried: bool,
-    /// What the person is told when it is done.
+    /// The terminal prints this text when the node is done.
     #[serde(skip)]
     pub remark: Option<String>,
     /// Whether its configuration has lacked the change at some time during its restart.
