@@ -190,7 +190,7 @@ blockers! {
     /// when it serves without that key.
     RollFailed { pod: String, why: String }: ByRepair => row(format!(
         "{pod} has failed after its restart, so no further pod stops: {why}. Read its log with \
-         `kubectl logs --previous {pod}`, and fix the cause. Then delete the pod once \
+         `kubectl logs --all-containers {pod}`, also with --previous, and fix the cause. Then delete the pod once \
          `kubectl group0 ok-to-stop {pod}` says yes"
     )).how_to("scylladb/upgrade"),
     /// scylla-operator may replace a node by itself. If it did so during the upgrade, both the

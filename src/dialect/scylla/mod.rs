@@ -14,6 +14,7 @@ pub(crate) mod findings;
 pub(crate) mod gate;
 pub(crate) mod health;
 mod heartbeats;
+pub(crate) mod log;
 mod node;
 mod plan;
 pub(crate) mod procedure;

@@ -107,6 +107,11 @@ impl Turn {
         self.requested_at.is_some()
     }
 
+    /// Whether the node may have run with the change.
+    pub fn is_touched(&self) -> bool {
+        self.was_stopped() || self.is_suspect || self.stage == TurnStage::Done
+    }
+
     /// Lets a node that has the change prove itself again, without a restart.
     pub fn watch_again(&mut self, now: Timestamp) {
         self.reset();

@@ -27,8 +27,10 @@ pub struct Inspection {
     pub claim: Option<String>,
     /// The last crash, or else the last failure of a restart.
     pub mishap: Option<Mishap>,
-    /// Whether every crash would be a mishap here.
-    pub shows_crashes: bool,
+    /// Every crash since this time would be a mishap here. A reboot erases the earlier ones.
+    pub shows_crashes_since: Option<Timestamp>,
+    /// The last error in the log of a pod that has failed in a roll.
+    pub last_error: Option<String>,
     /// Changes while an install or a start advances.
     pub advance: Option<String>,
 }

@@ -61,3 +61,14 @@ pub enum PodState {
     /// pulled, or the pod cannot be scheduled.
     Broken(String),
 }
+
+impl PodState {
+    /// The starts of the reasons that a container gets after it has run.
+    pub(crate) const BACK_OFF: &str = "CrashLoopBackOff";
+    pub(crate) const ENDED: &str = "its container has ended";
+
+    /// Whether the container has run, and has ended. A planned restart in its pod looks the same.
+    pub(crate) fn has_crashed(&self) -> bool {
+        matches!(self, Self::Down(why) | Self::Broken(why) if why.starts_with(Self::BACK_OFF) || why.starts_with(Self::ENDED))
+    }
+}

@@ -1,14 +1,25 @@
 //! Reads the `scylla.yaml` with which each pod would start. A cache could hide a revert, so each reconcile of a
 //! procedure asks the API server.
 
-use super::{observed::Reader, settings::SharedFile};
-use crate::model::{
-    crd::Group0Upgrade,
-    observe::{Hosting, Inspection},
+use super::{
+    observed::{Reader, container_of},
+    settings::SharedFile,
+};
+use crate::{
+    dialect::scylla::log,
+    model::{
+        crd::{ClusterRef, Group0Upgrade},
+        journal::TurnStage,
+        observe::{Hosting, Inspection},
+    },
 };
 use futures::future::join_all;
-use kube::Client;
+use k8s_openapi::api::core::v1::Pod;
+use kube::{Api, Client, api::LogParams};
 use std::sync::Arc;
+
+/// A start of the server logs about a thousand lines.
+const LOG_LINES: i64 = 5000;
 
 pub(super) async fn add(
     client: &Client,
@@ -34,9 +45,42 @@ pub(super) async fn add(
     };
     let files = join_all(spec.cluster_ref.stateful_sets.iter().map(read)).await;
     for (pod, home) in &mut hosting.homes {
+        let roll = journal.and_then(|it| it.roll.as_ref());
+        let has_failed =
+            roll.is_some_and(|it| it.in_stage(TurnStage::Failed).any(|it| it.node == pod.name));
+        let last_error = if has_failed {
+            last_error(client, reader, &spec.cluster_ref, &pod.name).await
+        } else {
+            None
+        };
         home.inspection = Some(Inspection {
+            last_error,
             configuration: files.get(pod.rack).cloned().flatten(),
             ..Inspection::default()
         });
     }
+}
+
+/// The official image starts a crashed server again in the same container. Another image ends with its server.
+async fn last_error(
+    client: &Client,
+    reader: &Reader,
+    cluster: &ClusterRef,
+    name: &str,
+) -> Option<String> {
+    let pod = reader.caches.pods.get(Some(&reader.namespace), name).ok()??;
+    let pods = Api::<Pod>::namespaced(client.clone(), &reader.namespace);
+    for previous in [false, true] {
+        let wanted = LogParams {
+            container: Some(container_of(&pod, cluster)),
+            previous,
+            tail_lines: Some(LOG_LINES),
+            ..LogParams::default()
+        };
+        let lines = log::lines(&pods.logs(name, &wanted).await.unwrap_or_default());
+        if let Some((error, _)) = log::last_end(&lines) {
+            return Some(error.clone());
+        }
+    }
+    None
 }

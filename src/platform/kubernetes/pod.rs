@@ -18,7 +18,7 @@ const DELETED_WITHIN: SignedDuration = SignedDuration::from_secs(60);
 /// If a container waits for one of these reasons, its pod counts as broken. In most cases, a person
 /// has to correct the pod template.
 const BROKEN: [&str; 8] = [
-    "CrashLoopBackOff",
+    PodState::BACK_OFF,
     "ImagePullBackOff",
     "ErrImagePull",
     "InvalidImageName",
@@ -94,7 +94,7 @@ fn state(pod: &ApiPod, context: &PodContext) -> PodState {
         return PodState::Running;
     }
     if let Some(ended) = state.and_then(|state| state.terminated.as_ref()) {
-        return PodState::Down(format!("its container has ended with code {}", ended.exit_code));
+        return PodState::Down(format!("{} with code {}", PodState::ENDED, ended.exit_code));
     }
     let waits = || state?.waiting.as_ref().and_then(broken);
     let finds_none = || unschedulable(pod, context.now).filter(|_| state.is_none());

@@ -27,6 +27,7 @@ pub struct Machine {
     /// Why the last start has failed.
     pub error: Option<&'static str>,
     pub is_broken: bool,
+    pub booted_at: Option<k8s_openapi::jiff::Timestamp>,
     /// When its server has crashed, unless it was stopped in order since.
     pub crashed_at: Option<Millis>,
     /// How long after a start its last peer sees it up, and how long it lags in group 0.

@@ -40,9 +40,8 @@ pub(crate) fn clean_up(run: &Maintenance) -> Option<Advice> {
 /// Adds the way back to a text, if the roll has changed anything. The rollback itself checks that it is not too late.
 pub(crate) fn with_way_back(text: &str, job: &Job, roll: &Roll) -> Advice {
     let installs = matches!(job.goal, Goal::Release(_));
-    let is_touched = |it: &Turn| it.was_stopped() || it.is_suspect || it.stage == TurnStage::Done;
     let has_changed = if installs {
-        roll.turns.iter().any(is_touched)
+        roll.turns.iter().any(Turn::is_touched)
     } else {
         job.former.values().any(|it| it.settings.as_ref().is_some_and(|it| !it.is_empty()))
     };
@@ -57,7 +56,7 @@ pub(crate) fn with_way_back(text: &str, job: &Job, roll: &Roll) -> Advice {
         ),
         (is_past, "Every node has started with the change, so there is no rollback."),
         (
-            can && job.goal != Goal::Restart && roll.turns.iter().all(is_touched),
+            can && job.goal != Goal::Restart && roll.turns.iter().all(Turn::is_touched),
             "This is the last node. If it has started with the change, a rollback is refused.",
         ),
         (

@@ -36,7 +36,12 @@ pub(super) fn note_process(context: Context<'_>, view: &View<'_>, turn: &mut Tur
     };
     let uid = pod(context, turn).map(|it| it.uid.clone()).unwrap_or_default();
     let is_orderly = context.run().is_some_and(|it| it.approved.is_none())
-        && context.inspection(turn.host).is_some_and(|it| it.age.is_zero() && it.shows_crashes);
+        && context.inspection(turn.host).is_some_and(|it| {
+            it.age.is_zero()
+                && it.shows_crashes_since.is_some_and(|since| {
+                    turn.back_at.or(turn.requested_at).is_none_or(|at| since <= at)
+                })
+        });
     if matches!(turn.stage, TurnStage::Restarting | TurnStage::Done)
         && (is_orderly || turn.returned.as_ref().is_none_or(|it| it.1 != uid))
     {
@@ -49,13 +54,14 @@ pub(super) fn fault(context: Context<'_>, view: &View<'_>, turn: &Turn) -> Optio
         (context.inspection(turn.host), turn.watched_from.or(turn.requested_at)?);
     if let Some(it) = inspection.and_then(|it| it.mishap.as_ref()).filter(|it| it.at >= since) {
         return Some(Fault { why: it.text.clone(), alarm: it.is_crash.then_some(Risk::Crash) });
-    } else if let Some(Pod { uid, state: PodState::Down(why) | PodState::Broken(why), .. }) =
-        pod(context, turn)
+    } else if let Some(Pod {
+        uid,
+        state: state @ (PodState::Down(why) | PodState::Broken(why)),
+        ..
+    }) = pod(context, turn)
         && turn.pod.as_ref() != Some(uid)
     {
-        let has_run =
-            why.starts_with("CrashLoopBackOff") || why.starts_with("its container has ended");
-        return Some(Fault { why: why.clone(), alarm: has_run.then_some(Risk::Crash) });
+        return Some(Fault { why: why.clone(), alarm: state.has_crashed().then_some(Risk::Crash) });
     }
     // The next inspection brings the log.
     let is_read =

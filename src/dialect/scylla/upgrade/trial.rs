@@ -32,10 +32,7 @@ fn home(context: Context<'_>, host: Uuid) -> Option<&Home> {
 }
 
 fn touched(job: &Job, record: &Roll) -> BTreeSet<Uuid> {
-    let turns = record
-        .turns
-        .iter()
-        .filter(|it| it.was_stopped() || it.is_suspect || it.stage == TurnStage::Done);
+    let turns = record.turns.iter().filter(|it| it.is_touched());
     turns
         .map(|it| it.host)
         .chain(job.former.keys().copied().filter(|_| job.watch.requests_before() > 0))

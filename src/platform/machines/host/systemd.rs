@@ -51,6 +51,10 @@ fn reported(output: Output) -> Result<Output, Failure> {
     }
 }
 
+fn before(time: Timestamp, millis: &str) -> Option<Timestamp> {
+    time.checked_sub(SignedDuration::from_millis(millis.parse().ok()?)).ok()
+}
+
 /// Reads a line of the script. An ended server gets its text from the log.
 fn mishap(line: &str, asked_at: Timestamp) -> Option<Mishap> {
     let (kind, rest) = line.split_once(' ')?;
@@ -62,11 +66,7 @@ fn mishap(line: &str, asked_at: Timestamp) -> Option<Mishap> {
         ),
         _ => text.replace('\r', "\n"),
     };
-    Some(Mishap {
-        at: asked_at.checked_sub(SignedDuration::from_millis(age.parse().ok()?)).ok()?,
-        is_crash: kind == "crash",
-        text,
-    })
+    Some(Mishap { at: before(asked_at, age)?, is_crash: kind == "crash", text })
 }
 
 impl Systemd<'_> {
@@ -128,7 +128,7 @@ impl Systemd<'_> {
             service: Some(service),
             mishap: mishap(&last, asked_at).filter(|_| !claim.is_empty()),
             claim: Some(claim).filter(|it| !it.is_empty()),
-            shows_crashes: last != "unknown",
+            shows_crashes_since: last.strip_prefix("none ").and_then(|age| before(asked_at, age)),
             ..Inspection::default()
         };
         Ok((seen, file))

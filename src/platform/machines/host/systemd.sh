@@ -87,13 +87,14 @@ start() {
 }
 
 # Prints the kind of the last mishap, its age in milliseconds, and its text with \r between the lines.
+# The age of `none` is that of the boot.
 mishap() {
   last=$(systemctl show -p NRestarts -p SubState -p ExecMainStartTimestampMonotonic -p StateChangeTimestampMonotonic -- "$unit" 2>/dev/null |
     awk -F= -v now="$(cut -d' ' -f1 /proc/uptime)" '{ is[$1] = $2 } END {
       if (is["SubState"] ~ /auto-restart/) printf "crash 0 %d\n", is["NRestarts"] + 1
       else if (is["NRestarts"] > 0) printf "crash %.0f %d\n", now * 1000 - is["ExecMainStartTimestampMonotonic"] / 1000, is["NRestarts"]
       else if (is["SubState"] == "failed") printf "ended %.0f \n", now * 1000 - is["StateChangeTimestampMonotonic"] / 1000
-      else print ("NRestarts" in is ? "none" : "unknown") }')
+      else printf "%s %.0f\n", ("NRestarts" in is ? "none" : "unknown"), now * 1000 }')
   # Each restart clears the count of crashes, so a crash is newer than an error.
   if [ "${last%% *}" != crash ] && [ -s "$error" ] && [ -r "$error" ]; then
     last="error $(($(date +%s%3N) - $(date -r "$error" +%s%3N))) $(tr '\n' '\r' <"$error")"

@@ -102,7 +102,7 @@ impl simulation::World for World<Upgrade> {
             service: Some(service),
             in_effect,
             mishap,
-            shows_crashes: true,
+            shows_crashes_since: machine.booted_at.or(Some(Timestamp::MIN)),
             claim: Some(self.claim(of)),
             ..machine::inspection(&machine.file)
         }

@@ -20,9 +20,15 @@ pub(super) fn refused(why: String) -> Wait {
 
 impl Restarts<'_> {
     pub(super) fn waiting(&self) -> Wait {
+        let quoted = |host| {
+            Some(format!(
+                ". Its log says: {}",
+                self.context.inspection(host)?.last_error.as_ref()?.trim_end_matches('.')
+            ))
+        };
         let failed = self.record.in_stage(TurnStage::Failed).map(|it| Blocker::RollFailed {
             pod: it.node.clone(),
-            why: it.error.clone().unwrap_or_default(),
+            why: it.error.iter().cloned().chain(quoted(it.host)).collect(),
         });
         let refusal = self
             .context
