@@ -26,6 +26,9 @@ pub(crate) struct Job {
     /// Stored for each host before its first change.
     #[serde(default)]
     pub former: BTreeMap<Uuid, Former>,
+    /// The values of the unfinished rolls that this one corrects. Some nodes may still have them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub corrected: Vec<Settings>,
     /// The release before the roll.
     pub former_release: Option<String>,
     /// The goal of the roll that this one undoes. `changes.settings` then are the values that must go.
@@ -45,6 +48,7 @@ impl Job {
             copies,
             snapshots,
             former,
+            corrected: Vec::new(),
             former_release: None,
             undoes: None,
             watch,

@@ -56,6 +56,7 @@ pub(super) fn wanted(context: Context<'_>, goal: Goal) -> Job {
     };
     if let Some(wrong) = stored.filter(is_corrected) {
         (job.former, job.watch.before) = (wrong.former.clone(), wrong.watch.before.clone());
+        job.corrected = wrong.corrected.iter().chain([&wrong.changes.settings]).cloned().collect();
         for settings in job.former.values_mut().flat_map(|it| &mut it.settings) {
             settings.retain(|key, _| job.changes.settings.contains_key(key));
         }

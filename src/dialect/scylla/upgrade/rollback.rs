@@ -65,6 +65,7 @@ pub(super) fn job(context: Context<'_>) -> Option<Job> {
         let changes = Changes { install, prepare: None, ..job.changes };
         job = Job {
             former: job.former,
+            corrected: job.corrected,
             former_release,
             undoes: Some(job.goal),
             ..Job::new(Goal::Restart, changes, context.new_start(Goal::Restart))
@@ -86,10 +87,12 @@ pub(super) fn spare_later_edits(context: Context<'_>, job: &mut Job) {
             .and_then(|it| it.file())
             .filter(|it| it.invalid_line.is_none());
         let Some((file, settings)) = file.zip(former.settings.as_mut()) else { continue };
-        let ours = |key: &String| job.changes.settings.get(key).and_then(Option::as_deref);
-        let foreign = settings.extract_if(.., |key, value| {
-            !file.has(key, value.as_deref()) && !file.has(key, ours(key))
-        });
+        let is_ours = |key: &String| {
+            let all = job.corrected.iter().chain([&job.changes.settings]);
+            all.filter_map(|it| it.get(key)).any(|it| file.has(key, it.as_deref()))
+        };
+        let foreign =
+            settings.extract_if(.., |key, value| !file.has(key, value.as_deref()) && !is_ours(key));
         former.foreign.extend(foreign.map(|it| it.0));
     }
 }
@@ -109,10 +112,15 @@ pub(super) fn is_settled(context: Context<'_>, view: &View<'_>, job: &Job, host:
         return false;
     }
     if let Some(wanted) = job.restored_release() {
-        let runs_former =
-            roll::release(view, host).map_or(former.is_none(), |it| it.to_string() == wanted);
-        return runs_former
-            && (former.is_none() || has_former_packages(context, job, host) != Some(false));
+        let has_packages = has_former_packages(context, job, host);
+        return match (roll::release(view, host), former) {
+            (Some(runs), _) => {
+                runs.to_string() == wanted && (former.is_none() || has_packages != Some(false))
+            }
+            // Only its packages, or a journal that names other hosts, show that a silent node was not upgraded.
+            (None, None) => has_packages.unwrap_or(!job.former.is_empty()),
+            (None, Some(_)) => false,
+        };
     }
     let file = context.inspection(host).and_then(|it| it.file());
     former.is_none_or(|it| {

@@ -9,6 +9,7 @@ use crate::{
     server::{Family, SECOND, machine::GOSSIP_KEY},
     world::World,
 };
+use group0_operator::engine::act::Platform as _;
 use std::collections::BTreeSet;
 
 const UNDO: &str = "upgrade --rollback --yes";
@@ -73,10 +74,16 @@ fn a_release_that_crashes_reaches_one_node() {
 
 #[test]
 fn a_crash_during_a_break_counts_and_a_restart_does_not() {
-    for (is_orderly, code, words) in [(true, 0, "is complete"), (false, 2, "--accept crash")] {
+    // A reboot erases the count of crashes.
+    for (is_orderly, reboots, code, words) in [
+        (true, false, 0, "is complete"),
+        (false, false, 2, "--accept crash"),
+        (true, true, 2, "--accept crash"),
+    ] {
         let mut world = cluster(3);
         expect(&mut world, &format!("{INSTALL} --stop-after 1"), 0, "clearsnapshot");
         world.now += 10 * 86_400 * SECOND;
+        world.cluster.hosts[1].machine.booted_at = reboots.then(|| world.now());
         world.cycle(1, is_orderly);
         world.pass(90 * SECOND);
         expect(&mut world, INSTALL, code, words);
@@ -169,4 +176,22 @@ fn a_finished_pod_that_crashes_holds_the_roll_until_it_is_deleted() {
     world.story.excuses = 1;
     world.follow_pods();
     assert_eq!(world.cluster.harm, [""; 0]);
+}
+
+#[test]
+fn without_the_journal_a_node_that_is_down_is_rolled_back_too() {
+    let mut world = cluster(5);
+    world.story.broken = Some(3);
+    expect(&mut world, INSTALL, 2, "--rollback");
+    world.story.journal.take();
+    expect(&mut world, &format!("{UNDO} --install apt"), 0, "Roll 3 nodes back");
+    assert_eq!(world.story.stopped, [1, 2, 3, 3, 1, 2]);
+}
+
+#[test]
+fn a_rollback_of_an_unfinished_correction_also_undoes_the_first_value() {
+    let mut world = cluster(3);
+    expect(&mut world, &format!("{ROLL} --stop-after 2"), 0, "--rollback");
+    expect(&mut world, &format!("{ROLL}0 --stop-after 1"), 0, "--rollback");
+    assert_eq!(world.with_kills(World::undo_setting), [1, 2]);
 }
