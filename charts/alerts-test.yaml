@@ -178,3 +178,21 @@ tests:
               runbook_url: https://docs.example.org/node/slow-disk.html
               summary: "The disk of the database node shop/db-0 is slow: one in a hundred transactions takes over 250 ms"
               description: "Schema changes may soon fail for moments: the nodes elect another leader if they receive nothing from it for half a second."
+
+  - name: one drain hangs, and another waits for a restart
+    interval: 1m
+    input_series:
+      - series: group0_operator_eviction_blocked{namespace="shop", name="db", value="db-1"}
+        values: 1x40
+      - series: group0_operator_eviction_blocked{namespace="blog", name="db", value="db-0"}
+        values: 1x10 stale
+    alert_rule_test:
+      - {alertname: Group0EvictionBlocked, eval_time: 29m, exp_alerts: []}
+      - alertname: Group0EvictionBlocked
+        eval_time: 31m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, name: db, value: db-1}
+            exp_annotations:
+              runbook_url: https://docs.example.org/scylladb/drains.html#if-a-drain-waits-for-long
+              summary: "A drain has waited for half an hour to evict the ScyllaDB pod shop/db-1"
+              description: "See why: kubectl events -n shop --for g0u/db. To overrule it: kubectl annotate -n shop pod/db-1 group0.dev/allow-eviction=true"

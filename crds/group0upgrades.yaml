@@ -252,6 +252,35 @@ spec:
                   status.plan lists the remaining steps. Before the first restart, it also lists the result of
                   each safety check.
                 type: boolean
+              eviction:
+                description: |-
+                  For ScyllaDB clusters only: what a drain must keep working. It needs evictionWebhook.enabled in the
+                  operator's chart.
+                nullable: true
+                properties:
+                  consistency:
+                    description: >-
+                      The consistency levels that must keep working. If empty, QUORUM and
+                      LOCAL_QUORUM.
+                    items:
+                      description: A consistency level of CQL.
+                      enum:
+                      - QUORUM
+                      - LOCAL_QUORUM
+                      - ONE
+                      - LOCAL_ONE
+                      type: string
+                    maxItems: 4
+                    type: array
+                  ignoreKeyspaces:
+                    description: Keyspaces that may become unavailable, such as one with a single replica.
+                    items:
+                      maxLength: 192
+                      minLength: 1
+                      type: string
+                    maxItems: 100
+                    type: array
+                type: object
               mode:
                 default: Automatic
                 description: |-
@@ -389,6 +418,11 @@ spec:
                       empty nodes replace the lost ones. These claims hold user data. If this is false, the
                       operator prints the commands, and continues when a person has run them.
                     type: boolean
+                  despiteDryRun:
+                    description: |-
+                      For ScyllaDB clusters only: carry out an approved recovery although dryRun is set. An object that
+                      watches a cluster can so stay as it is in Git. kubectl group0 recover sets this field.
+                    type: boolean
                   mode:
                     default: Approve
                     description: |-
@@ -421,7 +455,8 @@ spec:
                     default: false
                     description: |-
                       After the approval, remove the key from the ConfigMap, and evict each pod that has it, one at a
-                      time. No eviction takes the majority of group 0, QUORUM, LOCAL_QUORUM or the logins away.
+                      time. If the nodes demand a login, first give system_auth enough replicas, and repair it.
+                      No eviction takes the majority of group 0, QUORUM, LOCAL_QUORUM or the logins away.
                     type: boolean
                   ignoreKeyspaces:
                     description: >-
@@ -530,7 +565,7 @@ spec:
               conditions:
                 default: []
                 description: |-
-                  The conditions. Each is always present, except Healthy, ReadyForNextRelease,
+                  The conditions. Each is always present, except ActionRequired, Healthy, ReadyForNextRelease,
                   RecoveryPossible, RestoreNeeded and
                   FieldsWithoutEffect, which only ScyllaDB clusters have.
                   Ready, Reconciling and Stalled follow the conventions of kstatus.
@@ -1022,6 +1057,44 @@ spec:
                 description: The generation of the object (metadata.generation) that this status is based on.
                 format: int64
                 type: integer
+              operatorLease:
+                description: >-
+                  The Lease of the operator, as NAMESPACE/NAME. This status is current only while
+                  an operator renews it.
+                maxLength: 320
+                nullable: true
+                type: string
+              otherWriters:
+                description: >-
+                  The other tools that write objects which the operator changes, with what to do
+                  about each.
+                items:
+                  description: Another tool that writes an object which the operator changes.
+                  properties:
+                    advice:
+                      description: What a person should do about it now.
+                      maxLength: 512
+                      type: string
+                    command:
+                      description: The command that suspends or resumes the tool.
+                      maxLength: 1024
+                      nullable: true
+                      type: string
+                    object:
+                      description: The kind and the name of the object.
+                      maxLength: 512
+                      type: string
+                    writer:
+                      description: The tool, such as Flux, Argo CD or Helm.
+                      maxLength: 512
+                      type: string
+                  required:
+                  - advice
+                  - object
+                  - writer
+                  type: object
+                maxItems: 16
+                type: array
               overridden:
                 description: The safety checks that were overridden in this run, each with its reason.
                 items:

@@ -34,6 +34,19 @@ crd:
 scylla:
   portForward: false
 
+# Makes the eviction of a ScyllaDB pod wait until its node may stop (docs/scylladb/drains.md). It covers
+# the clusters that have a Group0Upgrade, and needs scylla.portForward.
+evictionWebhook:
+  enabled: false
+  # While no operator answers: with Ignore, the disruption budget alone decides. With Fail, no pod that
+  # matches podNamePattern is evicted from watchNamespaces.
+  failurePolicy: Ignore
+  # Only the evictions of pods whose names match are sent to the operator. Default: those of StatefulSets.
+  podNamePattern: "-[0-9]{1,4}$"
+
+# The groups that may read the operator's Lease. `kubectl group0` sees by it whether an operator runs.
+leaseReaders: ["system:authenticated"]
+
 resources:
   requests: {cpu: 50m, memory: 64Mi}
   limits: {memory: 256Mi}

@@ -84,6 +84,7 @@ fn event(action: &Action) -> Option<Event> {
         Action::RemoveForcedGossip { node } => ("RemoveForcedGossip", node),
         Action::UpgradeTopology { node } => ("UpgradeTopology", node),
         Action::RecoverDatabase { node, .. } => ("RecoverDatabase", node),
+        Action::Maintain { node, .. } => ("Maintain", node),
         _ => return None,
     };
     Some(Event {

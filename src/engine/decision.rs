@@ -27,9 +27,9 @@ const REFRESH_AFTER_COMPLETION: SignedDuration = SignedDuration::from_mins(1);
 
 /// The pause after an action, until its effect can be observed.
 const EFFECT_VISIBLE_AFTER: SignedDuration = SignedDuration::from_millis(20);
-/// The pause after a ScyllaDB node has refused to move the topology to Raft. The pause is long,
+/// The pause after a ScyllaDB node has refused a move or a repair. The pause is long,
 /// because the node writes each refusal into its log.
-const RETRY_TOPOLOGY_AFTER: SignedDuration = SignedDuration::from_secs(5);
+const RETRY_REQUEST_AFTER: SignedDuration = SignedDuration::from_secs(5);
 /// The pause after an action that failed or whose outcome is unknown.
 const RETRY_AFTER: SignedDuration = SignedDuration::from_millis(500);
 
@@ -137,8 +137,8 @@ pub fn start<N: Rules>(
         // A node may know a higher epoch than the object, if an operator has claimed that epoch for
         // an earlier `Group0Upgrade`. The node may have been unreachable when this operator chose
         // its own epoch. This operator must then claim an epoch that is higher than both.
-        Some(epoch) if object.spec.dry_run || highest == epoch => Start::Continue(stored),
-        None if object.spec.dry_run => Start::Continue(begin_if_new(stored, run_id, now)),
+        Some(epoch) if object.spec.only_watches() || highest == epoch => Start::Continue(stored),
+        None if object.spec.only_watches() => Start::Continue(begin_if_new(stored, run_id, now)),
         _ => {
             let mut journal =
                 Journal { epoch: highest + 1, ..begin_if_new(stored.clone(), run_id, now) };
@@ -264,15 +264,16 @@ impl Decision {
             if !matches!(outcome, Err(Failure::Unknown(_) | Failure::Running)) {
                 journal.intents.retain(|intent| intent.action != *action);
             }
-            if let (Action::Maintain { node, task }, Some(run)) = (action, &mut journal.maintenance)
+            if let Action::Maintain { node, task } = action
                 && *outcome != Err(Failure::Running)
             {
-                run.settle(
-                    journal.roll.as_mut(),
-                    node,
-                    task,
-                    outcome.as_ref().err().map(Failure::reason),
-                );
+                let error = outcome.as_ref().err().map(Failure::reason);
+                if let Some(run) = &mut journal.maintenance {
+                    run.settle(journal.roll.as_mut(), node, task, error);
+                } else if let Some(logins) = &mut journal.logins {
+                    logins.settle(task, error);
+                    again_after = RETRY_REQUEST_AFTER;
+                }
             }
             match outcome {
                 Ok(()) => record_success(journal, action),
@@ -289,7 +290,7 @@ impl Decision {
                     Action::UpgradeTopology { node } => {
                         journal.point_of_no_return_at = self.no_return_before;
                         journal.nodes.entry(node.clone()).or_default().last_attempt_at = None;
-                        again_after = RETRY_TOPOLOGY_AFTER;
+                        again_after = RETRY_REQUEST_AFTER;
                     }
                     _ => {}
                 },
@@ -352,6 +353,11 @@ fn record_success(journal: &mut Journal, action: &Action) {
             let turns = journal.roll.iter_mut().flat_map(|it| &mut it.turns);
             turns.filter(|it| it.node == node.name).for_each(Turn::has_prepared);
         }
+        // The planner opens this count only beside another writer.
+        Action::SetTemplate { flag: true, .. } => {
+            journal.changes.entry(action.to_string()).and_modify(|count| *count += 1);
+        }
+        Action::SetTemplate { .. } => journal.changes.clear(),
         Action::TouchSet { set, .. } => {
             journal.intents.retain(|intent| intent.action != Action::lost_template(set));
         }

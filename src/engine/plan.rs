@@ -16,6 +16,7 @@ use crate::model::{
     plan::Plan,
     rules::Rules,
     timing::after,
+    writers,
 };
 use k8s_openapi::jiff::Timestamp;
 
@@ -39,6 +40,11 @@ pub fn plan<N: Rules>(
     let outlook = N::outlook(input, &decided);
     let mut plan = permitted(input, decided);
     plan.report.outlook = outlook;
+    if plan.report.blockers.iter().any(|why| matches!(why, Blocker::ChangeReverted { .. }))
+        && !observed.reach.hosting.is_on_machines
+    {
+        plan.journal.contested = Some(writers::reaction(observed));
+    }
     record::progress(input, &mut plan);
     watch_deadline(input, &mut plan);
     let failure = plan.last_failure();
@@ -49,7 +55,7 @@ pub fn plan<N: Rules>(
 }
 
 /// Returns the part of the plan that may be carried out now. A paused run and a dry run have no
-/// actions.
+/// actions, except those of a recovery with `recovery.despiteDryRun`.
 fn permitted<N: Rules>(input: &PlanInput<'_, N>, mut plan: Plan) -> Plan {
     let is_open = plan.report.phase != Phase::Complete;
     if input.spec.paused {
@@ -57,8 +63,18 @@ fn permitted<N: Rules>(input: &PlanInput<'_, N>, mut plan: Plan) -> Plan {
             plan.report.phase = Phase::Paused;
         }
         input.suspend(plan, is_open.then_some(Blocker::Paused))
-    } else if input.spec.dry_run {
+    } else if input.spec.only_watches() {
         input.suspend(plan, is_open.then_some(Blocker::DryRun))
+    } else if input.spec.dry_run && plan.report.phase != Phase::Recovering {
+        let recovery = plan.journal.database_recovery.take();
+        let is_held = plan
+            .report
+            .blockers
+            .iter()
+            .any(|why| why.refuses_recovery() || matches!(why, Blocker::RecoveryByHand { .. }));
+        let mut plan = input.suspend(plan, (is_open && !is_held).then_some(Blocker::DryRun));
+        plan.journal.database_recovery = recovery;
+        plan
     } else {
         N::settle(input, plan)
     }

@@ -7,12 +7,14 @@
 
 use crate::model::{
     blocker::Blocker,
+    crd::Dialect,
     hosts::{self, Liveness},
     input::PlanInput,
     journal::{Action, Journal, Progress},
     observe::{HostId, NodeFacts, NodeView, Observation, Part, PodName, PodState},
     plan::Plan,
     rules::Rules,
+    writers,
 };
 use std::{
     collections::BTreeMap,
@@ -35,6 +37,15 @@ pub(super) fn update<N: Rules>(liveness: &Liveness<'_, N>) -> Journal {
         .iter()
         .filter_map(|(name, view)| Some((update_node(&mut journal, name, view)?, name.clone())))
         .collect();
+    writers::note_reaction(observed, &mut journal);
+    // An approval that comes after this has seen the plan of this release.
+    let (spec, is_in_pods) = (liveness.spec, !observed.reach.hosting.is_on_machines);
+    if is_in_pods
+        && spec.cluster_ref.dialect == Dialect::ScyllaDb
+        && spec.approved_run_id.as_ref() != Some(&journal.run_id)
+    {
+        journal.logins.get_or_insert_default().refusal = None;
+    }
     hosts::update(liveness, &mut journal, &moved);
     N::record(observed, liveness.removed, &mut journal);
     journal

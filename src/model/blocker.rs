@@ -173,12 +173,12 @@ blockers! {
     /// A ScyllaDB pod that `spec.roll` has evicted is not back yet. Ends when it serves, all nodes see it
     /// up, and it has caught up in group 0.
     RollWaits { why: String }: ByItself => row(format!("the roll waits for {why}")).how_to("scylladb/upgrade"),
-    /// Another writer has reverted the same change of `scylla.yaml` again and again, so the operator no longer
-    /// repeats it. Ends when the configuration has the change.
-    ChangeReverted { action: Action }: ByRepair => row(format!(
-        "another writer keeps reverting this change: {action}. Make the change in the source of that \
-         writer, such as Git or Puppet, or suspend the writer and make it by hand. Restart no node until then"
-    )).how_to("scylladb/upgrade"),
+    /// Another writer has reverted the same change of `scylla.yaml` or of a pod template again and again, so the
+    /// operator no longer repeats it. Ends when the object has the change, or when that writer is
+    /// [suspended](gitops.md#if-a-change-is-reverted).
+    ChangeReverted { action: Action, cure: String }: ByRepair => row(format!(
+        "another writer keeps reverting this change: {action}. {cure}. Restart no node until then"
+    )).how_to("operator/gitops"),
     /// The next step depends on the `scylla.yaml` with which a ScyllaDB node would start. Ends when its
     /// ConfigMap can be read.
     ConfigurationUnread { node: PodName, why: String }: ByItself => row(format!(
@@ -186,6 +186,9 @@ blockers! {
     )).of(node),
     /// The next ScyllaDB pod of `spec.roll` must not stop. Ends when the cause in the message does.
     StopRefused { why: String }: ByItself => row(format!("the next pod must not stop now: {why}")).how_to("scylladb/upgrade"),
+    /// No ScyllaDB pod of `spec.roll` may stop, although all nodes are up. Ends when a person has made the change
+    /// in the message.
+    StopNeedsChange { why: String }: ByRepair => row(format!("the next pod must not stop: {why}")).how_to("scylladb/upgrade"),
     /// A ScyllaDB pod that `spec.roll` has evicted is not back after 30 minutes, or still forces gossip. Ends
     /// when it serves without that key.
     RollFailed { pod: String, why: String }: ByRepair => row(format!(

@@ -99,6 +99,8 @@ codes! {
         OperationSlow,
         AbandonedRequest,
         NoRecovery,
+        BadConfiguration,
+        SharedMachine,
     }
 }
 

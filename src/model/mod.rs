@@ -30,3 +30,4 @@ pub(crate) mod timing;
 pub mod unique;
 pub(crate) mod window;
 pub mod workplace;
+pub(crate) mod writers;

@@ -54,6 +54,8 @@ pub struct Report {
     pub health: Option<HealthStatus>,
     /// The paths of the fields that the spec sets, but that mean nothing for its dialect.
     pub without_effect: Vec<&'static str>,
+    /// The other tools that write objects of the present or the last procedure.
+    pub other_writers: Vec<super::crd::OtherWriter>,
     /// The part that only a command on machines uses.
     pub guidance: Guidance,
 }
@@ -110,6 +112,7 @@ impl Report {
             outlook: Vec::new(),
             database_recovery: None,
             health: None,
+            other_writers: Vec::new(),
             without_effect: Vec::new(),
             guidance: Guidance::default(),
         }

@@ -2,7 +2,7 @@
 //! `group0-node`, which runs as a local process.
 //!
 //! [`kubelet`] simulates the scheduler and the kubelets. Everything else is the same as in a user's
-//! cluster. The tests need `tests/cluster/tools kube helm prometheus`, and fail without it.
+//! cluster. The tests need `tests/cluster/tools kube helm prometheus gitops`, and fail without it.
 
 #![expect(clippy::unwrap_used, clippy::panic, reason = "a panic reports the failure of a test")]
 
@@ -29,4 +29,5 @@ mod scene;
 mod scylla;
 mod scylla_operator;
 mod scylla_recovery;
+mod synced;
 mod upgrade;

@@ -3,7 +3,7 @@
 - apiGroups: [""]
   resources: [pods/portforward]
   verbs: [get, create]
-# To read the certificate authority of the nodes (clusterRef.scylla.caConfigMapRef).
+# To read scylla.yaml, and the certificate authority of the nodes (clusterRef.scylla.caConfigMapRef).
 - apiGroups: [""]
   resources: [configmaps]
   verbs: [get]

@@ -32,3 +32,10 @@ app.kubernetes.io/instance: {{ include "operator.instance" . }}
 {{ include "operator.selector" . }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
+
+{{/* Whether a watched namespace is gone. That must not fail an upgrade. Without an API server, `lookup` finds none at all. */}}
+{{- define "operator.isDeleted" -}}
+{{- if (first .).Release.IsUpgrade }}
+{{- if and (lookup "v1" "Namespace" "" (first .).Release.Namespace) (not (lookup "v1" "Namespace" "" (last .))) }}yes{{ end }}
+{{- end }}
+{{- end }}

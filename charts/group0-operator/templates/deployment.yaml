@@ -39,6 +39,10 @@ spec:
             # Each release has its own Lease, since releases may handle different namespaces.
             - --lease={{ include "operator.name" . }}
             - {{ printf (contains ":" .Values.httpAddress | ternary "--http-address=[%s]:8080" "--http-address=%s:8080") .Values.httpAddress | quote }}
+            {{- if (.Values.evictionWebhook).enabled }}
+            - --webhook={{ .Release.Namespace }}-{{ include "operator.name" . }}
+            - {{ printf (contains ":" .Values.httpAddress | ternary "--webhook-address=[%s]:8443" "--webhook-address=%s:8443") .Values.httpAddress | quote }}
+            {{- end }}
             {{- range .Values.watchNamespaces }}
             - --namespace={{ . }}
             {{- end }}
@@ -65,6 +69,9 @@ spec:
                   fieldPath: metadata.name
           ports:
             - {name: http, containerPort: 8080}
+            {{- if (.Values.evictionWebhook).enabled }}
+            - {name: webhook, containerPort: 8443}
+            {{- end }}
           livenessProbe:
             httpGet: {path: /live, port: http}
             periodSeconds: 10

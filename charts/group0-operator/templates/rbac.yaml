@@ -15,6 +15,13 @@ metadata:
     {{- include "operator.labels" . | nindent 4 }}
 rules:
 {{ .Files.Get "rules/cluster.yaml" }}
+{{- if (.Values.evictionWebhook).enabled }}
+# To add the certificate of each pod to caBundle.
+- apiGroups: [admissionregistration.k8s.io]
+  resources: [validatingwebhookconfigurations]
+  resourceNames: [{{ .Release.Namespace }}-{{ include "operator.name" . }}]
+  verbs: [get, update]
+{{- end }}
 {{- if not .Values.watchNamespaces }}
 {{ .Files.Get "rules/namespace.yaml" }}
 {{- end }}
@@ -63,6 +70,7 @@ subjects:
 {{- fail "scylla.portForward: name the namespaces of the ScyllaDB clusters in watchNamespaces, so that the right is bound to them" }}
 {{- end }}
 {{- range .Values.watchNamespaces }}
+{{- if not (include "operator.isDeleted" (list $ .)) }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -92,4 +100,5 @@ subjects:
 - kind: ServiceAccount
   name: {{ include "operator.name" $ }}
   namespace: {{ $.Release.Namespace }}
+{{- end }}
 {{- end }}

@@ -18,13 +18,18 @@ use crate::{
         cluster::{
             answer::{Node, ReadFailure},
             identity::{add_remote, keep_strangers_out, traced},
+            pod::PodFacts,
         },
         recovery::refusal::{self, Refusal, RestartedPod},
     },
-    model::error::{Error, api_error_text},
+    model::{
+        crd::ClusterRef,
+        error::{Error, api_error_text},
+    },
     platform::kubernetes::{
         client_of, credentials,
         homes::Network,
+        inspection,
         kubeconfig::{self, Choice},
         scylla_operator::{self, CLUSTER_LABEL},
     },
@@ -65,6 +70,7 @@ pub struct Found {
     pub(crate) routes: BTreeMap<String, Route>,
     /// For each pod that scylla-operator manages, the ConfigMap with its settings.
     pub(super) config_maps: BTreeMap<String, String>,
+    pub(super) pods: BTreeMap<String, PodFacts>,
 }
 
 impl Found {
@@ -78,6 +84,7 @@ impl Found {
             shell: Shell::Machine,
             routes,
             config_maps: BTreeMap::new(),
+            pods: BTreeMap::new(),
         }
     }
 }
@@ -220,8 +227,33 @@ impl Namespace {
             container,
             obstacles,
             routes,
+            pods: self.facts(&pods, sets, running).await,
             config_maps: pods.into_iter().filter_map(|it| Some((it.pod, it.config_map?))).collect(),
         }
+    }
+
+    async fn facts(
+        &self,
+        pods: &[Candidate],
+        sets: &[&StatefulSet],
+        running: &[Pod],
+    ) -> BTreeMap<String, PodFacts> {
+        let mut all = BTreeMap::new();
+        for set in sets {
+            let own: Vec<_> = pods.iter().filter(|it| it.set == set.name_any()).collect();
+            let Some(first) = own.first() else { continue };
+            let cluster =
+                ClusterRef { container: first.container.clone(), ..ClusterRef::new(Vec::new()) };
+            let file = inspection::file(&self.client, set, &cluster).await.and_then(Result::ok);
+            for Candidate { pod, .. } in own {
+                let machine = running
+                    .iter()
+                    .find(|it| it.name_any() == *pod)
+                    .and_then(|it| it.spec.as_ref()?.node_name.clone());
+                all.insert(pod.clone(), PodFacts::new(machine, file.as_ref()));
+            }
+        }
+        all
     }
 
     /// Returns its name.

@@ -217,6 +217,7 @@ impl Source {
         let mut clusters = Vec::new();
         for mut found in all {
             let mut survey = sampler.survey(std::mem::take(&mut found.nodes));
+            survey.pods = std::mem::take(&mut found.pods);
             // A cluster with a silent node is not ready, whatever a second sample shows.
             let is_open = wants(&[Purpose::Health, Purpose::Gate])
                 || (purpose == Purpose::Check && survey.nodes.iter().all(|it| it.answer.is_ok()));

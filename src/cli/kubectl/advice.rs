@@ -30,7 +30,15 @@ pub fn of(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
     let offered = [
         (Request::Approve, "approve", "read the plan, then approve it"),
         (Request::Resume, "resume", "continue the upgrade"),
-        (Request::Retry, "retry", "begin again"),
+        (
+            Request::Retry,
+            "retry",
+            if status.blocked_by == "ChangeReverted" {
+                "stop the other writer, then go on"
+            } else {
+                "begin again"
+            },
+        ),
     ];
     let makes_sense = |request: &Request| decide(object, request, now).is_ok();
     let mut advice: Vec<_> = offered
@@ -39,6 +47,9 @@ pub fn of(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
         .map(|(_, verb, text)| offer(text, command(object, verb)))
         .collect();
     let due = status.recovery.iter().flat_map(|it| &it.due);
+    // `recover` runs them.
+    let due =
+        due.filter(|it| !it.kind.is_run_by_plugin() || status.blocked_by != "RecoveryStepRunning");
     advice.splice(0..0, due.map(|it| offer(&it.text(), it.command.clone())));
     if object.spec.cluster_ref.dialect == Dialect::ScyllaDb
         && change::lacks_quorum(&status)
@@ -62,10 +73,19 @@ pub fn of(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
         advice.push(if is_behind {
             let text = "wait until the operator has reconciled the last change of spec";
             Advice { text: text.into(), command: None }
+        } else if reason == "DryRun" && requires_action(&status) {
+            offer("the cluster needs a person", command(object, "health"))
         } else {
             wait(ends)
         });
     }
+    advice.splice(
+        0..0,
+        status
+            .other_writers
+            .iter()
+            .map(|it| Advice { text: it.text(), command: it.command.clone() }),
+    );
     advice.extend(mistaken_declarations(object, &status));
     let cluster = &object.spec.cluster_ref;
     // A finding says more than the class of the stall that it causes.
@@ -77,12 +97,18 @@ pub fn of(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
     advice
 }
 
+fn requires_action(status: &Group0UpgradeStatus) -> bool {
+    status.conditions.iter().any(|it| it.type_ == "ActionRequired" && it.status == "True")
+}
+
 /// How the present wait ends: by itself, or by an action of a person. `None` for reasons of later
 /// releases.
 fn ends(status: &Group0UpgradeStatus) -> Option<Ends> {
     let known = Blocker::REFERENCE.iter().find(|(code, ..)| *code == status.blocked_by);
     // Waiting has not helped a stalled run, and it does not end a lasting finding.
-    let is_lasting = status.stall.is_some() || status.findings.iter().any(|it| !it.transient);
+    let is_lasting = requires_action(status)
+        || status.stall.is_some()
+        || status.findings.iter().any(|it| !it.transient);
     known.map(|(_, ends, _)| match ends {
         Ends::ByItself if is_lasting => Ends::ByRepair,
         other => *other,

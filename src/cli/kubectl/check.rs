@@ -33,15 +33,20 @@ pub async fn run(cluster: &Cluster, target: &Target) -> Result<u8, Error> {
         Some(object) if profile(object.spec.cluster_ref.dialect).has_guards => {
             let (code, text) = of_guards(&object, Timestamp::now(), text_width());
             terminal::write(&text);
+            if let Some(doubt) = super::presence::doubt(cluster, &object).await {
+                eprintln!("warning: {doubt}");
+            }
             Ok(code)
         }
-        object => check::of_source(source(cluster, object.as_ref()).await?, Output::Text).await.map_err(|error| match object {
- Some(_) => error,
- None => Error::mistake(format!(
-"{error}; to check a cluster of group0-node, create a Group0Upgrade for it, with \
- dryRun: true"
-)),
-}),
+        object => check::of_source(source(cluster, object.as_ref()).await?, Output::Text)
+            .await
+            .map_err(|error| match object {
+                Some(_) => error,
+                None => Error::mistake(format!(
+                    "{error}; to check a cluster of group0-node, create a Group0Upgrade for it, \
+                     with dryRun: true"
+                )),
+            }),
     }
 }
 

@@ -13,6 +13,7 @@ pub mod complete;
 pub mod explain;
 mod health;
 mod place;
+mod presence;
 mod recover;
 pub mod report;
 pub mod screen;

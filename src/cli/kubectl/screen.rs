@@ -26,7 +26,9 @@ const LABEL: usize = 11;
 
 /// One upgrade on one screen.
 pub fn text(view: &View, now: Timestamp, layout: Layout) -> String {
-    let phase = if view.lacks_quorum {
+    let phase = if view.lacks_operator {
+        layout.colours.paint(Style::Bad, &format!("{}, NO OPERATOR SEEN", view.phase))
+    } else if view.lacks_quorum {
         layout.colours.paint(Style::Bad, &format!("{}, NO QUORUM", view.phase))
     } else {
         layout.colours.paint(style(view.phase), &view.phase.to_string())
@@ -123,7 +125,7 @@ pub fn table(views: &[View], now: Timestamp) -> String {
         vec![
             view.namespace.clone(),
             view.name.clone(),
-            view.phase.to_string(),
+            view.phase.to_string() + if view.lacks_operator { " (no operator seen)" } else { "" },
             or_dash(view.progress.as_ref().map(|it| format!("{}/{}", it.done, it.total))),
             or_dash(view.since.map(|since| span(since, now))),
             or_dash(view.waits_for.as_ref().map(|wait| wait.reason.clone())),

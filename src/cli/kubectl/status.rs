@@ -3,13 +3,14 @@
 use super::{
     args::{Format, StatusArguments},
     place::Cluster,
-    screen,
+    presence, screen,
     view::View,
 };
 use crate::{
     cli::terminal::{self, Layout, Screen},
     model::{crd::Group0Upgrade, error::Error, text::printable_json},
 };
+use futures::{StreamExt as _, stream};
 use k8s_openapi::jiff::Timestamp;
 use kube::{Api, ResourceExt as _, api::ListParams};
 use serde::Serialize;
@@ -22,6 +23,9 @@ use tokio::time::sleep;
 /// The time between two requests while a person watches.
 const EVERY: Duration = Duration::from_secs(1);
 
+/// The number of Leases that are read at the same time.
+const AT_ONCE: usize = 32;
+
 /// Prints the status.
 pub async fn run(cluster: &Cluster, arguments: &StatusArguments) -> Result<(), Error> {
     let now = Timestamp::now();
@@ -29,7 +33,11 @@ pub async fn run(cluster: &Cluster, arguments: &StatusArguments) -> Result<(), E
         let upgrades = Api::<Group0Upgrade>::all(cluster.client.clone());
         let found = upgrades.list(&ListParams::default()).await;
         let found = found.map_err(|error| cluster.failure(&error))?.items;
-        let views: Vec<_> = found.iter().map(|object| View::new(object, now)).collect();
+        let views: Vec<_> = stream::iter(&found)
+            .map(|object| presence::view(cluster, object))
+            .buffered(AT_ONCE)
+            .collect()
+            .await;
         terminal::write(&match arguments.output {
             Format::Text if views.is_empty() => "no namespace has a Group0Upgrade\n".into(),
             Format::Text => screen::table(&views, now),
@@ -41,7 +49,7 @@ pub async fn run(cluster: &Cluster, arguments: &StatusArguments) -> Result<(), E
     if arguments.watch {
         return watch(cluster, object, arguments.output).await;
     }
-    terminal::write(&formatted(&View::new(&object, now), now, arguments.output)?);
+    terminal::write(&formatted(&presence::view(cluster, &object).await, now, arguments.output)?);
     Ok(())
 }
 
@@ -72,7 +80,7 @@ async fn watch(cluster: &Cluster, mut object: Group0Upgrade, format: Format) -> 
     let mut problem = String::new();
     loop {
         let now = Timestamp::now();
-        let view = View::new(&object, now);
+        let view = presence::view(cluster, &object).await;
         if is_live {
             screen.draw(&(formatted(&view, now, format)? + &problem));
         } else if shown.as_ref() != Some(&view) {

@@ -55,6 +55,8 @@ pub struct View {
     pub advice: Vec<Advice>,
     /// Why this status may be out of date.
     pub doubts: Vec<String>,
+    /// Whether no operator is known to run, so that all of this may be out of date.
+    pub lacks_operator: bool,
     /// The nodes.
     pub nodes: Vec<Node>,
 }
@@ -137,6 +139,7 @@ impl View {
             stalls_at: status.deadline_at.as_ref().map(|at| at.0).filter(|at| *at > now),
             result,
             advice: advice::of(object, now),
+            lacks_operator: false,
             doubts: doubts(object, &status),
             nodes: status.nodes.iter().map(node).collect(),
         }
@@ -156,10 +159,13 @@ fn wait(status: &Group0UpgradeStatus) -> Option<Wait> {
 /// The message of an upgrade that has nothing left to do.
 fn result(status: &Group0UpgradeStatus) -> Option<String> {
     let is_over = status.phase == Phase::Complete && status.blocked_by.is_empty();
-    is_over.then(|| status.message.clone())
+    let recovered = status.history.last().filter(|it| it.result == "Recovered");
+    let recovered =
+        recovered.map(|it| format!("a recovery of group 0 has ended at {:.0}; ", it.ended_at.0));
+    is_over.then(|| recovered.unwrap_or_default() + &status.message)
 }
 
-/// Since when nothing has changed. The end of a run is the last change, even if a node restarts
+/// Since when nothing has changed. The end of a run or a recovery is the last change, even if a node restarts
 /// later.
 fn since(status: &Group0UpgradeStatus) -> Option<Timestamp> {
     let ended = match status.phase {
@@ -168,7 +174,12 @@ fn since(status: &Group0UpgradeStatus) -> Option<Timestamp> {
         _ => &None,
     };
     let stalled = status.stall.as_ref().map(|stall| &stall.since);
-    ended.as_ref().or(stalled).or(status.last_progress_at.as_ref()).map(|at| at.0)
+    ended
+        .as_ref()
+        .or(stalled)
+        .or(status.last_progress_at.as_ref())
+        .max(status.history.last().map(|it| &it.ended_at))
+        .map(|at| at.0)
 }
 
 fn progress(status: &Group0UpgradeStatus, dialect: Dialect) -> Option<NodesDone> {

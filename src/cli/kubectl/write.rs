@@ -2,14 +2,17 @@
 //! confirmation if needed. Writes the change only if it still matches what the person saw.
 
 use super::{
-    PROGRAM,
     args::{ChangeArguments, REFUSED},
     change::{Change, ChangeRefusal, Request, decide},
     place::Cluster,
+    presence,
 };
 use crate::{
     cli::terminal::{self, text_width, wrapped},
-    model::{crd::Group0Upgrade, error::Error},
+    model::{
+        crd::{Group0Upgrade, PERSON},
+        error::Error,
+    },
 };
 use k8s_openapi::jiff::Timestamp;
 use kube::{
@@ -45,6 +48,9 @@ pub async fn run(
         Err(refusal) => return refused(refusal),
     };
     terminal::write(&announcement(&object, &change, text_width()));
+    if let Some(doubt) = presence::doubt(cluster, &object).await {
+        eprintln!("warning: {doubt}");
+    }
     if arguments.dry_run {
         terminal::write("Nothing was changed, because of --dry-run.\n");
         return Ok(0);
@@ -195,6 +201,6 @@ pub(super) async fn patch(
     {
         patch["metadata"]["annotations"] = json!({key: text + &user});
     }
-    let parameters = PatchParams { field_manager: Some(PROGRAM.into()), ..PatchParams::default() };
+    let parameters = PatchParams { field_manager: Some(PERSON.into()), ..PatchParams::default() };
     cluster.upgrades().patch(&object.name_any(), &parameters, &Patch::Merge(patch)).await
 }

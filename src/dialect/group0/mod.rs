@@ -36,6 +36,7 @@ mod restart;
 mod rolling;
 mod rules;
 mod stall;
+mod template;
 
 pub use node::{Group, NodeView, Observation, ObservedNode, Peer, UpgradeTimes};
 pub(super) use profile::PROFILE;

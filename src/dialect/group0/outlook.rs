@@ -6,7 +6,7 @@ use super::{
     restart,
 };
 use crate::model::{
-    crd::{Mode, Phase},
+    crd::{Mode, OtherWriter, Phase},
     observe::PodName,
     plan::Plan,
 };
@@ -25,7 +25,13 @@ pub(super) fn lines(input: &PlanInput<'_>, plan: &Plan) -> Vec<String> {
             vec![WAIT_FOR_UPGRADE.into()]
         }
         Phase::Cancelling => rollback_steps(input),
-        _ => upgrade_steps(input),
+        _ => plan
+            .report
+            .other_writers
+            .iter()
+            .map(OtherWriter::text)
+            .chain(upgrade_steps(input))
+            .collect(),
     }
 }
 

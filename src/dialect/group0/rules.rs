@@ -3,7 +3,7 @@
 use super::{
     audit, cancel, forming, intents,
     node::{Observation, ObservedNode, PlanInput},
-    outlook, preflight, quorum, record, recovery, report, rolling, stall,
+    outlook, preflight, quorum, record, recovery, report, rolling, stall, template,
 };
 use crate::model::{
     blocker::Blocker,
@@ -35,13 +35,14 @@ impl Rules for ObservedNode {
     }
 
     fn decide(input: &PlanInput<'_>) -> Plan {
-        match recovery::follow(input) {
+        let plan = match recovery::follow(input) {
             Some(plan) if plan.journal.active_recovery().is_some() || !plan.actions.is_empty() => {
                 plan
             }
             Some(ended) => without_recovery(&input.with(&ended.journal)),
             None => without_recovery(input),
-        }
+        };
+        template::defended(input, plan)
     }
 
     fn outlook(input: &PlanInput<'_>, plan: &Plan) -> Vec<String> {

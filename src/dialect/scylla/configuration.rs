@@ -28,6 +28,8 @@ impl Configuration {
             keys: read.unwrap_or_else(|_| by_lines()),
             bytes,
             is_writable: true,
+            is_missing: false,
+            shared: None,
         }
     }
 

@@ -4,9 +4,9 @@ use super::{
     audit,
     node::{Observation, PlanInput, ScyllaNode},
     plan::{
-        answers, hosts,
+        answers, due, hosts,
         recovery::{self, Outcome},
-        spec, stall,
+        spec, stall, writers,
     },
     report, upgrade,
 };
@@ -57,6 +57,14 @@ impl Rules for ScyllaNode {
                 plan
             }
         };
+        if input.observed.nodes.is_empty() {
+            let racks = 0..input.spec.cluster_ref.stateful_sets.len();
+            plan.report
+                .blockers
+                .splice(0..0, racks.filter_map(|it| input.set_of(it).err()).take(1));
+        }
+        due::leave_to_plugin(input, &mut plan);
+        writers::report(input, &mut plan);
         plan.report.health = Some(status);
         plan.report.without_effect = spec::without_effect(input.spec);
         plan

@@ -1,9 +1,9 @@
 //! The conditions of the `Group0Upgrade`. Every condition is always present, except
-//! `Healthy`, `ReadyForNextRelease`, `RecoveryPossible`, `RestoreNeeded` and `FieldsWithoutEffect`,
+//! `ActionRequired`, `Healthy`, `ReadyForNextRelease`, `RecoveryPossible`, `RestoreNeeded` and `FieldsWithoutEffect`,
 //! which only ScyllaDB clusters have.
 //! `Ready`, `Reconciling` and `Stalled` follow the kstatus conventions.
 
-use super::bounded;
+use super::{attention, bounded};
 use crate::model::{
     blocker::{Approval, Blocker},
     crd::{Group0UpgradeStatus, Phase},
@@ -62,6 +62,8 @@ pub(super) fn all(
         // After the move, each finding that forbids the next release is a blocker.
         let is_ready = plan.report.phase == Phase::Complete && plan.report.blockers.is_empty();
         conditions.push(condition(("ReadyForNextRelease", Some(is_ready && value == Some(true)))));
+        let needs_person = is_stalled(plan, cluster) || attention::waits_for_person(plan);
+        conditions.push(condition(("ActionRequired", Some(needs_person))));
         let condition = condition(("Healthy", value));
         conditions.push(Condition { reason: reason.into(), message: bounded(text), ..condition });
     }
@@ -100,10 +102,7 @@ fn phase_reason(phase: Phase) -> &'static str {
     }
 }
 
-fn values(plan: &Plan, cluster: &ClusterReport) -> [(&'static str, Option<bool>); 15] {
-    let phase = plan.report.phase;
-    let complete = phase == Phase::Complete;
-    let paused = phase == Phase::Paused;
+fn is_stalled(plan: &Plan, cluster: &ClusterReport) -> bool {
     let is_requested = |blocker: &Blocker| {
         matches!(
             blocker,
@@ -114,12 +113,25 @@ fn values(plan: &Plan, cluster: &ClusterReport) -> [(&'static str, Option<bool>)
                 | Blocker::Cancelled
         )
     };
-    let stalled = plan.report.stall.is_some()
-        || plan.report.blockers.iter().any(|why| why.needs_human() && !is_requested(why));
+    let needs_repair =
+        plan.report.blockers.iter().any(|why| why.needs_human() && !is_requested(why));
+    plan.report.stall.is_some()
+        || attention::is_broken(plan, cluster)
+        || (needs_repair && !attention::only_watches(plan))
+}
+
+fn values(plan: &Plan, cluster: &ClusterReport) -> [(&'static str, Option<bool>); 15] {
+    let phase = plan.report.phase;
+    let complete = phase == Phase::Complete;
+    let paused = phase == Phase::Paused;
+    let stalled = is_stalled(plan, cluster);
+    let is_reached = complete || attention::only_watches(plan);
+    let is_well =
+        !stalled && cluster.has_quorum != Some(false) && attention::is_whole(plan, cluster);
     let waits = |of: fn(&Blocker) -> bool| plan.report.blockers.iter().any(of);
     [
-        ("Ready", (complete && !stalled && cluster.has_quorum != Some(false)).into()),
-        ("Reconciling", (!complete && !paused && !stalled && phase != Phase::Cancelled).into()),
+        ("Ready", (is_reached && is_well).into()),
+        ("Reconciling", (!is_reached && !paused && !stalled && phase != Phase::Cancelled).into()),
         ("Stalled", stalled.into()),
         (
             "PreflightPassed",

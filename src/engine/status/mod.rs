@@ -1,5 +1,6 @@
 //! Renders the plan and the report on the cluster as the status, and reads the journal back from it.
 
+mod attention;
 mod conditions;
 mod journal;
 mod nodes;
@@ -45,7 +46,10 @@ pub fn render<N: Rules>(
     before: &Group0UpgradeStatus,
     now: Timestamp,
 ) -> Group0UpgradeStatus {
-    of_report(plan, &N::report(plan, observed, now), &observed.object, before, now)
+    let mut status =
+        of_report(plan, &N::report(plan, observed, now), &observed.object, before, now);
+    status.operator_lease.clone_from(&observed.reach.hosting.lease);
+    status
 }
 
 fn of_report(
@@ -63,8 +67,15 @@ fn of_report(
         step: step(plan),
         blocked_by: first.map_or_else(String::new, |why| why.code().into()),
         message: first.map_or_else(|| message(plan), |why| with_link(why, cluster.page.as_deref())),
-        findings: plan.report.blockers.iter().filter_map(finding).take(MAX_FINDINGS).collect(),
+        findings: plan
+            .report
+            .blockers
+            .iter()
+            .filter_map(|why| finding(plan, why))
+            .take(MAX_FINDINGS)
+            .collect(),
         health: plan.report.health.clone(),
+        other_writers: plan.report.other_writers.clone(),
         leader: nodes::leader(cluster),
         observed_generation: object.generation,
         synchronize_window_millis: cluster
@@ -91,10 +102,10 @@ fn of_report(
     status
 }
 
-fn finding(why: &Blocker) -> Option<FindingStatus> {
+fn finding(plan: &Plan, why: &Blocker) -> Option<FindingStatus> {
     let (code, _) = why.finding()?;
     let transient =
-        matches!(why, Blocker::ClusterNotReady { finding } if finding.code.is_transient());
+        matches!(why, Blocker::ClusterNotReady { finding } if attention::passes(plan, finding));
     Some(FindingStatus { code: code.into(), message: bounded(&why.to_string()), transient })
 }
 

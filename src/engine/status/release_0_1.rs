@@ -36,6 +36,8 @@ pub(super) fn journal<'a>(
         roll: None,
         changes: std::collections::BTreeMap::new(),
         maintenance: None,
+        contested: None,
+        logins: None,
         run_id: status.run_id.clone(),
         epoch: u64::try_from(status.epoch).unwrap_or_default(),
         started_at: at(status.started_at.as_ref()),

@@ -6,12 +6,14 @@
 //! these types. All other rules are in [`crate::engine::validate`].
 
 mod approvals;
+mod eviction;
 mod generate;
 mod spec;
 mod spec_parts;
 mod status;
 mod status_parts;
 
+pub use eviction::{ConsistencyLevel, EvictionSpec};
 pub use generate::{FILE_NAME, yaml};
 pub use spec::{Group0Upgrade, Group0UpgradeSpec};
 pub use spec_parts::{
@@ -22,7 +24,7 @@ pub use status::Group0UpgradeStatus;
 pub use status_parts::{
     DueCommand, DueKind, ExcludedStatus, FailedActionStatus, FindingStatus, FrozenStatus,
     HaltStatus, HealthFinding, HealthStatus, IntentStatus, KnownCommit, NodeRaft, NodeStatus,
-    Phase, RecoveryStatus, Run, SetVersion, Stall, UnresponsiveHostStatus,
+    OtherWriter, Phase, RecoveryStatus, Run, SetVersion, Stall, UnresponsiveHostStatus,
 };
 
 /// `apiVersion` of the object.
@@ -39,3 +41,7 @@ pub const HOLD: &str = "GROUP0_CONSISTENT_CLUSTER_MANAGEMENT_HOLD";
 /// The most members that one cluster may have. The size limits of `status` and of the journal in it
 /// are chosen for this number.
 pub const MAX_NODES: usize = 100;
+/// The field manager of a person's changes. Flux drops the fields of every manager whose name begins with `kubectl`.
+pub(crate) const PERSON: &str = "group0-plugin";
+/// The annotation with the time until which `kubectl group0 recover` counts as running.
+pub(crate) const ATTENDED_UNTIL: &str = "group0.dev/attended-until";

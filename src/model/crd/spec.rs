@@ -121,6 +121,10 @@ pub struct Group0UpgradeSpec {
     /// If absent, that is left to you.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub roll: Option<RollSpec>,
+    /// For ScyllaDB clusters only: what a drain must keep working. It needs evictionWebhook.enabled in the
+    /// operator's chart.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub eviction: Option<super::EvictionSpec>,
 }
 
 impl Group0UpgradeSpec {
@@ -140,7 +144,15 @@ impl Group0UpgradeSpec {
             backup: Backup::default(),
             recovery: Recovery::default(),
             roll: None,
+            eviction: None,
         }
+    }
+
+    /// Whether `dryRun` forbids every action.
+    pub(crate) fn only_watches(&self) -> bool {
+        self.dry_run
+            && !(self.recovery.despite_dry_run
+                && self.cluster_ref.dialect == super::Dialect::ScyllaDb)
     }
 
     pub(crate) fn enabled_roll(&self) -> Option<&RollSpec> {

@@ -159,7 +159,8 @@ pub enum Mode {
 #[serde(rename_all = "camelCase")]
 pub struct RollSpec {
     /// After the approval, remove the key from the ConfigMap, and evict each pod that has it, one at a
-    /// time. No eviction takes the majority of group 0, QUORUM, LOCAL_QUORUM or the logins away.
+    /// time. If the nodes demand a login, first give system_auth enough replicas, and repair it.
+    /// No eviction takes the majority of group 0, QUORUM, LOCAL_QUORUM or the logins away.
     #[serde(default)]
     pub enabled: bool,
     /// Keyspaces that may become unavailable meanwhile, such as one with a single replica.
@@ -357,6 +358,10 @@ pub struct Recovery {
     /// knows. Compare it with the manual of that release first.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub allow_newer_release: bool,
+    /// For ScyllaDB clusters only: carry out an approved recovery although dryRun is set. An object that
+    /// watches a cluster can so stay as it is in Git. kubectl group0 recover sets this field.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub despite_dry_run: bool,
 }
 
 impl Default for Recovery {
@@ -371,6 +376,7 @@ impl Default for Recovery {
             delete_lost_claims: false,
             skip_repair: false,
             allow_newer_release: false,
+            despite_dry_run: false,
         }
     }
 }

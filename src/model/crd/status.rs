@@ -51,6 +51,13 @@ pub struct Group0UpgradeStatus {
     /// The health of group 0 in a ScyllaDB cluster. It is reported for as long as this object
     /// exists, also in a dry run.
     pub health: Option<HealthStatus>,
+    /// The other tools that write objects which the operator changes, with what to do about each.
+    #[schemars(length(max = 16))]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub other_writers: Vec<super::OtherWriter>,
+    /// The Lease of the operator, as NAMESPACE/NAME. This status is current only while an operator renews it.
+    #[schemars(length(max = 320))]
+    pub operator_lease: Option<String>,
     /// The pod whose node leads group 0, if known.
     #[schemars(length(max = 253))]
     pub leader: Option<String>,
@@ -158,7 +165,7 @@ pub struct Group0UpgradeStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 10))]
     pub history: Vec<Run>,
-    /// The conditions. Each is always present, except Healthy, ReadyForNextRelease,
+    /// The conditions. Each is always present, except ActionRequired, Healthy, ReadyForNextRelease,
     /// RecoveryPossible, RestoreNeeded and
     /// FieldsWithoutEffect, which only ScyllaDB clusters have.
     /// Ready, Reconciling and Stalled follow the conventions of kstatus.

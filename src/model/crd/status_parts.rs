@@ -229,6 +229,12 @@ pub enum DueKind {
     CreatePod,
 }
 
+impl DueKind {
+    pub(crate) const fn is_run_by_plugin(self) -> bool {
+        matches!(self, Self::HideJob | Self::RestartWithLeader | Self::RestartWithoutLeader)
+    }
+}
+
 impl DueCommand {
     /// Says what the command does, and what must come before it.
     pub(crate) fn text(&self) -> String {
@@ -533,4 +539,28 @@ pub struct HealthFinding {
     /// The finding and its remedy, after the nodes that have it.
     #[schemars(length(max = 1024))]
     pub message: String,
+}
+
+/// Another tool that writes an object which the operator changes.
+#[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq, Eq)]
+pub struct OtherWriter {
+    /// The kind and the name of the object.
+    #[schemars(length(max = 512))]
+    pub object: String,
+    /// The tool, such as Flux, Argo CD or Helm.
+    #[schemars(length(max = 512))]
+    pub writer: String,
+    /// What a person should do about it now.
+    #[schemars(length(max = 512))]
+    pub advice: String,
+    /// The command that suspends or resumes the tool.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 1024))]
+    pub command: Option<String>,
+}
+
+impl OtherWriter {
+    pub(crate) fn text(&self) -> String {
+        format!("the {} is written by {}. {}", self.object, self.writer, self.advice)
+    }
 }

@@ -162,3 +162,28 @@ impl Maintenance {
         }
     }
 }
+
+/// The work of the operator on `system_auth`.
+#[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Logins {
+    /// Whether replicas were added or a repair was begun, and no repair has ended since.
+    pub(crate) owes_repair: bool,
+    pub(crate) has_repaired: bool,
+    /// Why a node has refused to add replicas.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) refusal: Option<String>,
+}
+
+impl Logins {
+    /// Records the end of a task. `error` is `None` after a success.
+    pub(crate) fn settle(&mut self, task: &MaintenanceTask, error: Option<&str>) {
+        match (task, error) {
+            (MaintenanceTask::RaiseLogins { .. }, _) => self.refusal = error.map(Into::into),
+            (MaintenanceTask::RepairLogins, None) => {
+                (self.owes_repair, self.has_repaired) = (false, true);
+            }
+            _ => {}
+        }
+    }
+}

@@ -22,7 +22,7 @@ pub use database::{
 pub use group0_types::{RecoveryPlan, RecoveryStep};
 pub use hosts::{Loss, LossEvidence, UnresponsiveHost};
 pub(crate) use job::{Former, Job, Recent, Watch};
-pub use maintenance::{Install, Maintenance, MaintenanceTask, Preparation};
+pub use maintenance::{Install, Logins, Maintenance, MaintenanceTask, Preparation};
 pub(crate) use recovery::for_each_step;
 pub use recovery::{
     Donor, MAX_PLAN_BYTES, Recovery, ReplanEvent, ReplanReason, Step, approval_hash, frozen_plan,
@@ -105,6 +105,10 @@ pub struct Journal {
     /// How often each change was made that another writer can revert.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub changes: BTreeMap<String, u32>,
+    /// The generation of the spec, and the number of suspended writers, while a change is no longer repeated.
+    pub contested: Option<(i64, usize)>,
+    /// The work on `system_auth` for `spec.roll`. `None` if the run was approved under a release whose plan lacked it.
+    pub logins: Option<Logins>,
     /// The run of a command on machines. It has a file of its own, so no object can supply it.
     #[serde(skip)]
     pub maintenance: Option<Box<Maintenance>>,

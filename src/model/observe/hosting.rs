@@ -5,7 +5,10 @@ use crate::model::workplace::Workplace;
 use group0_types::HostId;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, net::IpAddr};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::IpAddr,
+};
 
 /// The places of all nodes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -24,6 +27,14 @@ pub struct Hosting {
     pub inspects_on_demand: bool,
     /// Whether the observation lacks replicas, operations and a second sample, so that it permits no stop.
     pub is_brief: bool,
+    /// The objects that the operator may have to change, and that another tool writes.
+    pub shared: BTreeSet<super::Shared>,
+    /// The StatefulSets whose pod template switches the Raft flag off.
+    pub sets_against_flag: BTreeSet<String>,
+    /// Whether `kubectl group0 recover` runs, and so restarts containers when that is due.
+    pub is_attended: bool,
+    /// The Lease of the operator, as `NAMESPACE/NAME`.
+    pub lease: Option<String>,
 }
 
 impl Hosting {
@@ -42,6 +53,8 @@ impl Hosting {
 pub struct Home {
     /// The host that belongs here, if the platform knows that without an answer.
     pub host: Option<HostId>,
+    /// The Kubernetes node of the pod.
+    pub machine: Option<String>,
     /// The volume claims of the pod, without those that are being deleted.
     pub claims: Vec<Claim>,
     /// Whether scylla-operator manages the pod. Its StatefulSet then starts pods only in their order.

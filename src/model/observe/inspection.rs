@@ -65,6 +65,10 @@ pub struct Configuration {
     pub(crate) bytes: Vec<u8>,
     pub(crate) keys: Map<String, Value>,
     pub(crate) is_writable: bool,
+    /// Whether its ConfigMap lacks it, although the pods need it.
+    pub(crate) is_missing: bool,
+    /// Its ConfigMap, if another tool writes that.
+    pub(crate) shared: Option<super::Shared>,
     /// The line at which it stops being YAML.
     pub(crate) invalid_line: Option<u64>,
 }

@@ -11,6 +11,7 @@ mod inspection;
 mod pod;
 mod set;
 mod traffic;
+mod writer;
 
 pub(crate) use facts::NodeFacts;
 pub use group0_types::{
@@ -22,6 +23,8 @@ pub use inspection::{Configuration, InEffect, Inspection, Mishap, Service};
 pub use pod::{KubernetesNode, Pod, PodState};
 pub use set::{Owner, Set};
 pub use traffic::Traffic;
+pub use writer::Shared;
+pub(crate) use writer::{FLUX_SWITCH, Writer};
 
 use k8s_openapi::jiff::SignedDuration;
 use serde::{Deserialize, Serialize};

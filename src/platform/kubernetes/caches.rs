@@ -5,7 +5,6 @@
 //! If a watch fails, its cache returns an error until all its objects have been read again.
 //! Meanwhile the planner treats the objects of that cache as unknown.
 
-use super::FIELD_MANAGER;
 use crate::model::error::error_text;
 use futures::StreamExt as _;
 use k8s_openapi::api::{
@@ -207,8 +206,10 @@ impl<K: Resource<DynamicType = ()> + 'static> Drop for Cache<K> {
     }
 }
 
-/// Removes the `managedFields` entries of other programs from an object. These entries are the
-/// largest part of an object, and the operator reads only its own entry.
-fn drop_managed_fields<K: Resource>(object: &mut K) {
-    object.managed_fields_mut().retain(|fields| fields.manager.as_deref() == Some(FIELD_MANAGER));
+/// Removes the `managedFields`, which are the largest part of an object. The operator reads only those of
+/// StatefulSets.
+fn drop_managed_fields<K: Resource<DynamicType = ()>>(object: &mut K) {
+    if K::kind(&()) != StatefulSet::kind(&()) {
+        object.managed_fields_mut().clear();
+    }
 }

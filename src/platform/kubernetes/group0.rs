@@ -3,14 +3,20 @@
 use super::{
     certificate::Certificate,
     followed::Followed,
-    observed::{Cached, Member},
+    observed::{Cached, Member, Reader},
+    settings::container,
+    writers,
 };
 use crate::{
     dialect::group0::{
         NodeView, ObservedNode,
         client::{admin::Admin, stream},
     },
-    model::{act::Failure, crd::Group0UpgradeSpec, observe::PodName},
+    model::{
+        act::Failure,
+        crd::{ClusterRef, FLAG, Group0UpgradeSpec},
+        observe::{Hosting, PodName},
+    },
 };
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
@@ -60,4 +66,22 @@ impl Nodes {
         let tls = self.certificate.client(self.secret.as_deref()).map_err(Failure::Refused)?;
         Admin::connect(address, limit, tls.as_ref()).await.map_err(Failure::Refused)
     }
+}
+
+/// Returns the other writers of the pod templates, and whether they switch the Raft flag off.
+pub(super) fn hosting(reader: &Reader, cluster: &ClusterRef) -> Hosting {
+    let mut hosting = Hosting::default();
+    for set in cluster.stateful_sets.iter().flat_map(|it| reader.set(it)) {
+        hosting.shared.extend(writers::of(&*set, |fields| {
+            fields.pointer("/f:spec/f:template/f:spec/f:containers").is_some()
+        }));
+        let variables = container(&set, cluster).into_iter().flat_map(|it| &it.env).flatten();
+        let value =
+            variables.filter(|it| it.name == FLAG).filter_map(|it| it.value.as_deref()).next_back();
+        if value.is_some_and(|it| ["false", "0", "no", "off"].contains(&it.to_lowercase().as_str()))
+        {
+            hosting.sets_against_flag.extend(set.metadata.name.clone());
+        }
+    }
+    hosting
 }

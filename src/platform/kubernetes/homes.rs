@@ -13,7 +13,7 @@ use crate::{
         recovery::pods::{NAME_LABEL, policy_of},
     },
     model::{
-        crd::{ClusterRef, Group0Upgrade},
+        crd::{ATTENDED_UNTIL, ClusterRef, Group0Upgrade},
         error::api_error_text,
         observe::{Claim, Fence, Home, HostId, Hosting, PodName, Seeding, Traces},
         text::shell_word,
@@ -26,6 +26,7 @@ use k8s_openapi::{
         networking::v1::NetworkPolicy,
     },
     apimachinery::pkg::util::intstr::IntOrString,
+    jiff::Timestamp,
 };
 use kube::{Api, Client, ResourceExt as _, api::ListParams};
 use serde_json::json;
@@ -79,8 +80,8 @@ impl Network {
         }
         let unread = self.failure.as_ref().map(|why| {
             format!(
-                "the Services cannot be read: {why}. The operator gets that right from its \
-             chart, with scylla.portForward=true"
+                "the Services cannot be read: {why}. The operator gets that right from its chart, \
+                 with scylla.portForward=true"
             )
         });
         unread.or_else(|| scylla_operator::leftover_label(set, self.services.values()))
@@ -126,6 +127,7 @@ pub(super) fn hosting(
                 .filter_map(|it| Some(Claim { name: it.name_any(), uid: it.uid()? }))
                 .collect(),
             emptied_at: claims.iter().filter_map(|it| Some(it.creation_timestamp()?.0)).max(),
+            machine: pod.as_ref().and_then(|it| it.spec.as_ref()?.node_name.clone()),
             is_managed: scylla_operator::manages(&set),
             fixed_settings: place(&set, cluster).err(),
             has_impatient_probe: probes.into_iter().flatten().any(|it| needs_cql(it, cluster)),
@@ -151,6 +153,8 @@ pub(super) fn hosting(
                 scylla_operator::job_pods(&set, &reader.caches.pods.all().unwrap_or_default())
             })
             .unwrap_or_default(),
+        is_attended: object.annotations().get(ATTENDED_UNTIL).and_then(|it| it.parse().ok())
+            > Some(Timestamp::now()),
         workplace: Some(place.into()),
         homes: cached.members.keys().filter_map(home).collect(),
         ..Hosting::default()
@@ -180,8 +184,8 @@ fn creation(set: &StatefulSet, pod: &PodName) -> Option<String> {
         [set.namespace()?, set.name_any(), TEMPLATE.into(), patch.to_string()]
             .map(|it| shell_word(&it));
     Some(format!(
-        "kubectl get -n {namespace} statefulset/{set} -o {template} | kubectl patch \
-         --local -f - -o json -p {patch} | kubectl create -n {namespace} -f -"
+        "kubectl get -n {namespace} statefulset/{set} -o {template} | kubectl patch --local -f - \
+         -o json -p {patch} | kubectl create -n {namespace} -f -"
     ))
 }
 

@@ -1,5 +1,5 @@
-//! Reads the `scylla.yaml` with which each pod would start. A cache could hide a revert, so each reconcile of a
-//! procedure asks the API server.
+//! Reads the `scylla.yaml` with which each pod would start. A cache could hide a revert, so each reconcile
+//! asks the API server.
 
 use super::{
     observed::{Reader, container_of},
@@ -10,16 +10,25 @@ use crate::{
     model::{
         crd::{ClusterRef, Group0Upgrade},
         journal::TurnStage,
-        observe::{Hosting, Inspection},
+        observe::{Configuration, Hosting, Inspection},
     },
 };
 use futures::future::join_all;
-use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Pod};
 use kube::{Api, Client, api::LogParams};
 use std::sync::Arc;
 
 /// A start of the server logs about a thousand lines.
 const LOG_LINES: i64 = 5000;
+
+/// Returns `None` if the file comes from no ConfigMap, or if that may not be read.
+pub(crate) async fn file(
+    client: &Client,
+    set: &StatefulSet,
+    cluster: &ClusterRef,
+) -> Option<Result<Configuration, String>> {
+    SharedFile::of(client, (set, cluster), false).ok()?.configuration().await
+}
 
 pub(super) async fn add(
     client: &Client,
@@ -28,22 +37,11 @@ pub(super) async fn add(
     hosting: &mut Hosting,
 ) {
     let (spec, journal) = (&object.spec, object.status.as_ref().and_then(|it| it.journal.as_ref()));
-    let last = journal.and_then(|it| it.database_recovery.as_ref());
-    let recovers = last.is_some_and(|it| it.ended_at.is_none())
-        || spec
-            .recovery
-            .approved_plan_hash
-            .as_ref()
-            .is_some_and(|hash| last.is_none_or(|it| it.plan_hash != *hash));
-    if spec.dry_run || (!recovers && journal.is_some_and(|it| it.completed_at.is_some())) {
-        return;
-    }
     let read = async |name: &String| {
-        let set = reader.set(name).ok()?;
-        let file = SharedFile::of(client, (&set, &spec.cluster_ref), false).ok()?;
-        Some(file.configuration().await?.map(Arc::new))
+        Some(file(client, &*reader.set(name).ok()?, &spec.cluster_ref).await?.map(Arc::new))
     };
     let files = join_all(spec.cluster_ref.stateful_sets.iter().map(read)).await;
+    hosting.shared.extend(files.iter().flatten().flatten().filter_map(|it| it.shared.clone()));
     for (pod, home) in &mut hosting.homes {
         let roll = journal.and_then(|it| it.roll.as_ref());
         let has_failed =

@@ -25,6 +25,7 @@ use kube::{
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
+    time::{Duration, Instant},
 };
 use tokio::{
     sync::Notify,
@@ -34,6 +35,9 @@ use tokio::{
 /// The metadata of a `Group0Upgrade`. Its task reads the rest, so an object that cannot be parsed does
 /// not end the watch.
 type Watched = PartialObjectMeta<Group0Upgrade>;
+
+/// The watch of a deleted namespace fails once a second.
+const WARN_EVERY: Duration = Duration::from_mins(5);
 
 /// Namespace and name.
 type Name = (String, String);
@@ -49,6 +53,8 @@ pub struct Leader {
     pub namespaces: Vec<String>,
     /// The name of this process in the lease.
     pub identity: String,
+    /// That lease, as `NAMESPACE/NAME`.
+    pub lease: String,
     /// When this process last knew that it leads.
     pub leads: Leadership,
     /// The metrics to update.
@@ -58,9 +64,7 @@ pub struct Leader {
 impl Leader {
     /// Performs all upgrades. Never returns by itself.
     pub async fn lead(&self) {
-        let reporter =
-            Reporter { controller: FIELD_MANAGER.into(), instance: Some(self.identity.clone()) };
-        let recorder = Recorder::new(self.client.clone(), reporter);
+        let recorder = self.recorder();
         let cluster_caches = Arc::new(ClusterCaches::watch(&self.watches));
         let mut tasks = Tasks {
             leader: self,
@@ -78,6 +82,7 @@ impl Leader {
         });
         let mut events = select_all(watches);
         let mut listed: BTreeMap<usize, BTreeSet<Name>> = BTreeMap::new();
+        let mut warned: BTreeMap<usize, Instant> = BTreeMap::new();
         while let Some((number, event)) = events.next().await {
             let listed = listed.entry(number).or_default();
             match event {
@@ -89,11 +94,19 @@ impl Leader {
                 }
                 Ok(watcher::Event::Delete(object)) => tasks.end(&name_of(&object)),
                 Ok(watcher::Event::InitDone) => tasks.keep(self.namespaces.get(number), listed),
+                Err(_) if warned.get(&number).is_some_and(|at| at.elapsed() < WARN_EVERY) => {}
                 Err(error) => {
+                    warned.insert(number, Instant::now());
                     tracing::warn!(error = why(&error), "Group0Upgrades cannot be watched");
                 }
             }
         }
+    }
+
+    pub fn recorder(&self) -> Recorder {
+        let reporter =
+            Reporter { controller: FIELD_MANAGER.into(), instance: Some(self.identity.clone()) };
+        Recorder::new(self.client.clone(), reporter)
     }
 
     fn apis(&self) -> Vec<Api<Watched>> {
@@ -111,6 +124,12 @@ fn why(error: &watcher::Error) -> String {
             "the API server does not know the kind Group0Upgrade. Install its CRD with the chart \
              group0-operator, or run: group0-operator crd | kubectl apply --server-side -f -"
                 .into()
+        }
+        watcher::Error::InitialListFailed(kube::Error::Api(status)) if status.code == 403 => {
+            format!(
+                "{}. If that namespace was deleted, remove it from watchNamespaces of the chart",
+                error_text(error)
+            )
         }
         error => error_text(error),
     }
@@ -158,6 +177,7 @@ impl Tasks<'_> {
             caches,
             self.cluster_caches.clone(),
             self.recorder.clone(),
+            self.leader.lease.clone(),
         );
         let wake = platform.nodes_changed();
         let context = TaskContext {

@@ -167,7 +167,7 @@ impl Candidate {
 }
 
 /// Whether the write succeeded. A conflict means that another process was faster.
-fn acquired<T>(result: Result<T, kube::Error>) -> Result<bool, kube::Error> {
+pub(super) fn acquired<T>(result: Result<T, kube::Error>) -> Result<bool, kube::Error> {
     match result {
         Ok(_) => Ok(true),
         Err(kube::Error::Api(status)) if status.code == 409 => Ok(false),

@@ -46,6 +46,7 @@ pub struct Metrics {
     /// The values of the metric `blocked`: the safety checks that forbid a recovery now.
     refusals: CurrentValues,
     health: Health,
+    evictions: Family<ValueLabels, Gauge>,
     progress: Family<ObjectLabels, Gauge>,
     reconciles: Family<ObjectLabels, Counter>,
     failures: Family<ObjectLabels, Counter>,
@@ -98,6 +99,12 @@ impl Default for Metrics {
             "Voters that may fail before group 0 loses its majority; -1 if it has none",
             health.may_fail.clone(),
         );
+        let evictions = Family::default();
+        registry.register(
+            "eviction_blocked",
+            "1 for each pod whose eviction has been refused for long",
+            evictions.clone(),
+        );
         registry.register("looks", "Reconciles of the Group0Upgrade", reconciles.clone());
         registry.register("look_failures", "Reconciles that failed", failures.clone());
         let (registry, stall_reasons, refusals) =
@@ -112,6 +119,7 @@ impl Default for Metrics {
             stall_reasons,
             refusals,
             health,
+            evictions,
             progress,
             reconciles,
             failures,
@@ -201,6 +209,16 @@ impl Metrics {
         self.health.set(&object, status.health.as_ref());
         if let Some(at) = &status.last_progress_at {
             self.progress.get_or_create(&object).set(at.0.as_second());
+        }
+    }
+
+    /// Records whether the webhook has refused this pod for long. A process that does not lead reports that, too.
+    pub fn eviction(&self, [namespace, name, pod]: &[String; 3], is_blocked: bool) {
+        let labels = value_labels(&object(namespace, name), pod);
+        if is_blocked {
+            self.evictions.get_or_create(&labels).set(1);
+        } else {
+            self.evictions.remove(&labels);
         }
     }
 

@@ -8,7 +8,7 @@
 //! StatefulSets ([`set`]) and templates ([`template`]) from the caches ([`observed`]). It
 //! follows the nodes of each dialect ([`group0`], [`scylla`]), with a client [`certificate`]. It
 //! changes Kubernetes objects with the requests in [`requests`], and stores copies of the schema
-//! ([`backup`]).
+//! ([`backup`]). It names the other [`writers`] of these objects. Every process serves the [`webhook`] for drains.
 
 mod backup;
 mod caches;
@@ -26,7 +26,7 @@ mod platform;
 mod pod;
 
 pub(crate) mod homes;
-mod inspection;
+pub(crate) mod inspection;
 #[doc(hidden)]
 pub mod replacement;
 pub mod requests;
@@ -38,6 +38,8 @@ mod settings;
 mod template;
 mod upgrade;
 mod volume;
+mod webhook;
+pub(crate) mod writers;
 
 use crate::model::{
     error::{Error, error_text},
@@ -48,7 +50,11 @@ use kube::{Client, Config, runtime::watcher};
 use lease::{Candidate, Leadership};
 use metrics::Metrics;
 use std::{net::SocketAddr, time::Duration};
-use tokio::signal::unix::{SignalKind, signal};
+use tokio::{
+    signal::unix::{SignalKind, signal},
+    sync::{oneshot, watch},
+    task::JoinSet,
+};
 
 /// Arguments of `run`.
 #[derive(Args, Debug)]
@@ -69,6 +75,12 @@ pub struct RunArguments {
     /// The address that serves /live, /ready and /metrics.
     #[arg(long, default_value = "0.0.0.0:8080", value_name = "ADDRESS")]
     pub http_address: SocketAddr,
+    /// Judge the evictions of ScyllaDB pods, as the ValidatingWebhookConfiguration with this name.
+    #[arg(long, value_name = "NAME")]
+    pub webhook: Option<String>,
+    /// The address that serves that webhook, with TLS.
+    #[arg(long, default_value = "0.0.0.0:8443", value_name = "ADDRESS", requires = "webhook")]
+    pub webhook_address: SocketAddr,
 }
 
 /// The field manager of the fields that the operator sets.
@@ -89,21 +101,34 @@ pub async fn run(arguments: &RunArguments) -> Result<(), Error> {
         watches,
         namespaces: arguments.namespaces.clone(),
         identity,
+        lease: format!("{home}/{}", arguments.lease),
         leads,
         metrics: metrics.clone(),
     };
-    let ended = {
-        let elected = candidate.run();
-        let served = serve::serve(arguments.http_address, metrics);
-        tokio::select! {
-            () = elected => Ok(()),
-            result = served => result,
-            () = lead_when_elected(&leader) => Ok(()),
-            () = end => Ok(()),
-        }
-    };
-    candidate.release().await?;
-    ended
+    let listener = serve::listen(arguments.http_address, "--http-address").await?;
+    let ((is_ready, readiness), (stop, stopped)) =
+        (watch::channel(arguments.webhook.is_none()), oneshot::channel::<()>());
+    let mut webhooks = JoinSet::new();
+    if let Some(name) = arguments.webhook.clone() {
+        let listener = serve::listen(arguments.webhook_address, "--webhook-address").await?;
+        let webhook = webhook::Webhook::new(
+            &leader.client,
+            (&home, &arguments.lease),
+            leader.recorder(),
+            metrics.clone(),
+        );
+        webhooks.spawn(webhook::serve(webhook, name, listener, is_ready, stopped));
+    }
+    tokio::select! {
+        () = candidate.run() => {}
+        () = serve::serve(listener, metrics, readiness) => {}
+        () = lead_when_elected(&leader) => {}
+        () = end => {}
+    }
+    drop(stop);
+    let released = candidate.release().await;
+    webhooks.join_all().await;
+    released
 }
 
 /// The maximum duration of one watch, in seconds. The operator then begins a new watch. If a

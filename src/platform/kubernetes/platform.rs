@@ -38,20 +38,17 @@ use kube::{
 use std::{collections::BTreeSet, sync::Arc};
 use tokio::sync::{Notify, watch};
 
-/// The error that the operator reports if the CustomResourceDefinition is from an older release.
-/// The API server would then drop `status.journal`, in which the operator stores its progress.
-/// Therefore the operator does not write the status at all.
-const OLD_CRD: &str = "the CustomResourceDefinition group0upgrades.group0.dev is from an older \
-                       release than the running operator. It would drop status.journal, in which \
-                       the operator stores its progress, so nothing was changed. Install the \
-                       CustomResourceDefinition of the operator's release: upgrade the chart \
-                       group0-operator with crd.install=true, or run kubectl apply --server-side \
-                       -f crds/group0upgrades.yaml";
+const OLD_CRD: &str = "the CustomResourceDefinition group0upgrades.group0.dev is from an older release than the \
+     running operator. It would drop fields of spec and status, so nothing was changed. Install \
+     the CustomResourceDefinition of the operator's release: upgrade the chart group0-operator \
+     with crd.install=true, or run kubectl apply --server-side -f crds/group0upgrades.yaml";
 
 /// One `Group0Upgrade`, and the access to its cluster.
 pub struct KubernetesPlatform {
     client: Client,
     name: String,
+    /// The Lease of this operator, as `NAMESPACE/NAME`.
+    lease: String,
     recorder: Recorder,
     reader: Reader,
     group0: group0::Nodes,
@@ -72,6 +69,7 @@ impl KubernetesPlatform {
         caches: Arc<Caches>,
         cluster_caches: Arc<ClusterCaches>,
         recorder: Recorder,
+        lease: String,
     ) -> Self {
         let reader = Reader {
             namespace: namespace.clone(),
@@ -83,6 +81,7 @@ impl KubernetesPlatform {
         Self {
             client,
             name: name.clone(),
+            lease,
             recorder,
             reader,
             group0: group0::Nodes::default(),
@@ -294,16 +293,15 @@ impl Platform for KubernetesPlatform {
         }))
     }
 
-    /// Stores the status of the object. With an older CRD, the API server would drop
-    /// `status.journal`. Before the first write of a journal, this function therefore checks with a
-    /// dry run that the API server keeps the field.
+    /// With an older CRD, the API server would drop fields without an error. So a dry run first checks that it keeps
+    /// the newest one, unless the stored status has that.
     async fn write(
         &mut self,
         version: &str,
         status: &Group0UpgradeStatus,
     ) -> Result<String, Failure> {
-        let has_journal = |object: &Group0Upgrade| {
-            object.status.as_ref().is_some_and(|status| status.journal.is_some())
+        let has_newest = |object: &Group0Upgrade| {
+            object.status.as_ref().is_some_and(|status| status.operator_lease.is_some())
         };
         let stored = self
             .object
@@ -315,12 +313,15 @@ impl Platform for KubernetesPlatform {
         if is_current && text(stored.status.as_ref()) == text(Some(status)) {
             return Ok(version.to_owned());
         }
-        let is_first = !has_journal(stored);
+        let is_first = !has_newest(stored);
         let mut object = stored.clone();
         object.metadata.resource_version = Some(version.into());
         object.metadata.managed_fields = None;
-        object.status = Some(status.clone());
-        if is_first && !has_journal(&self.replace_status(&object, true).await?) {
+        object.status = Some(Group0UpgradeStatus {
+            operator_lease: Some(self.lease.clone()),
+            ..status.clone()
+        });
+        if is_first && !has_newest(&self.replace_status(&object, true).await?) {
             return Err(Failure::Refused(OLD_CRD.into()));
         }
         let written = self.replace_status(&object, false).await?;
@@ -349,7 +350,9 @@ impl Platform for KubernetesPlatform {
             Dialect::Group0 => {
                 let secrets = Api::namespaced(self.client.clone(), &namespace);
                 let nodes = self.group0.observe(&cached, spec, &secrets, &self.nodes_changed).await;
-                let (sets, reach) = (cached.sets.clone(), Reach::default());
+                let mut hosting = group0::hosting(&self.reader, &spec.cluster_ref);
+                hosting.lease = Some(self.lease.clone());
+                let (sets, reach) = (cached.sets.clone(), Reach { hosting, ..Reach::default() });
                 Observed::Group0(Observation { object, sets, budgets, nodes, reach })
             }
             Dialect::ScyllaDb => {
@@ -366,6 +369,7 @@ impl Platform for KubernetesPlatform {
                 );
                 hosting.refused_write =
                     self.scylla.rehearse(&self.client, &self.reader, upgrade, is_any_silent).await;
+                hosting.lease = Some(self.lease.clone());
                 inspection::add(&self.client, &self.reader, upgrade, &mut hosting).await;
                 let (sets, reach) = (cached.sets.clone(), self.scylla.reach(&cached, hosting));
                 Observed::Scylla(Observation { object, sets, budgets, nodes, reach })

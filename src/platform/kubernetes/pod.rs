@@ -72,6 +72,15 @@ fn container_status<'a>(pod: &'a ApiPod, container: &str) -> Option<&'a Containe
     statuses.iter().find(|status| status.name == container)
 }
 
+pub fn is_running(pod: &ApiPod, container: &str) -> bool {
+    // Without that container, its name is wrong, and nothing is known.
+    let exists = pod.spec.iter().flat_map(|it| &it.containers).any(|it| it.name == container);
+    !exists
+        || container_status(pod, container)
+            .and_then(|it| it.state.as_ref())
+            .is_some_and(|it| it.running.is_some())
+}
+
 fn state(pod: &ApiPod, context: &PodContext) -> PodState {
     if let Some(Time(ends)) = pod.metadata.deletion_timestamp {
         let kubernetes_node = pod.spec.as_ref().and_then(|spec| spec.node_name.clone());

@@ -27,7 +27,7 @@ use crate::{
     model::{
         act::Failure,
         crd::{ClusterRef, Group0Upgrade, MAX_NODES, ScyllaAccess},
-        journal::Action,
+        journal::{Action, MaintenanceTask},
         observe::{HostId, Hosting, Part, PodName, Reach, RemoteNode, Set},
     },
 };
@@ -268,6 +268,10 @@ impl Nodes {
     /// Carries out an action that is a request to this node.
     pub async fn perform(&mut self, node: &PodName, action: &Action) -> Result<(), Failure> {
         let access = self.access.as_ref().map_err(|why| Failure::Refused(why.clone()))?;
+        if let Action::Maintain { task: MaintenanceTask::RepairLogins, .. } = action {
+            let routes = self.followed.all().map(|it| it.way.0.clone()).collect();
+            return self.job.repair_logins(access.clone(), routes, action).await;
+        }
         let polled =
             self.followed.get(node).map_err(|why| Failure::Refused(format!("{node}: {why}")))?;
         self.job.perform(access, &polled.way.0, action).await

@@ -1,6 +1,9 @@
 //! Describes scylla-operator and the objects that it creates.
 
-use super::requests::{failure, patching};
+use super::{
+    requests::{failure, patching},
+    writers,
+};
 use crate::{
     dialect::scylla::recovery::pods::REPLACING_LABEL,
     model::{act::Failure, error::api_error_text},
@@ -74,14 +77,17 @@ pub async fn replacement(client: &Client, namespace: &str, set: &StatefulSet) ->
             let source = source.and_then(|(source, _)| Some((source, switch(&source.kind)?)));
             let (source, (field, on)) = source.unwrap_or((reference, (field, on)));
             let (kind, name, off) = (&source.kind, &source.name, !on);
+            let source = writers::marked(&object.metadata)
+                .map(|it| format!(", and in the source of {it}"))
+                .unwrap_or_default();
             Some(format!(
-                r#"set {field}: {off} in {kind} {name}: kubectl patch -n {namespace} {kind}/{name} --type merge -p '{{"spec": {{"{field}": {off}}}}}'"#
+                r#"set {field}: {off} in {kind} {name}{source}: kubectl patch -n {namespace} {kind}/{name} --type merge -p '{{"spec": {{"{field}": {off}}}}}'"#
             ))
         }
         Err(Error::Api(status)) if status.is_not_found() => None,
         Err(error) => Some(format!(
-            "{} {} cannot be read, to check whether automatic replacement is on: {}. If permission \
-             was denied to the operator, upgrade the chart group0-operator with \
+            "{} {} cannot be read, to check whether automatic replacement is on: {}. If \
+             permission was denied to the operator, upgrade the chart group0-operator with \
              scylla.portForward=true and with the cluster's namespace in watchNamespaces",
             reference.kind,
             reference.name,
@@ -103,9 +109,9 @@ pub(super) fn leftover_label<'a>(
     let (namespace, names) = (set.namespace()?, own.join(" "));
     (!own.is_empty()).then(|| {
         format!(
-            "a Service has the label {REPLACE_LABEL}. Without a majority that replacement \
-         cannot end, so remove it then: kubectl label -n {namespace} service {names} \
-         {REPLACE_LABEL}- {REPLACING_LABEL}-"
+            "a Service has the label {REPLACE_LABEL}. Without a majority that replacement cannot \
+             end, so remove it then: kubectl label -n {namespace} service {names} \
+             {REPLACE_LABEL}- {REPLACING_LABEL}-"
         )
     })
 }

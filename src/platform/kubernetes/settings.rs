@@ -3,7 +3,7 @@
 
 use super::{
     requests::{failure, patching},
-    scylla_operator,
+    scylla_operator, writers,
 };
 use crate::{
     dialect::scylla::CONTAINER,
@@ -105,12 +105,26 @@ impl SharedFile {
 
     /// Returns `None` if the operator may not read ConfigMaps. Its chart permits that only with `scylla.portForward`.
     pub async fn configuration(&self) -> Option<Result<Configuration, String>> {
-        let text = match self.maps.get_opt(&self.map).await {
-            Ok(map) => map.and_then(|it| it.data?.remove(&self.key)).unwrap_or_default(),
+        let map = match self.maps.get_opt(&self.map).await {
+            Ok(map) => map,
             Err(kube::Error::Api(status)) if status.code == 403 => return None,
             Err(error) => return Some(Err(failure(&error).reason().into())),
         };
-        Some(Ok(Configuration::new(format!("the ConfigMap {}", self.map), text.into())))
+        let field = format!("f:{}", self.key);
+        let shared = map
+            .as_ref()
+            .and_then(|it| writers::of(it, |fields| fields["f:data"].get(&field).is_some()));
+        // kubectl stores a file that is not UTF-8 as binary data.
+        let bytes = map.and_then(|it| {
+            let text = it.data.and_then(|mut it| it.remove(&self.key));
+            text.map(String::into_bytes).or_else(|| Some(it.binary_data?.remove(&self.key)?.0))
+        });
+        let is_missing = bytes.is_none() && !self.is_optional;
+        Some(Ok(Configuration {
+            is_missing,
+            shared,
+            ..Configuration::new(format!("the ConfigMap {}", self.map), bytes.unwrap_or_default())
+        }))
     }
 
     pub fn refusal(&self, why: &str) -> Failure {

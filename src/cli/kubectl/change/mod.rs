@@ -6,6 +6,7 @@ mod approve;
 mod guard;
 mod loss;
 mod run;
+pub(super) mod source;
 
 pub use crate::dialect::group0::guard::overridable as guards;
 pub use guard::refusing;
@@ -118,6 +119,7 @@ pub fn decide(
             guard::set_aside(&upgrade, guard, reason, *until, now)
         }
     }?;
+    change.follows.extend(change.patches.last().and_then(|it| source::conflict(object, it)));
     if object.spec.paused && !matches!(request, Request::Resume | Request::Retry) {
         change.follows.push(format!(
             "The upgrade is paused, so the operator acts on this only after you run: {}",

@@ -82,6 +82,12 @@ pub(super) fn retry(upgrade: &Upgrade<'_>) -> Result<Change, ChangeRefusal> {
     if spec.cancel {
         return retry_cancelled(upgrade);
     }
+    // Any change of spec makes the operator try again. A short pause leaves spec as it was.
+    let patches = vec![json!({"paused": true}), json!({"paused": false})];
+    if upgrade.status.blocked_by == "ChangeReverted" && !spec.paused {
+        let follows = "The operator makes the change again. Suspend the other writer first.";
+        return Ok(change(upgrade, "repeat the reverted change", vec![follows.into()], patches));
+    }
     let generation = upgrade.object.metadata.generation;
     let halted = upgrade.status.halted.as_ref().filter(|it| Some(it.generation) == generation);
     let Some(halt) = halted else {
@@ -99,7 +105,6 @@ pub(super) fn retry(upgrade: &Upgrade<'_>) -> Result<Change, ChangeRefusal> {
             command(upgrade.object, "resume")
         )));
     }
-    // Any change of spec makes the operator try again. A short pause leaves spec as it was.
     Ok(change(
         upgrade,
         &format!("restart {} with the Raft flag again", halt.pod_name),
@@ -109,7 +114,7 @@ pub(super) fn retry(upgrade: &Upgrade<'_>) -> Result<Change, ChangeRefusal> {
              rolls it back."
                 .into(),
         ],
-        vec![json!({"paused": true}), json!({"paused": false})],
+        patches,
     ))
 }
 

@@ -7,15 +7,16 @@ mod restart;
 
 use super::{
     args::{FAILED, REFUSED, RecoverArguments},
-    change::{Change, Request, command, decide},
+    change::{Change, Request, command, decide, source},
     place::Cluster,
+    presence,
     write::{self, Consent},
 };
 use crate::{
     cli::terminal::{self, text_width},
     model::{
         blocker::STEP_RUNS,
-        crd::{DueCommand, Group0Upgrade},
+        crd::{DueCommand, Group0Upgrade, OtherWriter},
         error::Error,
         outline,
         text::printable,
@@ -33,12 +34,12 @@ use std::{
 const READ_EVERY: Duration = Duration::from_secs(1);
 /// The survivors need up to 30 s to see a node down, and a new operator 15 s for its lease.
 const PATIENCE: Duration = Duration::from_secs(45);
-const NO_OPERATOR: &str = "no operator answers. Check that its pod runs on a living machine, and that its chart \
-     has scylla.portForward=true and this namespace in watchNamespaces";
+const NO_OPERATOR: &str = "no operator answers. Check that its pod runs on a living machine, and \
+                           that its chart has scylla.portForward=true and this namespace in \
+                           watchNamespaces";
 
-const SILENCE_MAX: Duration = Duration::from_mins(5);
-const SILENCE: &str = "The status has not changed for 5 min. A step can take that long, but check that the \
-     pod of group0-operator runs.\n";
+/// The time between two checks that an operator runs.
+const CHECK_EVERY: Duration = Duration::from_secs(30);
 
 /// Returns the exit code.
 pub(super) async fn run(cluster: &Cluster, arguments: &RecoverArguments) -> Result<u8, Error> {
@@ -70,8 +71,14 @@ struct Run<'a> {
 impl Run<'_> {
     async fn follow(&mut self) -> Result<u8, Error> {
         let (mut patient_since, mut has_asked, mut has_followed) = (Instant::now(), false, false);
-        let mut changed = Instant::now();
+        let mut checked = None::<Instant>;
         loop {
+            if checked.is_none_or(|at| at.elapsed() >= CHECK_EVERY) {
+                if let Some(doubt) = presence::doubt(self.cluster, &self.object).await {
+                    self.say(&doubt);
+                }
+                checked = Some(Instant::now());
+            }
             let status = self.object.status.clone().unwrap_or_default();
             let recovery = status.recovery.unwrap_or_default();
             let next = next::of(&self.object, &self.arguments.lost);
@@ -140,14 +147,7 @@ impl Run<'_> {
                         FAILED,
                     ));
                 }
-                Next::Done => {
-                    self.say(&format!(
-                        "The recovery is complete. `{}` shows the cluster. Left to do:",
-                        command(&self.object, "health")
-                    ));
-                    terminal::write(&terminal::plan(&recovery.plan, "", text_width()));
-                    return Ok(0);
-                }
+                Next::Done => return Ok(self.conclude(recovery.plan)),
                 Next::NotNeeded => {
                     return Ok(self.end(
                         &format!(
@@ -159,14 +159,7 @@ impl Run<'_> {
                 }
             }
             tokio::time::sleep(READ_EVERY).await;
-            let version = self.object.resource_version();
-            self.object = self.cluster.reread(&self.object).await?;
-            if self.object.resource_version() != version {
-                changed = Instant::now();
-            } else if changed.elapsed() >= SILENCE_MAX {
-                terminal::write(SILENCE);
-                changed = Instant::now();
-            }
+            self.object = object::attend(self.cluster, &self.object).await?;
         }
     }
 
@@ -174,11 +167,16 @@ impl Run<'_> {
         let spec = &self.object.spec;
         let undo = json!({"dryRun": spec.dry_run, "recovery": {
             "carryOut": spec.recovery.carry_out,
+            "despiteDryRun": spec.recovery.despite_dry_run,
             "confirmDead": spec.recovery.confirm_dead,
             "approvedPlanHash": spec.recovery.approved_plan_hash,
         }});
         self.edit(patch).await?;
         self.undo.get_or_insert(undo);
+        // The CRD of a former release drops despiteDryRun.
+        if self.object.spec.only_watches() {
+            self.edit(&json!({"dryRun": false})).await?;
+        }
         Ok(())
     }
 
@@ -208,6 +206,10 @@ impl Run<'_> {
             .iter()
             .filter(|it| {
                 it.contains("NetworkPolicy")
+                    || self
+                        .other_writers()
+                        .flat_map(|it| &it.command)
+                        .any(|command| it.contains(command))
                     || !matches!(outline::Line::read(it), outline::Line::Command(_))
             })
             .cloned()
@@ -230,10 +232,30 @@ impl Run<'_> {
     }
 
     async fn edit(&mut self, spec: &Value) -> Result<(), Error> {
+        if let Some(warning) = source::conflict(&self.object, spec) {
+            self.say(&warning);
+        }
         self.object = write::patch(self.cluster, &self.object, None, spec)
             .await
             .map_err(|error| self.cluster.failure(&error))?;
         Ok(())
+    }
+
+    fn other_writers(&self) -> impl Iterator<Item = &OtherWriter> {
+        self.object.status.iter().flat_map(|it| &it.other_writers)
+    }
+
+    fn conclude(&mut self, mut left: Vec<String>) -> u8 {
+        self.say(&format!(
+            "The recovery is complete. `{}` shows the cluster. Left to do:",
+            command(&self.object, "health")
+        ));
+        for it in self.other_writers() {
+            left.push(it.text());
+            left.extend(it.command.iter().map(outline::command));
+        }
+        terminal::write(&terminal::plan(&left, "", text_width()));
+        0
     }
 
     /// Each command reaches the same API server as this one.

@@ -3,7 +3,7 @@
 use crate::{
     cli::kubectl::change::lacks_quorum,
     model::crd::{
-        ConfirmedDead, DueCommand, DueKind, Group0Upgrade, Group0UpgradeStatus, Phase,
+        ConfirmedDead, DueCommand, Group0Upgrade, Group0UpgradeStatus, Phase,
         UnresponsiveHostStatus,
     },
 };
@@ -62,19 +62,10 @@ pub(super) fn of(object: &Group0Upgrade, named: &[String]) -> Next {
     }
     match (recovery.due.first(), status.blocked_by.as_str()) {
         (_, "RecoveryStepFailed") => Next::Failed,
-        (
-            Some(
-                it @ DueCommand {
-                    kind:
-                        DueKind::HideJob | DueKind::RestartWithLeader | DueKind::RestartWithoutLeader,
-                    ..
-                },
-            ),
-            _,
-        ) if is_active => Next::Restart(it.clone()),
+        (Some(it), _) if is_active && it.kind.is_run_by_plugin() => Next::Restart(it.clone()),
         (Some(_), "AwaitingApproval" | "RecoveryNeedsCommand") => Next::Leave(recovery.due),
         (_, "AwaitingApproval") if !recovery.plan_hash.is_empty() => Next::Approve,
-        (_, "RecoveryByHand" | "RecoveryDisabled" | "RecoveryNeedsCommand") => {
+        (_, "ChangeReverted" | "RecoveryByHand" | "RecoveryDisabled" | "RecoveryNeedsCommand") => {
             Next::Refused(status.message.clone())
         }
         (_, reason) if is_active || reason == "RecoveryStepRunning" => Next::Follow,
@@ -113,16 +104,23 @@ fn declaration(
         reason: "kubectl group0 recover".into(),
     });
     let all: Vec<_> = spec.confirm_dead.iter().cloned().chain(new).collect();
-    // A former approval could fit the new plan.
-    (all.len() > spec.confirm_dead.len() || (!is_active && (object.spec.dry_run || !spec.carry_out))).then(|| {
-        Next::Declare(json!({"dryRun": false, "recovery": {"carryOut": true, "confirmDead": all, "approvedPlanHash": null}}))
-    })
+    if all.len() > spec.confirm_dead.len()
+        || (!is_active && (object.spec.only_watches() || !spec.carry_out))
+    {
+        // A former approval could fit the new plan.
+        let recovery = json!({"despiteDryRun": true, "carryOut": true, "confirmDead": all, "approvedPlanHash": null});
+        return Some(Next::Declare(json!({"recovery": recovery})));
+    }
+    object.spec.only_watches().then(|| Next::Declare(json!({"recovery": {"despiteDryRun": true}})))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::{crd::RecoveryStatus, journal::Journal};
+    use crate::model::{
+        crd::{DueKind, RecoveryStatus},
+        journal::Journal,
+    };
     use k8s_openapi::{apimachinery::pkg::apis::meta::v1::Time, jiff::Timestamp};
 
     /// Returns a recovery under way, in which host `a` in `db-0` is silent.

@@ -4,19 +4,25 @@ use crate::{
     cli::kubectl::{args::RecoverArguments, place::Cluster, write},
     dialect::scylla::CONTAINER,
     model::{
-        crd::{Dialect, Group0Upgrade, ScyllaAccess},
+        crd::{ATTENDED_UNTIL, Dialect, Group0Upgrade, PERSON, ScyllaAccess},
         error::Error,
         text::listed,
     },
     platform::kubernetes::scylla_operator::CLUSTER_LABEL,
 };
-use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Container};
+use k8s_openapi::{
+    api::{apps::v1::StatefulSet, core::v1::Container},
+    jiff::{SignedDuration, Timestamp},
+};
 use kube::{
     Api, ResourceExt as _,
-    api::{ListParams, PostParams},
+    api::{ListParams, Patch, PatchParams, PostParams},
 };
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
+
+/// After the end of this command, the status asks for a person within this time.
+const ATTENDED_FOR: SignedDuration = SignedDuration::from_mins(1);
 
 /// Returns the object, with the login and the certificates of the arguments, and whether it is new.
 pub(super) async fn find(
@@ -46,7 +52,10 @@ pub(super) async fn find(
                 .map_err(|error| Error::mistake(error.to_string()))?;
             let created = cluster
                 .upgrades()
-                .create(&PostParams::default(), &Group0Upgrade::new(&name, spec))
+                .create(
+                    &PostParams { field_manager: Some(PERSON.into()), ..PostParams::default() },
+                    &Group0Upgrade::new(&name, spec),
+                )
                 .await;
             return Ok((created.map_err(failed)?, true));
         };
@@ -64,6 +73,25 @@ pub(super) async fn find(
             .map_err(failed)?,
         false,
     ))
+}
+
+/// Reads the object again, and tells the operator that this command still runs.
+pub(super) async fn attend(
+    cluster: &Cluster,
+    object: &Group0Upgrade,
+) -> Result<Group0Upgrade, Error> {
+    let (object, now) = (cluster.reread(object).await?, Timestamp::now());
+    let until = object.annotations().get(ATTENDED_UNTIL).and_then(|it| it.parse().ok());
+    // A write during an action would keep the operator from storing its outcome.
+    let is_idle = object.status.as_ref().is_some_and(|it| it.intents.is_empty());
+    if is_idle && until < Some(now + ATTENDED_FOR / 2) {
+        let mark = json!({"metadata": {"resourceVersion": object.resource_version(), "annotations": {ATTENDED_UNTIL: now + ATTENDED_FOR}}});
+        let parameters =
+            PatchParams { field_manager: Some(PERSON.into()), ..PatchParams::default() };
+        // The mark only words the status, and the next call tries again.
+        drop(cluster.upgrades().patch(&object.name_any(), &parameters, &Patch::Merge(mark)).await);
+    }
+    Ok(object)
 }
 
 /// Returns those fields of `clusterRef` that the arguments give.
@@ -107,12 +135,12 @@ fn choose(
         Error::mistake(if names.is_empty() {
             format!(
                 "the namespace {namespace} has no StatefulSet of ScyllaDB. Choose another one \
-             with -n"
+                 with -n"
             )
         } else {
             format!(
-                "name a cluster of the namespace {namespace}: {}. If several plain \
-             StatefulSets form one cluster, create its Group0Upgrade first",
+                "name a cluster of the namespace {namespace}: {}. If several plain StatefulSets \
+                 form one cluster, create its Group0Upgrade first",
                 listed(&names)
             )
         })

@@ -58,7 +58,7 @@ async fn hide(pods: &Api<Pod>, name: &str) -> Result<(), kube::Error> {
     Ok(())
 }
 
-/// Returns once the container has ended.
+/// Returns once the container has ended, or another writer keeps that from happening.
 pub(super) async fn run(
     cluster: &Cluster,
     object: &Group0Upgrade,
@@ -95,6 +95,11 @@ pub(super) async fn run(
             )
             .await?;
         while pods.get_opt(name).await?.as_ref().and_then(running) == running(&pod) {
+            // The script would wait for a key that nobody puts back.
+            let status = super::object::attend(cluster, object).await.ok().and_then(|it| it.status);
+            if status.is_some_and(|it| it.blocked_by == "ChangeReverted") {
+                return Ok(());
+            }
             sleep(Duration::from_secs(1)).await;
         }
         sleep(NOTICED_WITHIN).await;

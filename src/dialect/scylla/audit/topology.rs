@@ -10,7 +10,7 @@ use crate::{
     },
     model::{
         crd::{Dialect, Group0UpgradeSpec},
-        journal::{Action, Journal, TurnStage},
+        journal::{Action, Journal, MaintenanceTask, TurnStage},
         observe::{HostId, Part, PodName},
         plan::Plan,
     },
@@ -44,6 +44,7 @@ pub(in crate::dialect::scylla) fn audit(
         let is_of_roll = match action {
             Action::Recreate { node, uid, .. } => {
                 starts_without_gossip(observed, node)
+                    && !owes_repair(before)
                     && plan
                         .journal
                         .roll
@@ -52,11 +53,23 @@ pub(in crate::dialect::scylla) fn audit(
                         .map(|it| it.pod.as_ref())
                         .eq([Some(uid)])
             }
+            Action::Maintain { task, .. } => {
+                let is_whole = observed.answers().count() == observed.nodes.len();
+                before.logins.is_some()
+                    && owes_repair(&plan.journal)
+                    && is_whole
+                    && matches!(
+                        task,
+                        MaintenanceTask::RaiseLogins { .. } | MaintenanceTask::RepairLogins
+                    )
+            }
             other => matches!(other, Action::RemoveForcedGossip { .. }),
         };
         let is_of_command =
             matches!(action, Action::Maintain { .. } | Action::RemoveForcedGossip { .. });
         (may_roll && is_of_roll)
+            || (owes_repair(before)
+                && matches!(action, Action::Maintain { task: MaintenanceTask::RepairLogins, .. }))
             || (before.maintenance.is_some() && is_of_command)
             || matches!(
                 action,
@@ -76,6 +89,10 @@ pub(in crate::dialect::scylla) fn audit(
     });
     let rash = if requests == 0 { None } else { rash(spec, observed, before, requests) };
     forbidden.into_iter().chain(rash).collect()
+}
+
+fn owes_repair(journal: &Journal) -> bool {
+    journal.logins.as_ref().is_some_and(|it| it.owes_repair)
 }
 
 fn starts_without_gossip(observed: &Observation, node: &PodName) -> bool {

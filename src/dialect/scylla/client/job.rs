@@ -1,9 +1,9 @@
 //! Sends the requests of the planner to nodes. A request may take hours, but a reconcile must not.
 
-use super::{ask::Access, route::Route};
+use super::{ask::Access, repair::Scope, route::Route};
 use crate::model::{
     act::Failure,
-    journal::{Action, DatabaseTask},
+    journal::{Action, DatabaseTask, MaintenanceTask},
 };
 use std::{sync::Arc, time::Duration};
 use tokio::{task::JoinHandle, time::timeout};
@@ -31,19 +31,44 @@ impl Job {
     ) -> Result<(), Failure> {
         let task = match action {
             Action::UpgradeTopology { .. } => return access.upgrade_topology(route).await,
+            Action::Maintain { task: MaintenanceTask::RaiseLogins { statement }, .. } => {
+                return access.raise_logins(route, statement).await;
+            }
             Action::RecoverDatabase { task, .. } => task,
             other => return Err(Failure::Refused(format!("ScyllaDB has no request to {other}"))),
         };
         if matches!(task, DatabaseTask::Write { .. } | DatabaseTask::RemoveHost { .. }) {
             return access.recover(route, task).await;
         }
+        let (access, route, task) = (access.clone(), route.clone(), task.clone());
+        self.follow(action, async move { access.recover(&route, &task).await }).await
+    }
+
+    /// Repairs `system_auth` from each of these nodes. Other members may own ranges, too, so each repairs all that it has.
+    pub async fn repair_logins(
+        &mut self,
+        access: Arc<Access>,
+        routes: Vec<Route>,
+        action: &Action,
+    ) -> Result<(), Failure> {
+        let repair = async move {
+            for route in &routes {
+                access.repair_logins_in(route, &Scope::AllRanges(&[])).await?;
+            }
+            Ok(())
+        };
+        self.follow(action, repair).await
+    }
+
+    async fn follow(
+        &mut self,
+        action: &Action,
+        work: impl Future<Output = Result<(), Failure>> + Send + 'static,
+    ) -> Result<(), Failure> {
         if self.0.as_ref().is_some_and(|(running, _)| running != action) {
             *self = Self::default();
         }
-        let (_, request) = self.0.get_or_insert_with(|| {
-            let (access, route, task) = (access.clone(), route.clone(), task.clone());
-            (action.clone(), tokio::spawn(async move { access.recover(&route, &task).await }))
-        });
+        let (_, request) = self.0.get_or_insert_with(|| (action.clone(), tokio::spawn(work)));
         let ended = timeout(WAIT_MAX, request).await.map_err(|_| Failure::Running)?;
         self.0 = None;
         ended.unwrap_or_else(|error| Err(Failure::Unknown(error.to_string())))

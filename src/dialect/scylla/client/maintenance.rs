@@ -82,6 +82,14 @@ impl Access {
 
     /// Repairs this node's share of `system_auth`, once all nodes agree on its replicas. Needs no login.
     pub(crate) async fn repair_logins(&self, route: &Route) -> Result<(), Failure> {
+        self.repair_logins_in(route, &Scope::PrimaryRanges).await
+    }
+
+    pub(super) async fn repair_logins_in(
+        &self,
+        route: &Route,
+        scope: &Scope<'_>,
+    ) -> Result<(), Failure> {
         let (mut rest, began) = (self.loopback(route).await?, Instant::now());
         while rest.list("/storage_proxy/schema_versions", |_: IgnoredAny| ()).await?.len() > 1 {
             if began.elapsed() > SCHEMA_MAX {
@@ -89,7 +97,7 @@ impl Access {
             }
             sleep(ASK_EVERY).await;
         }
-        self.repair(route, AUTH, &Scope::PrimaryRanges).await
+        self.repair(route, AUTH, scope).await
     }
 
     /// Takes a snapshot of these keyspaces, or else of all. It replaces one with this tag, which a kill may have

@@ -15,6 +15,7 @@ pub(crate) mod liveness;
 pub(crate) mod members;
 pub(crate) mod operations;
 pub mod placement;
+pub(crate) mod pod;
 pub(crate) mod questions;
 pub(crate) mod quorum;
 #[cfg(test)]

@@ -9,6 +9,7 @@ mod joiners;
 mod log;
 mod nodes;
 mod operations;
+mod pods;
 pub(super) mod releases;
 mod replicas;
 mod start;
@@ -56,6 +57,7 @@ pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<ExplainedF
     let rule = releases::rule(view.survey);
     all.extend(rule.iter().flat_map(|_| cluster.group0()));
     all.extend(cluster.of_voters());
+    all.extend(cluster.of_pods());
     all.extend(cluster.of_operations());
     all.extend(rule.iter().flat_map(|rule| cluster.metadata(*rule)));
     all.extend(cluster.would_be_joiners());

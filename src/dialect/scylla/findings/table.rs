@@ -69,6 +69,7 @@ pub(crate) const fn policy(code: Code) -> Policy {
         C::MarkerMissing                               => (Risk,    Both,             Own,     No,      Yes,     Some(R::WouldNotStart)),
         C::LeftOutOfTopology                           => (Problem, Both,             Own,     Own,     Yes,     Some(R::WouldNotStart)),
         C::NoGroup0                                    => (Problem, Both,             Own,     Yes,     Yes,     None),
+        C::BadConfiguration                            => (Risk,    Both,             Own,     No,      Yes,     None),
         // Group 0 does not work, or is not one.
         C::QuorumLost                                  => (Problem, Both,             Living,  Yes,     Yes,     None),
         C::InRecovery                                  => (Problem, Both,             Yes,     Yes,     Yes,     None),
@@ -89,6 +90,7 @@ pub(crate) const fn policy(code: Code) -> Policy {
         C::OperationFailed | C::AbandonedRequest       => (Note,    Health,           No,      No,      No,      None),
         // Remarks.
         C::VotersInOneDataCenter | C::VotersInOneRack  => (Risk,    Health,           No,      No,      No,      None),
+        C::SharedMachine                               => (Risk,    Health,           No,      No,      No,      None),
         C::NoRecovery                                  => (Risk,    Health,           No,      No,      No,      Some(R::Tablets)),
         C::TabletsMoving | C::NonVoters | C::NoRestApi => (Note,    Health,           No,      No,      No,      None),
         C::UntestedRelease | C::UnusedAddress          => (Note,    Both,             No,      No,      No,      None),

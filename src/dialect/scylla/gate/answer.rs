@@ -87,6 +87,8 @@ pub(crate) enum Gap {
     Repairs,
     /// A finding that the user has allowed.
     Allowed,
+    /// The `scylla.yaml` with which a pod would start.
+    Configuration,
 }
 
 /// Something that was left out, or could not be read.

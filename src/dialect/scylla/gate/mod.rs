@@ -3,6 +3,7 @@
 
 pub(crate) mod advice;
 pub(crate) mod answer;
+pub(crate) mod eviction;
 mod replicas;
 pub(super) mod room;
 
@@ -113,6 +114,15 @@ impl Gate<'_> {
         }
         if let Some(text) = repairs(view) {
             ruling.except(Gap::Repairs, text);
+        }
+        let is_unread =
+            |it: &&Member| view.survey.pods.get(&it.node).is_some_and(|it| it.file.is_none());
+        if named.iter().any(is_unread) && !view.reference.is_group0_node() {
+            ruling.except(
+                Gap::Configuration,
+                "The scylla.yaml of its next start was not read. That needs a ConfigMap that you \
+                 may get.",
+            );
         }
         self.replicas(hosts, &running, &mut ruling);
         ruling

@@ -37,7 +37,12 @@ pub(super) fn await_start(input: &PlanInput<'_>, last: &LastTask) -> Plan {
             Blocker::RecoveryNeedsCommand { why: task::IN_ITS_POD },
             due::restart(input, &NodeRequest::new(&last.node.name, Request::Restart)),
         ),
-        (_, Some(PodState::Broken(why))) => {
+        (_, Some(state @ PodState::Broken(why))) => {
+            let why = if state.has_crashed() {
+                "Kubernetes delays each further start of a container, also a planned one"
+            } else {
+                why
+            };
             let log = due::commands(input).remedy(&last.node.name, &Remedy::Log).concat();
             let step = format!(
                 "{} does not run yet ({why}). If that lasts, read its log: {log}",

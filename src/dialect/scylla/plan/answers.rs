@@ -5,6 +5,7 @@ use crate::{
         cluster::{
             answer::{Api, Node, ReadFailure},
             identity::{add_remote, keep_strangers_out, unlisted},
+            pod::PodFacts,
             release::Behavior,
             survey::{Probe, Samples, Signs, Survey},
             view::View,
@@ -93,6 +94,11 @@ pub(in crate::dialect::scylla) fn survey(input: &PlanInput<'_>) -> Survey {
         survey.earlier.extend(earlier.map(|it| (node.facts.host_id, it)));
         survey.activity = survey.activity.take().or(activity);
         node.heartbeats.iter().for_each(|pair| survey.hear(pair));
+    }
+    let hosting = &input.observed.reach.hosting;
+    for (name, home) in hosting.homes.iter().filter(|_| !hosting.is_on_machines) {
+        let file = home.inspection.as_ref().and_then(Inspection::file);
+        survey.pods.insert(name.name.clone(), PodFacts::new(home.machine.clone(), file));
     }
     // A container that has just started stands for the REST API of a node that starts.
     for (name, view) in &input.observed.nodes {

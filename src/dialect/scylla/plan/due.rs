@@ -11,8 +11,10 @@ use crate::{
         },
     },
     model::{
-        crd::{DueCommand, DueKind},
+        blocker::Blocker,
+        crd::{DueCommand, DueKind, PERSON},
         observe::{Claim, Fence, Home},
+        plan::Plan,
         setback::Setback,
         text::shell_word,
     },
@@ -96,7 +98,7 @@ pub(super) fn after(input: &PlanInput<'_>, setback: &Setback) -> Option<DueComma
                 kind: DueKind::DeclareLost,
                 pod: input.journal.pod_of(*host).map_or(node, |it| &it.name).clone(),
                 command: format!(
-                    "kubectl patch -n {} g0u/{name} --type json -p {}",
+                    "kubectl patch -n {} g0u/{name} --field-manager {PERSON} --type json -p {}",
                     namespace(input),
                     shell_word(&patch.to_string())
                 ),
@@ -113,5 +115,18 @@ pub(super) fn after(input: &PlanInput<'_>, setback: &Setback) -> Option<DueComma
             })
         }
         Setback::NoRoom { .. } | Setback::SettingIgnored { .. } => None,
+    }
+}
+
+/// No person has to act while `kubectl group0 recover` runs the command that is due.
+pub(in crate::dialect::scylla) fn leave_to_plugin(input: &PlanInput<'_>, plan: &mut Plan) {
+    let due = plan.report.database_recovery.as_ref().and_then(|it| it.due.first());
+    if let Some(due) =
+        due.filter(|it| it.kind.is_run_by_plugin() && input.observed.reach.hosting.is_attended)
+        && let Some(why @ Blocker::RecoveryNeedsCommand { .. }) = plan.report.blockers.first_mut()
+    {
+        *why = Blocker::RecoveryStepRunning {
+            step: format!("kubectl group0 recover does this: {}", due.text()),
+        };
     }
 }

@@ -10,3 +10,4 @@ mod rescue;
 pub(super) mod spec;
 pub(super) mod stall;
 mod task;
+pub(super) mod writers;

@@ -238,7 +238,7 @@ fn situation(input: &PlanInput<'_>, lost: BTreeSet<Uuid>) -> RecoveryInput {
         lost,
         none_lost: false,
         skips_repair: input.spec.recovery.skip_repair,
-        rolled_back: rolled_back(input),
+        rolled_back: rolled_back(input).or_else(|| rescue::unbegun_replacement(input)),
         // A lost pod of scylla-operator learns its host from a label, not from the file.
         configurations: hosting
             .homes
@@ -282,7 +282,7 @@ fn refused(input: &PlanInput<'_>, refusals: Vec<Refusal>) -> Outcome {
         .filter(|last| input.now.duration_since(last.at) < RESTART_PATIENCE)
         .filter(|last| {
             is_unread
-                || input.pod(&last.node).is_some_and(|it| it.state == PodState::Ending)
+                || input.pod(&last.node).is_none_or(|it| it.state == PodState::Ending)
                 || input
                     .observed
                     .nodes

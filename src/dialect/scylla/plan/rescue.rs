@@ -1,10 +1,15 @@
 //! Brings back a survivor that has neither a group id nor `recovery_leader`. No check can prevent that: another
-//! writer may remove the key while the node stops.
+//! writer may remove the key while the node stops. The same can happen to the key of a replacement.
 
 use super::{absent, task};
 use crate::{
-    dialect::scylla::{node::PlanInput, procedure::runner, recovery::writes::LEADER_KEY},
+    dialect::scylla::{
+        node::PlanInput,
+        procedure::runner,
+        recovery::writes::{LEADER_KEY, REPLACE_KEY},
+    },
     model::{
+        blocker::Blocker,
         crd::{Phase, RecoveryMode},
         journal::{DatabaseRecovery, DatabaseTask, LastTask},
         observe::{HostId, PodName, Service},
@@ -23,6 +28,8 @@ const RESTART_AGAIN_AFTER: SignedDuration = SignedDuration::from_mins(1);
 const STARTS_MAX: u32 = 3;
 /// A container may keep the file of its start. It is restarted if its node is silent this long after the repair.
 const POD_PATIENCE: SignedDuration = SignedDuration::from_mins(1);
+/// A new node usually asks for its replacement within this time after it has got its disk.
+const ASKS_WITHIN: SignedDuration = SignedDuration::from_secs(45);
 
 /// Records which survivors have no group id, as long as they can say so.
 pub(super) fn note(input: &PlanInput<'_>, recovery: &mut DatabaseRecovery) {
@@ -68,7 +75,23 @@ pub(super) fn plan(input: &PlanInput<'_>, declared: &BTreeSet<Uuid>, mut waiting
     if input.observed.reach.hosting.is_outdated(node, INSPECT_EVERY) {
         waiting.report.guidance.needs.machines.insert(node.clone());
     }
-    let Some(task) = remedy(input, recovery, led.leader, node) else { return waiting };
+    let Some(task) = remedy(input, recovery, led.leader, node) else {
+        let is_repaired = |it: &LastTask| {
+            it.node == *node
+                && matches!(it.task, DatabaseTask::Configure { .. })
+                && input.now.duration_since(it.at) < 5 * POD_PATIENCE
+        };
+        if recovery.last.as_ref().is_some_and(is_repaired)
+            && !input.observed.reach.hosting.is_on_machines
+        {
+            let step = format!(
+                "another writer has removed {LEADER_KEY}, which is back now. {node} must start \
+                 with it"
+            );
+            waiting.report.blockers = vec![Blocker::RecoveryStepRunning { step }];
+        }
+        return waiting;
+    };
     let last = LastTask { node: node.clone(), task, at: input.now };
     let mut plan = if task::would_stay_away(input, node, &last.task) {
         absent::await_start(input, &last)
@@ -131,4 +154,32 @@ fn remedy(
             it.facts.host_id == leader.0 && it.facts.group.is_some_and(|it| it != recovery.group.0)
         });
     (is_down && may_start).then(|| DatabaseTask::RestartPod { uid: pod.uid.clone() })
+}
+
+/// Says why no replacement has begun, if its key was gone for a moment. Without the key, a new node may have founded or
+/// joined a cluster, so only an empty disk helps.
+pub(super) fn unbegun_replacement(input: &PlanInput<'_>) -> Option<String> {
+    let recovery = input.journal.active_database_recovery()?;
+    let (host, last) =
+        recovery.replacing().filter(|it| recovery.done.contains(&task::revert_mark(it.0)))?;
+    let home = input.observed.reach.hosting.homes.get(&last.node)?;
+    let file = home
+        .inspection
+        .as_ref()?
+        .file()
+        .filter(|it| it.has(REPLACE_KEY, Some(&host.to_string())))?;
+    let activity = input.observed.answers().find_map(|it| it.samples.activity.as_ref())?;
+    let is_idle = activity.replaced.is_empty()
+        && activity.requests.iter().all(|it| it.ended.is_some() || it.is_abandoned);
+    (is_idle && input.now.duration_since(home.emptied_at?) >= ASKS_WITHIN).then(|| {
+        let writer = file
+            .shared
+            .as_ref()
+            .map_or_else(|| "another writer".into(), |it| it.writer.to_string());
+        format!(
+            "{writer} has removed {REPLACE_KEY} while {} started, and that node has not asked for \
+             the replacement. Its log shows whether it is only slow",
+            last.node
+        )
+    })
 }

@@ -28,6 +28,7 @@ pub(in crate::dialect::scylla) fn without_effect(spec: &Group0UpgradeSpec) -> Ve
                 delete_lost_claims: _,
                 skip_repair: _,
                 allow_newer_release: _,
+                despite_dry_run: _,
             },
         overrides,
         backup,
@@ -39,6 +40,7 @@ pub(in crate::dialect::scylla) fn without_effect(spec: &Group0UpgradeSpec) -> Ve
         approved_run_id: _,
         window: _,
         roll: _,
+        eviction: _,
     } = spec;
     let usual = Group0UpgradeSpec::new_for(ClusterRef::new(Vec::new()));
     let fields = [

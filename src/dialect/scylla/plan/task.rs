@@ -11,7 +11,7 @@ use crate::{
         recovery::{
             self,
             steps::{NodeRequest, RecoveryStep, Request, StepKind},
-            writes::LEADER_KEY,
+            writes::{LEADER_KEY, REPLACE_KEY},
         },
         roll::terms::GOSSIP_KEY,
     },
@@ -43,22 +43,28 @@ const ASK_AGAIN_AFTER: SignedDuration = SignedDuration::from_secs(3);
 const DISKS_MAX: SignedDuration = SignedDuration::from_mins(5);
 /// So many pods of one name are deleted in one step. A kubelet may give the first an outdated ConfigMap.
 const RESTARTS_MAX: usize = 3;
-pub(super) const IN_ITS_POD: &str = "run the command in status.recovery.due, or kubectl group0 recover. scylla-operator \
-     would not recreate the pod while one with a lower ordinal is lost";
-pub(super) const NO_SEED: &str = "the survivor would not start beside the pod of a job. Run the command in \
-     status.recovery.due, or kubectl group0 recover";
-const UNAPPROVED: &str = "a lost pod has a claim that the approved plan does not name. If it is the disk of a \
-     lost node, run the command in status.recovery.due";
+pub(super) const IN_ITS_POD: &str = "run the command in status.recovery.due, or kubectl group0 \
+                                     recover. scylla-operator would not recreate the pod while \
+                                     one with a lower ordinal is lost";
+pub(super) const NO_SEED: &str = "the survivor would not start beside the pod of a job. Run the \
+                                  command in status.recovery.due, or kubectl group0 recover";
+const UNAPPROVED: &str = "a lost pod has a claim that the approved plan does not name. If it is \
+                          the disk of a lost node, run the command in status.recovery.due";
 const NO_POD: &str =
     "nothing shows the pod of the next lost host, so replace it as status.recovery.plan says";
-const ON_A_DEAD_MACHINE: &str = "a lost pod ends only with its Node. Switch that machine off permanently, and run the \
-     command in status.recovery.due";
-const BY_A_PERSON: &str = "a lost pod needs an empty disk. Run the command in status.recovery.due, or set \
-     spec.recovery.deleteLostClaims";
+const ON_A_DEAD_MACHINE: &str = "a lost pod ends only with its Node. Switch that machine off \
+                                 permanently, and run the command in status.recovery.due";
+const BY_A_PERSON: &str = "a lost pod needs an empty disk. Run the command in \
+                           status.recovery.due, or set spec.recovery.deleteLostClaims";
 
 /// Returns the action for a task.
 pub(super) fn action(node: &PodName, task: &DatabaseTask) -> Action {
     Action::RecoverDatabase { node: node.clone(), task: task.clone() }
+}
+
+/// Marks that the new node of this host may have started without its key.
+pub(super) fn revert_mark(host: HostId) -> String {
+    format!("revert of {REPLACE_KEY}={host}")
 }
 
 /// Whether the leader has founded the new group 0. Its crash passes that point of no return, too.
@@ -141,6 +147,37 @@ fn would_start(input: &PlanInput<'_>) -> Result<(), Wait> {
     if doomed.is_empty() { Ok(()) } else { Err(Wait::on([refusal]).needing(doomed)) }
 }
 
+/// Fails before a task after which a node depends on its key, once a tool that still syncs has reverted one. The
+/// kubelet may read the ConfigMap between the next revert and its repair.
+fn unsynced(
+    input: &PlanInput<'_>,
+    recovery: &DatabaseRecovery,
+    node: &PodName,
+    task: &DatabaseTask,
+) -> Result<(), Wait> {
+    let shared =
+        input.observed.reach.hosting.inspection(node).and_then(|it| it.file()?.shared.as_ref());
+    let is_synced = shared.is_some_and(|it| !it.is_suspended())
+        && input
+            .journal
+            .changes
+            .iter()
+            .any(|(change, count)| *count > 1 && change.contains(LEADER_KEY));
+    let (key, host) = match (task, &recovery.led) {
+        (DatabaseTask::Write { write: Write::ForgetMembership, .. }, Some(led)) => {
+            (LEADER_KEY, led.leader)
+        }
+        (DatabaseTask::Replace { host, .. }, _)
+            if due::home(input, &node.name).is_some_and(|it| !it.is_managed) =>
+        {
+            (REPLACE_KEY, *host)
+        }
+        _ => return Ok(()),
+    };
+    let change = DatabaseTask::Configure { key: key.into(), value: Some(host.to_string()) };
+    if is_synced { Err(Wait::on([input.reverted(action(node, &change))])) } else { Ok(()) }
+}
+
 fn running(step: impl Into<String>) -> Wait {
     Wait::on([Blocker::RecoveryStepRunning { step: step.into() }])
 }
@@ -214,13 +251,13 @@ impl Step for Observed<'_> {
             would_start(input)?;
         }
         runner::uncontested(input, action(name, &task))?;
+        unsynced(input, recovery, name, &task)?;
         match &task {
             DatabaseTask::Write { write: Write::ForgetMembership, .. }
                 if would_miss_leader(input, recovery, name) =>
             {
                 return Err(running(format!(
-                    "{name} must learn the leader's new address. If that lasts, restart \
-                     it"
+                    "{name} must learn the leader's new address. If that lasts, restart it"
                 )));
             }
             DatabaseTask::Repair { .. } if placement(input).is_none() => return Err(pending()),
@@ -336,7 +373,7 @@ impl Observed<'_> {
             DatabaseTask::Exclude { .. } if failure.is_some() => ASK_AGAIN_AFTER,
             // Another writer has reverted it.
             DatabaseTask::Configure { .. }
-                if failure.is_none() && input.journal.times_made(&action) > 0 =>
+                if failure.is_none() && input.journal.changes.contains_key(&action.to_string()) =>
             {
                 SignedDuration::ZERO
             }
@@ -368,6 +405,14 @@ impl Observed<'_> {
                 .or(Some(begun));
             return Err(by_a_person(IN_ITS_POD)
                 .until(self.order().and_then(|it| due::restart(self.input, it))));
+        }
+        // The key of a running replacement is put back. That replacement stays the last task.
+        if let (DatabaseTask::Configure { value: Some(value), .. }, Some((host, _))) =
+            (task, recovery.replacing())
+            && *value == host.to_string()
+        {
+            recovery.done.insert(revert_mark(host));
+            return Ok(action);
         }
         if matches!(task, DatabaseTask::Write { write: Write::ForgetMembership, .. }) {
             recovery.without_group.insert(node.clone());

@@ -194,7 +194,7 @@ pub(in crate::dialect::scylla) fn uncontested(
     action: Action,
 ) -> Result<Action, Wait> {
     if input.journal.is_contested(&action) {
-        Err(Wait::on([Blocker::ChangeReverted { action }]))
+        Err(Wait::on([input.reverted(action)]))
     } else {
         Ok(action)
     }

@@ -89,7 +89,10 @@ fn shown(survey: &Survey, finding: &ExplainedFinding) -> Option<Finding> {
     let code = if let Shown::As(code) = policy.shown { code } else { finding.code };
     let mut message = finding.text();
     // A verdict has no evidence, which changes with the time. The errors of the connections do not.
-    if code == Code::NoAnswer && (code != finding.code || !finding.evidence.is_empty()) {
+    if code == Code::NoAnswer
+        && finding.code != Code::NodeRestarting
+        && (code != finding.code || !finding.evidence.is_empty())
+    {
         let nodes = survey.nodes.iter().filter(|node| finding.nodes.contains(&node.name));
         let errors: BTreeSet<_> =
             nodes.filter_map(|it| Some(it.answer.as_ref().err()?.to_string())).collect();

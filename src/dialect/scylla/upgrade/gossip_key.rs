@@ -30,6 +30,11 @@ impl RemoveGossipKey<'_> {
     }
 
     fn by_hand(&self) -> Wait {
+        if let Some(finding) =
+            self.0.verdict.findings.iter().find(|it| it.code == Code::BadConfiguration)
+        {
+            return Wait::on([Blocker::ClusterNotReady { finding: finding.clone() }]);
+        }
         let file = endangered(self.0.input).find_map(|it| self.0.hosting().inspection(it)?.file());
         let message = format!(
             "The node runs without {GOSSIP_KEY}, but {} has that key, so its next start would \

@@ -46,8 +46,10 @@ fn add_roll<'a>(all: &mut Steps<'a>, context: Context<'a>, goal: Goal) {
         return;
     }
     if logins::are_at_stake(context, goal) {
-        all.push(Box::new(RaiseLogins::before(context, goal)));
-        all.push(Box::new(RepairLogins(context)));
+        let refusal = context.run().map_or_else(|| roll.foresee().err(), |_| None);
+        let obstacles = refusal.map(|it| it.blockers).unwrap_or_default();
+        all.push(Box::new(RaiseLogins::before(context, goal, obstacles.clone())));
+        all.push(Box::new(RepairLogins { context, obstacles }));
     }
     if let Goal::Release(_) = goal {
         all.push(Box::new(SaveSchema {

@@ -14,7 +14,7 @@ use crate::{
         procedure::runner::{self, Step, Task, Wait},
     },
     model::{
-        blocker::Blocker,
+        blocker::{Approval, Blocker},
         crd::Phase,
         guidance::Guidance,
         journal::{Action, Advance, Journal, MaintenanceTask},
@@ -66,14 +66,29 @@ fn statement(replication: &Replication) -> String {
     alter(AUTH, &replication.0.iter().map(|(place, count)| (place.as_str(), *count)).collect())
 }
 
+/// Demands the approval of a spec, unless the roll would still have these obstacles.
+fn permit_in_pods(context: Context<'_>, obstacles: &[Blocker]) -> Result<(), Wait> {
+    permission::only_gossip_is_forced(context)?;
+    if !obstacles.is_empty() {
+        return Err(Wait::on(obstacles));
+    }
+    permission::permit(context, Approval::Roll { run_id: context.input.journal.run_id.clone() })
+}
+
+/// Whether the operator has added replicas that may still be empty.
+pub(super) fn owes_repair(context: Context<'_>) -> bool {
+    context.input.journal.logins.as_ref().is_some_and(|it| it.owes_repair)
+}
+
 pub(super) struct RaiseLogins<'a> {
     context: Context<'a>,
     statement: Option<String>,
+    obstacles: Vec<Blocker>,
 }
 
 impl<'a> RaiseLogins<'a> {
-    pub fn before(context: Context<'a>, goal: Goal) -> Self {
-        Self { context, statement: raised(context, goal).as_ref().map(statement) }
+    pub fn before(context: Context<'a>, goal: Goal, obstacles: Vec<Blocker>) -> Self {
+        Self { context, obstacles, statement: raised(context, goal).as_ref().map(statement) }
     }
 }
 
@@ -82,17 +97,29 @@ impl Step for RaiseLogins<'_> {
         self.statement.is_none()
     }
 
-    /// The approval of a spec covers no schema change.
     fn gate(&self, _: Option<&Advance>) -> Result<Task, Wait> {
         let (context, statement) = (self.context, self.statement.clone().unwrap_or_default());
         if context.run().is_none() {
-            permission::only_gossip_is_forced(context)?;
-            let why = format!(
-                "a restart would lock users out. Run this in cqlsh, and at once `nodetool \
-                 repair system_auth` in every pod: {}",
-                statement.trim_end_matches(';')
+            permit_in_pods(context, &self.obstacles)?;
+            let obstacle = context.input.journal.logins.as_ref().map_or_else(
+                || {
+                    Some(
+                        "it was approved under a former release, whose plan did not change \
+                         system_auth"
+                            .into(),
+                    )
+                },
+                |it| it.refusal.clone(),
             );
-            return Err(Wait::on([Blocker::StopRefused { why }]));
+            if let Some(obstacle) = obstacle {
+                let why = format!(
+                    "a restart would lock users out, and the run cannot prevent that: {obstacle}. \
+                     Remove spec.approvedRunID, and approve the plan again. Or run this in cqlsh, \
+                     and at once `nodetool repair system_auth` in every pod: {}",
+                    statement.trim_end_matches(';')
+                );
+                return Err(Wait::on([Blocker::StopNeedsChange { why }]));
+            }
         }
         let action = context.on_any_node(MaintenanceTask::RaiseLogins { statement })?;
         Ok(runner::uncontested(context.input, action)?.into())
@@ -106,13 +133,21 @@ impl UpgradeStep for RaiseLogins<'_> {
 
     fn describe(&self) -> Result<Vec<Section>, Wait> {
         let warning = Entry::item(
-            "Logins and checks of permissions can fail for a moment, until the new replicas are filled.",
+            "Logins and checks of permissions can fail for a moment, until the new replicas are \
+             filled.",
         );
         let entries = [warning].into_iter().chain(self.statement.clone().map(Entry::Command));
         Ok(vec![Section::new(
             "Give system_auth more replicas. Otherwise a restart locks users out.",
             entries,
         )])
+    }
+
+    fn outlook(&self) -> Option<String> {
+        Some(format!(
+            "give system_auth more replicas, during which logins can fail for a moment: {}",
+            self.statement.as_ref()?
+        ))
     }
 
     /// A statement without an answer may have taken effect, so the debt is stored first.
@@ -123,26 +158,60 @@ impl UpgradeStep for RaiseLogins<'_> {
         _: &mut Guidance,
     ) -> Result<Phase, Wait> {
         journal.maintenance.iter_mut().for_each(|it| it.owes_repair |= action.is_some());
+        if let Some(it) = &mut journal.logins {
+            (it.owes_repair, it.has_repaired) = (action.is_some(), false);
+        }
         Ok(Phase::Preflight)
     }
 }
 
 /// Replicas that were added by hand may still be empty, too. No node shows that.
-pub(super) struct RepairLogins<'a>(pub Context<'a>);
+pub(super) struct RepairLogins<'a> {
+    pub context: Context<'a>,
+    pub obstacles: Vec<Blocker>,
+}
 
 impl Step for RepairLogins<'_> {
     fn is_done(&self) -> bool {
-        self.0.run().is_none_or(|it| it.has_repaired && !it.owes_repair)
+        match (self.context.run(), &self.context.input.journal.logins) {
+            (Some(it), _) => it.has_repaired && !it.owes_repair,
+            (None, Some(it)) => {
+                !it.owes_repair && (it.has_repaired || self.context.input.journal.roll.is_some())
+            }
+            (None, None) => true,
+        }
     }
 
     fn gate(&self, _: Option<&Advance>) -> Result<Task, Wait> {
-        Ok(self.0.on_any_node(MaintenanceTask::RepairLogins)?.into())
+        let task = MaintenanceTask::RepairLogins;
+        if self.context.run().is_some() {
+            return Ok(self.context.on_any_node(task)?.into());
+        } else if !owes_repair(self.context) {
+            permit_in_pods(self.context, &self.obstacles)?;
+        }
+        // The repair needs no login, and must stay the same action while it runs.
+        let node = self.context.all_nodes().pop_first().ok_or_else(|| Wait::on([]))?;
+        Ok(Action::Maintain { node, task }.into())
     }
 }
 
 impl UpgradeStep for RepairLogins<'_> {
     fn name(&self) -> &'static str {
         "repairAuth"
+    }
+
+    fn outlook(&self) -> Option<String> {
+        Some("repair system_auth, so that each of its replicas can serve logins".into())
+    }
+
+    fn record(
+        &self,
+        action: Option<&Action>,
+        journal: &mut Journal,
+        _: &mut Guidance,
+    ) -> Result<Phase, Wait> {
+        journal.logins.iter_mut().for_each(|it| it.owes_repair |= action.is_some());
+        Ok(Phase::Preflight)
     }
 
     fn describe(&self) -> Result<Vec<Section>, Wait> {

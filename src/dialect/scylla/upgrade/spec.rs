@@ -3,6 +3,7 @@
 
 use super::{
     list,
+    logins::{self, RepairLogins},
     permission::blockers,
     step::{self, Context},
 };
@@ -30,6 +31,9 @@ pub(super) fn ended(input: &PlanInput<'_>, verdict: &Verdict) -> Option<Plan> {
 pub(super) fn decide(context: Context<'_>) -> Plan {
     let (input, has_begun, steps) = (context.input, context.has_begun(), list::open(context));
     let mut plan = match steps.first() {
+        _ if logins::owes_repair(context) => {
+            step::take(input, &RepairLogins { context, obstacles: Vec::new() })
+        }
         _ if !has_begun && input.spec.cancel => ownership::cancelled(input),
         _ if !has_begun && input.journal.cancelled_at.is_some() => {
             Plan { new_run: true, ..input.wait(Phase::Pending, Vec::new()) }

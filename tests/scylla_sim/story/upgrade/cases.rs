@@ -148,7 +148,7 @@ fn a_writer_that_keeps_reverting_stops_the_run_before_any_node() {
 fn a_key_that_only_the_file_has_forbids_the_move_and_a_restart() {
     let mut world = in_pods();
     world.cluster.hosts.iter_mut().for_each(|it| it.machine.loaded.clear());
-    assert!((0..5).all(|_| world.tend_pods().message.contains("its next start would fail")));
+    assert!((0..5).all(|_| world.tend_pods().message.contains("would not start again")));
     let mut world = on_raft(3);
     world.cluster.hosts[1].machine.file.insert(GOSSIP_KEY.into(), "true".into());
     expect(&mut world, "roll --yes", 1, "db-1: the node runs without");
@@ -199,4 +199,35 @@ fn a_stranded_survivor_starts_in_spite_of_a_kill_after_each_write() {
     world.story.killed_after = Some(BTreeSet::new());
     world.lose_and_recover();
     assert_eq!((world.armed.contains_key(&Trap::Stranded), world.cluster.harm), (true, vec![]));
+}
+
+#[test]
+fn the_approval_of_a_former_release_does_not_change_system_auth() {
+    let mut world = in_pods();
+    world.enable_roll();
+    let shown =
+        (0..20).map(|_| world.tend_pods()).find(|it| it.blocked_by == "AwaitingApproval").unwrap();
+    assert!(shown.plan.concat().contains("ALTER KEYSPACE system_auth"), "{shown:?}");
+    world.api.object.status.as_mut().unwrap().journal.as_mut().unwrap().logins = None;
+    let reasons: Vec<_> = (0..5).map(|_| world.tend_pods().blocked_by).collect();
+    assert_eq!(
+        (reasons[4].as_str(), world.cluster.auth_copies, world.story.stopped.len()),
+        ("StopNeedsChange", 1, 0)
+    );
+    world.api.edit().approved_run_id = None;
+    world.follow_pods();
+    assert_eq!((world.cluster.auth_copies, world.cluster.harm), (3, vec![]));
+}
+
+#[test]
+fn a_cancelled_run_still_fills_the_replicas_that_it_has_added() {
+    let mut world = in_pods();
+    world.enable_roll();
+    assert!((0..20).any(|_| {
+        world.tend_pods();
+        world.cluster.has_empty_auth
+    }));
+    world.api.edit().cancel = true;
+    assert!((0..5).any(|_| world.tend_pods().blocked_by == "Cancelled"));
+    assert!(!world.cluster.has_empty_auth && world.cluster.harm.is_empty());
 }

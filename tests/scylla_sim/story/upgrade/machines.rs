@@ -149,7 +149,7 @@ impl World<Upgrade> {
         }
     }
 
-    fn maintain(&mut self, of: usize, task: &MaintenanceTask) {
+    pub(super) fn maintain(&mut self, of: usize, task: &MaintenanceTask) {
         match task {
             MaintenanceTask::RaiseLogins { statement } => {
                 self.arm([(Trap::Logins, true)]);

@@ -1,6 +1,6 @@
-//! The operator rolls the pods and moves the topology. A person runs the statements that it only prints.
+//! The operator rolls the pods and moves the topology. A person runs the statement that it only prints.
 
-use super::{Trap, Upgrade};
+use super::Upgrade;
 use crate::{
     kubernetes::pod_name,
     server::{
@@ -45,6 +45,7 @@ impl World<Upgrade> {
         match action {
             Action::RemoveForcedGossip { .. } => self.configure(of, GOSSIP_KEY, None),
             Action::UpgradeTopology { .. } => self.move_topology(of),
+            Action::Maintain { task, .. } => self.maintain(of, task),
             Action::Recreate { .. } if self.dice.chance(200_000) => {
                 return Some(Err(Failure::Refused("budget".into())));
             }
@@ -68,9 +69,6 @@ impl World<Upgrade> {
         );
         if status.blocked_by == "AwaitingApproval" {
             self.api.edit().approved_run_id = Some(status.run_id.clone());
-        } else if status.message.contains("ALTER KEYSPACE system_auth") {
-            self.arm([(Trap::Logins, true)]);
-            self.cluster.auth_copies = 3;
         } else if status.message.contains("ALTER KEYSPACE system_traces") {
             self.cluster.lacks_schema_version = false;
         }

@@ -61,7 +61,7 @@ fn next(context: Context<'_>, run: &Maintenance) -> Result<Plan, Wait> {
         ));
     } else if run.owes_repair && !request.is_dry_run {
         // Users may be locked out meanwhile, and the person has approved it before.
-        return Ok(step::take(input, &RepairLogins(context)));
+        return Ok(step::take(input, &RepairLogins { context, obstacles: Vec::new() }));
     }
     // A rollback waits for no node of the roll that it undoes.
     let stored = run

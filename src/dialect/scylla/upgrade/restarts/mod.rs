@@ -14,7 +14,7 @@ use crate::{
     dialect::scylla::{
         cluster::view::View,
         gate::answer::Objection,
-        placement::AUTH,
+        placement::{AUTH, Placement},
         procedure::runner::{self, Step, Task, Wait},
         roll::{
             self, Batch, Next,
@@ -71,6 +71,18 @@ impl<'a> Restarts<'a> {
         Some(step)
     }
 
+    /// Returns the replicas after the steps before the roll, if these add any.
+    fn raised(&self) -> Option<Placement> {
+        let more = logins::raised(self.context, self.job.goal)?;
+        let mut placement = self.view.placement.ok()?.clone();
+        placement.keyspaces.insert(AUTH.into(), more);
+        Some(placement)
+    }
+
+    fn view_with<'b>(&'b self, placement: Option<&'b Placement>) -> Option<View<'b>> {
+        Some(View { placement: Ok(placement?), ..View::of(self.view.survey)? })
+    }
+
     fn node(&self, host: Option<&Uuid>) -> Result<&'a PodName, Wait> {
         host.and_then(|it| self.context.node(*it))
             .ok_or_else(|| pods::refused("its host answers in no pod".into()))
@@ -78,11 +90,7 @@ impl<'a> Restarts<'a> {
 
     fn objections(&self, all: &[Objection]) -> Wait {
         let Some(run) = self.context.run() else {
-            return Wait::on(
-                all.iter()
-                    .map(|it| Blocker::StopRefused { why: it.in_status() })
-                    .collect::<Vec<_>>(),
-            );
+            return self.refusals(all);
         };
         let text = |it: &Objection| {
             if run.patience().is_zero() { it.message.clone() } else { it.while_waiting() }
@@ -172,17 +180,8 @@ impl UpgradeStep for Restarts<'_> {
     fn describe(&self) -> Result<Vec<Section>, Wait> {
         let (context, mut terms) = (self.context, self.terms.clone());
         let Some(run) = context.run() else { return Ok(Vec::new()) };
-        // The gate judges the roll as if the steps before it were done.
-        let raised = logins::raised(context, self.job.goal).zip(self.view.placement.ok()).map(
-            |(more, placement)| {
-                let mut placement = placement.clone();
-                placement.keyspaces.insert(AUTH.into(), more);
-                placement
-            },
-        );
-        let later = raised
-            .as_ref()
-            .and_then(|it| Some(View { placement: Ok(it), ..View::of(self.view.survey)? }));
+        let raised = self.raised();
+        let later = self.view_with(raised.as_ref());
         let view = later.as_ref().unwrap_or(self.view);
         if let Goal::Release(_) = terms.goal {
             terms.goal = Goal::Restart;

@@ -3,6 +3,8 @@
 use super::Restarts;
 use crate::{
     dialect::scylla::{
+        cluster::members::State,
+        gate::answer::{Ground, Objection},
         procedure::runner::Wait,
         roll::{self, Batch, Next},
         upgrade::permission,
@@ -41,6 +43,32 @@ impl Restarts<'_> {
         Wait::on(failed.chain(refusal).chain(lacks).collect::<Vec<_>>())
     }
 
+    pub(super) fn refusals(&self, all: &[Objection]) -> Wait {
+        let is_whole =
+            self.view.members.iter().all(|it| it.state == State::Up && it.unseen_by.is_empty());
+        let blocker = |it: &Objection| match it.code {
+            Ground::Replicas | Ground::Voters if is_whole => {
+                Blocker::StopNeedsChange { why: it.in_status() }
+            }
+            _ => Blocker::StopRefused { why: it.in_status() },
+        };
+        Wait::on(all.iter().map(blocker).collect::<Vec<_>>())
+    }
+
+    /// Fails if the roll could not run once the steps before it are done.
+    pub fn foresee(&self) -> Result<(), Wait> {
+        if let Some(why) = self.context.hosting().homes.values().find_map(|it| it.fixed_settings) {
+            return Err(Wait::on([Blocker::StopNeedsChange { why: why.into() }]));
+        } else if self.is_stored {
+            return Ok(());
+        }
+        let raised = self.raised();
+        let later = self.view_with(raised.as_ref());
+        roll::preview(&self.record, later.as_ref().unwrap_or(self.view), &self.terms)
+            .map(drop)
+            .map_err(|all| self.refusals(&all))
+    }
+
     /// Fails unless the pods and the spec permit the next action. The approval is asked for last.
     pub(super) fn permit_pods(&self, next: &Next) -> Result<(), Wait> {
         let (context, input) = (self.context, self.context.input);
@@ -57,15 +85,10 @@ impl Restarts<'_> {
         permission::only_gossip_is_forced(context)?;
         if let Next::Refused(all) = next {
             return Err(self.objections(all));
-        } else if let Some(why) = context.hosting().homes.values().find_map(|it| it.fixed_settings)
-        {
-            return Err(refused(why.into()));
         } else if let Some(pod) = input.observed.nodes.keys().find(|it| is_leaving(it)) {
             return Err(refused(format!("the pod {pod} stops or starts")));
-        } else if !self.is_stored {
-            roll::preview(&self.record, self.view, &self.terms)
-                .map_err(|all| self.objections(&all))?;
         }
+        self.foresee()?;
         permission::permit(context, Approval::Roll { run_id: input.journal.run_id.clone() })
     }
 

@@ -1,0 +1,48 @@
+{{- if (.Values.evictionWebhook).enabled }}
+{{- if not (.Values.scylla).portForward }}
+{{- fail "evictionWebhook.enabled: also set scylla.portForward=true and watchNamespaces, so that the operator can read the nodes" }}
+{{- end }}
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "operator.name" . }}-webhook
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "operator.labels" . | nindent 4 }}
+spec:
+  selector:
+    {{- include "operator.selector" . | nindent 4 }}
+  ports:
+    - {name: https, port: 443, targetPort: webhook}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingWebhookConfiguration
+metadata:
+  name: {{ .Release.Namespace }}-{{ include "operator.name" . }}
+  labels:
+    {{- include "operator.labels" . | nindent 4 }}
+webhooks:
+  - name: evictions.group0.dev
+    admissionReviewVersions: [v1]
+    sideEffects: NoneOnDryRun
+    failurePolicy: {{ .Values.evictionWebhook.failurePolicy | default "Ignore" }}
+    # The operator refuses after 13 s, so that a slow cluster does not pass for a missing operator.
+    timeoutSeconds: 25
+    # Each pod of the operator adds its certificate to caBundle.
+    clientConfig:
+      service:
+        name: {{ include "operator.name" . }}-webhook
+        namespace: {{ .Release.Namespace }}
+        path: /evictions
+    rules:
+      - {apiGroups: [""], apiVersions: [v1], resources: [pods/eviction], operations: [CREATE], scope: Namespaced}
+    namespaceSelector:
+      matchExpressions:
+        - {key: kubernetes.io/metadata.name, operator: In, values: {{ toJson .Values.watchNamespaces }}}
+    {{- if semverCompare ">=1.28.0-0" .Capabilities.KubeVersion.Version }}
+    # An Eviction lacks the labels of its pod, so no objectSelector could choose it.
+    matchConditions:
+      - name: pod-name
+        expression: {{ .Values.evictionWebhook.podNamePattern | default "-[0-9]{1,4}$" | toJson | printf "request.name.matches(%s)" | toJson }}
+    {{- end }}
+{{- end }}

@@ -1,0 +1,36 @@
+//! The facts about a pod that its node cannot tell. `--save` writes them, so they have no value of a setting.
+
+use crate::model::observe::Configuration;
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct PodFacts {
+    /// Its Kubernetes node.
+    pub machine: Option<String>,
+    /// The `scylla.yaml` of its next start. `None` if that was not read.
+    pub file: Option<NextFile>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct NextFile {
+    pub place: String,
+    pub writer: Option<String>,
+    pub is_missing: bool,
+    pub forces_gossip: bool,
+    pub invalid_line: Option<u64>,
+}
+
+impl PodFacts {
+    pub fn new(machine: Option<String>, file: Option<&Configuration>) -> Self {
+        let file = file.map(|it| NextFile {
+            place: it.place.clone(),
+            writer: it.shared.as_ref().map(|it| it.writer.to_string()),
+            is_missing: it.is_missing,
+            forces_gossip: it.forces_gossip(),
+            invalid_line: it.invalid_line,
+        });
+        Self { machine, file }
+    }
+}

@@ -1,0 +1,110 @@
+//! Findings about the configuration with which pods would start, and about their Kubernetes nodes.
+
+use super::{
+    Cluster, about,
+    finding::{Cure, ExplainedFinding, Grade},
+    named,
+};
+use crate::{
+    dialect::scylla::{
+        cluster::{members::Member, pod::NextFile, release::Behavior},
+        roll::terms::GOSSIP_KEY,
+    },
+    model::{finding::Code, text::counted},
+};
+use std::collections::{BTreeMap, BTreeSet};
+
+impl Cluster<'_> {
+    pub(super) fn of_pods(&self) -> Vec<ExplainedFinding> {
+        let (mut files, mut machines) =
+            (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, Vec<_>>::new());
+        for (name, pod) in &self.survey.pods {
+            if let Some(file) = &pod.file {
+                files.entry(file).or_default().push(name.clone());
+            }
+            if let Some(machine) = &pod.machine {
+                machines
+                    .entry(machine)
+                    .or_default()
+                    .extend(self.those(|it| it.node == *name && !it.state.is_dead()));
+            }
+        }
+        let bad = files.into_iter().filter_map(|(file, pods)| self.bad_file(file, pods));
+        bad.chain(machines.iter().filter_map(|(name, members)| self.shared_machine(name, members)))
+            .collect()
+    }
+
+    fn bad_file(&self, file: &NextFile, mut pods: Vec<String>) -> Option<ExplainedFinding> {
+        let (mut grade, mut cure) = (Grade::Certain, Cure::Other);
+        let (fault, remedy) = if file.is_missing {
+            ("is missing".into(), "Restore it")
+        } else if let Some(line) = file.invalid_line {
+            // The server's parser accepts more than ours, so the user may vouch for the file.
+            cure = Cure::Stop;
+            (format!("is no valid YAML at line {line}"), "Correct it")
+        } else if file.forces_gossip {
+            let without = self.names(|it| {
+                it.unread.is_empty() && !it.forces_gossip && !it.has(Behavior::StartConditions)
+            });
+            // While one node runs with the key, the cluster enables no feature that the key forbids.
+            let is_fatal = !without.is_empty() && self.facts().all(|it| !it.forces_gossip);
+            pods.retain(|it| is_fatal || without.contains(it));
+            grade = Grade::certain_if(is_fatal);
+            (format!("has {GOSSIP_KEY}, although the nodes run without that key"), "Remove the key")
+        } else {
+            return None;
+        };
+        let source = file.writer.as_ref().map_or_else(
+            || "there, and in any source from which it is applied".into(),
+            |it| format!("in the source of {it}"),
+        );
+        let effect = if grade == Grade::Certain {
+            "These pods would not start again"
+        } else {
+            "A restart would bring it back"
+        };
+        let message = format!("scylla.yaml in {} {fault}. {effect}.", file.place);
+        let remedy = format!("{remedy} {source}. A pod that runs needs no restart.");
+        (!pods.is_empty()).then(|| {
+            named(Code::BadConfiguration, pods, message).remedy(remedy).graded(grade).cured_by(cure)
+        })
+    }
+
+    fn shared_machine(&self, name: &str, there: &[&Member]) -> Option<ExplainedFinding> {
+        let voters = there.iter().filter(|it| it.voter).count();
+        let stays = |member: &Member| there.iter().all(|it| it.host_id != member.host_id);
+        let effect = if voters > 1 && !self.count(stays).is_majority() {
+            "group 0 loses its majority"
+        } else if there.iter().any(|one| there.iter().any(|other| self.may_share_rows(one, other)))
+        {
+            "rows can lose several replicas at once"
+        } else if voters > 1 {
+            "group 0 loses several voters at once"
+        } else {
+            return None;
+        };
+        let message = format!(
+            "The Kubernetes node {name} runs {}. If it fails, {effect}.",
+            counted(there.len(), "member")
+        );
+        let remedy = "Give the pods an anti-affinity on kubernetes.io/hostname, and move them one \
+                      at a time. A pod with a local volume moves only by a replacement of its \
+                      node.";
+        Some(about(there, Code::SharedMachine, &message)?.remedy(remedy))
+    }
+
+    /// With three racks or more, one rack has at most one of the usual three replicas.
+    fn may_share_rows(&self, one: &Member, other: &Member) -> bool {
+        let racks = || {
+            self.those(|it| it.data_center == one.data_center)
+                .iter()
+                .map(|it| &it.rack)
+                .collect::<BTreeSet<_>>()
+                .len()
+        };
+        one.host_id != other.host_id
+            && one.data_center == other.data_center
+            && !self.reference.is_group0_node()
+            && (one.rack != other.rack || racks() < super::USUAL_COPIES)
+    }
+}

@@ -1,0 +1,179 @@
+//! Decides whether a pod may be evicted. Beside the facts of the nodes, it counts the stops that they cannot show
+//! yet: deleted pods, and evictions that were granted a moment ago.
+
+use super::answer::{LOWER_NEEDS, Objection};
+use crate::{
+    dialect::scylla::{
+        cluster::{
+            members::{Member, State},
+            states::Work,
+            view::View,
+        },
+        findings::{self, STUCK_AFTER},
+        roll::{self, terms::Terms},
+    },
+    model::{
+        crd::Group0Upgrade,
+        journal::{Action, Journal, TurnStage},
+        request::Goal,
+        text::listed,
+    },
+};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use uuid::Uuid;
+
+/// The API server ends a request within a minute. The rest allows for the clocks of two replicas.
+pub(crate) const RESERVED_FOR: SignedDuration = SignedDuration::from_secs(90);
+
+/// A yes, which is stored before it is sent. The disruption budget may still refuse that eviction.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Grant {
+    pub host: Uuid,
+    /// The start of the process that may stop.
+    pub process: Option<Timestamp>,
+    pub at: Timestamp,
+}
+
+impl Grant {
+    /// Whether a view whose reading has begun at this time may lack the stop.
+    fn is_open(&self, view: &View<'_>, began: Timestamp) -> bool {
+        let has_restarted = self.process.is_some() && roll::process(view, self.host) > self.process;
+        view.member(self.host).is_some()
+            && !has_restarted
+            && began.duration_since(self.at) < RESERVED_FOR
+    }
+}
+
+/// The question about one pod.
+pub(crate) struct Eviction<'a> {
+    pub object: &'a Group0Upgrade,
+    pub pod: &'a str,
+}
+
+/// The stops that are under way.
+pub(crate) struct Stops<'a> {
+    /// When the reading of pods and nodes has begun.
+    pub began: Timestamp,
+    pub deleted: &'a BTreeSet<String>,
+    pub grants: &'a [Grant],
+}
+
+impl Eviction<'_> {
+    fn journal(&self) -> Option<&Journal> {
+        self.object.status.as_ref()?.journal.as_deref()
+    }
+
+    /// Returns the answer if the state of the container and the operator's own work decide it.
+    pub fn at_once(&self, is_running: bool) -> Option<Result<(), String>> {
+        if let Some((journal, recovery)) =
+            self.journal().and_then(|it| Some((it, it.active_database_recovery()?)))
+        {
+            let host =
+                journal.nodes.iter().find(|it| it.0.name == self.pod).and_then(|it| it.1.host);
+            let is_replaced = recovery
+                .restarted
+                .keys()
+                .chain(recovery.last.iter().map(|it| &it.node))
+                .any(|it| it.name == self.pod);
+            let is_lost = host.is_some_and(|it| recovery.lost.contains(&it)) && !is_replaced;
+            return Some(
+                is_lost
+                    .then_some(())
+                    .ok_or_else(|| "A recovery of group 0 runs, and needs this pod.".into()),
+            );
+        } else if !is_running {
+            return Some(Ok(()));
+        }
+        let (status, journal) = (self.object.status.as_ref()?, self.journal()?);
+        let moves = ["TopologyRequested", "TopologySettling"].contains(&status.blocked_by.as_str())
+            || journal.intents.iter().any(|it| matches!(it.action, Action::UpgradeTopology { .. }));
+        let repairs = journal.logins.as_ref().is_some_and(|it| it.owes_repair);
+        let work = moves
+            .then_some("moves the topology to Raft")
+            .or(repairs.then_some("repairs system_auth"))?;
+        Some(Err(format!("The operator {work}, which needs every node.")))
+    }
+
+    /// Returns the grant that must be stored, unless the pod has no node that works.
+    pub fn judge(&self, view: &View<'_>, stops: &Stops<'_>) -> Result<Option<Grant>, String> {
+        let member = view.members.iter().find(|it| it.node == self.pod);
+        if self.may_join(view, member) {
+            return Err("A node joins the cluster or replaces another, and may run in this pod. \
+                        A stop would destroy that work."
+                .into());
+        }
+        let Some(member) = member else {
+            let is_known = view.members.iter().all(|it| it.failure.is_none() || it.state.is_dead());
+            return is_known
+                .then_some(None)
+                .ok_or_else(|| "Its node does not answer, and is not known to be down.".into());
+        };
+        if member.state.is_dead() {
+            return Ok(None);
+        }
+        let granted =
+            stops.grants.iter().filter(|it| it.is_open(view, stops.began)).map(|it| it.host);
+        let deleted =
+            view.members.iter().filter(|it| stops.deleted.contains(&it.node)).map(|it| it.host_id);
+        let hosts: BTreeSet<_> = granted.chain(deleted).chain([member.host_id]).collect();
+        let objections =
+            self.terms().gate(view, &findings::of(view, STUCK_AFTER)).stop(&hosts).objections;
+        if objections.is_empty() {
+            return Ok(Some(Grant {
+                host: member.host_id,
+                process: roll::process(view, member.host_id),
+                at: view.survey.at,
+            }));
+        }
+        let others: Vec<_> =
+            hosts.iter().filter(|it| **it != member.host_id).map(|it| view.name(*it)).collect();
+        let first = (!others.is_empty())
+            .then(|| format!("The stop of {} is already under way.", listed(&others)));
+        Err(first.into_iter().chain(objections.iter().map(worded)).collect::<Vec<_>>().join(" "))
+    }
+
+    /// A node that joins keeps its CQL port closed, and the pod of a replacement last had the dead host.
+    fn may_join(&self, view: &View<'_>, member: Option<&Member>) -> bool {
+        let any_joins =
+            view.operations().iter().any(|it| matches!(it.work(), Work::Join | Work::Replace))
+                || view.survey.vitals.values().any(|it| !it.joiners.is_empty());
+        let is_replaced = |it: &Member| {
+            view.survey.activity.as_ref().is_none_or(|all| all.replaced.contains(&it.host_id))
+        };
+        let has_process = view.survey.probes.contains_key(self.pod);
+        member.map_or(any_joins || has_process, |it| {
+            it.state == State::Joining
+                || (any_joins && it.failure.is_some() && (has_process || is_replaced(it)))
+        })
+    }
+
+    /// The eviction of `spec.roll` has the terms that were approved for it.
+    fn terms(&self) -> Terms {
+        let (spec, record) = (&self.object.spec, self.journal().and_then(|it| it.roll.as_ref()));
+        let has_turn = record
+            .is_some_and(|it| it.in_stage(TurnStage::Restarting).any(|it| it.node == self.pod));
+        if let Some(roll) = spec.enabled_roll().filter(|_| has_turn) {
+            return Terms {
+                ignored: roll.ignore_keyspaces.clone(),
+                ..Terms::new(Goal::WithoutForcedGossip)
+            };
+        }
+        let (wanted, usual) =
+            (spec.eviction.clone().unwrap_or_default(), Terms::new(Goal::Restart));
+        let levels = if wanted.consistency.is_empty() {
+            usual.levels.clone()
+        } else {
+            wanted.levels().collect()
+        };
+        Terms { levels, ignored: wanted.ignore_keyspaces, ..usual }
+    }
+}
+
+fn worded(objection: &Objection) -> String {
+    objection.while_waiting().replace(
+        LOWER_NEEDS,
+        "spec.eviction.consistency or spec.eviction.ignoreKeyspaces of the Group0Upgrade",
+    )
+}

@@ -1,0 +1,57 @@
+//! Names the other writers of `scylla.yaml` in the plan of a roll or a recovery, and at its end.
+
+use crate::{
+    dialect::scylla::{
+        cluster::release::Behavior, node::PlanInput, recovery::steps::StepKind,
+        roll::terms::GOSSIP_KEY,
+    },
+    model::{
+        crd::{OtherWriter, Phase},
+        observe::Configuration,
+        outline,
+        plan::Plan,
+        writers::Need,
+    },
+};
+
+pub(in crate::dialect::scylla) fn report(
+    input: &PlanInput<'_>,
+    Plan { report, journal, .. }: &mut Plan,
+) {
+    let (input, hosting) = (&input.with(journal), &input.observed.reach.hosting);
+    let recovery = report.database_recovery.as_mut().filter(|it| it.step != StepKind::Done.name());
+    let has_key = hosting
+        .homes
+        .keys()
+        .filter_map(|it| hosting.inspection(it)?.file())
+        .any(Configuration::forces_gossip);
+    let is_led = journal.active_database_recovery().map_or_else(
+        || {
+            recovery.is_some()
+                && input.observed.answers().any(|it| it.facts.has(Behavior::RecoveryLeader))
+        },
+        |it| it.led.is_some(),
+    );
+    let rolls = input.spec.enabled_roll().is_some()
+        && !matches!(report.phase, Phase::Complete | Phase::Cancelled | Phase::Recovering);
+    if is_led {
+        report.other_writers = input.other_writers(Need::Suspension);
+        let lines = report.other_writers.iter().flat_map(|it| {
+            [outline::item(it.text())].into_iter().chain(it.command.iter().map(outline::command))
+        });
+        if let Some(plan) = recovery.filter(|_| !report.other_writers.is_empty()) {
+            plan.lines.splice(0..0, ["Before you approve".to_owned()].into_iter().chain(lines));
+        }
+    } else if rolls && (has_key || journal.changes.keys().any(|it| it.contains(GOSSIP_KEY))) {
+        report.other_writers =
+            input.other_writers(Need::Change(&format!("remove {GOSSIP_KEY} from scylla.yaml")));
+        report.outlook.splice(0..0, report.other_writers.iter().map(OtherWriter::text));
+    } else {
+        let first = journal
+            .roll
+            .as_ref()
+            .map(|_| format!(", once its source lacks {GOSSIP_KEY}"))
+            .unwrap_or_default();
+        report.other_writers = input.other_writers(Need::Resumption(&first));
+    }
+}
