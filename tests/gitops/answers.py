@@ -1,0 +1,118 @@
+"""Answers reads as a simulated node: with a recorded answer, in which the rows show the present state."""
+import functools
+import json
+import re
+import time
+from types import SimpleNamespace
+from typing import Any
+from uuid import UUID
+
+from database import GOSSIP_KEY, LEADER_KEY, REPLACE_KEY, Database, Node
+from plane import Json
+from scenes import SCENES, replay
+
+RECORDED_NET = "127.0.0"
+RECORDED_NODE = f"{RECORDED_NET}.1"
+select_recorded = replay.select
+
+
+@functools.cache
+def scene(on_gossip: bool) -> Any:
+    return replay.load(SCENES / f"2026.1.11/{'healthy-gossip-a' if on_gossip else 'healthy-3-a'}.json.gz", RECORDED_NET, True)
+
+
+def identity(node: Node) -> Json:
+    number = int(node.address.rpartition(".")[2])
+    addresses = dict.fromkeys(["peer", "ip", "preferred_ip", "rpc_address", "listen_address", "broadcast_address"], node.address)
+    return addresses | {"host_id": node.host, "node": node.host, "rack": "r1", "tokens": [str(number * 10**18)], "gossip_generation": node.generation}
+
+
+def gossip_status(node: Node) -> str:
+    return "BOOT" if node.state == "bootstrapping" else "NORMAL" if node.runs or node.is_lost else "shutdown"
+
+
+def setting(node: Node, row: Json) -> Json:
+    defaults = {GOSSIP_KEY: "false", LEADER_KEY: str(UUID(int=0)), REPLACE_KEY: "", "authenticator": "AllowAllAuthenticator"}
+    if (name := row["name"]) not in defaults:
+        return row | {"value": row["value"].replace(RECORDED_NODE, node.address)}
+    value = node.settings.get(name, defaults[name])
+    return row | {"source": "config" if name in node.settings else "default", "value": value if row["type"] == "bool" else json.dumps(value)}
+
+
+def rows(database: Database, node: Node, table: str, recorded: list[Json]) -> list[Json]:
+    members = database.members()
+    normal = [it for it in members if it.state == "normal"]
+    match table.partition(".")[2]:
+        case "local":
+            return [identity(node)]
+        case "peers":
+            return [identity(it) for it in normal if it is not node]
+        case "scylla_local":
+            return [it | {"value": node.stored_group} if it["key"] == "raft_group0_id" else it for it in recorded]
+        case "config":
+            return [setting(node, it) for it in recorded]
+        case "group0_history":
+            return [{"state_id": database.history}]
+        case "topology":
+            shared = {"ignore_nodes": [it.host for it in members if it.host in database.excluded],
+                      "transition_state": None if normal == members else "write both read old"}
+            return [identity(it) | shared | {"node_state": it.state} for it in database.nodes]
+        case "raft":
+            return [{"group_id": it} for it in node.logs]
+        case "raft_state":
+            return [{"group_id": node.group, "server_id": it.host, "can_vote": it in normal} for it in database.in_group(node.group)]
+        case "cluster_status" | "load_per_node":
+            return [identity(it) | {"tokens": 1, "up": node.sees(it), "status": gossip_status(it)} for it in members]
+        case "keyspaces":
+            strategy = {"class": "org.apache.cassandra.locator.NetworkTopologyStrategy"}
+            own = [{"keyspace_name": name, "replication": strategy | {"dc1": str(count)}} for name, count in database.replicas.items()]
+            return own + [it for it in recorded if it["keyspace_name"] not in database.replicas]
+        case "tables":
+            return [{"keyspace_name": it, "table_name": "roles" if it == "system_auth" else "orders"} for it in database.replicas]
+        case "tablets":
+            return [it | {"replicas": [[replica.host, 0] for replica in normal[:3]]} for it in recorded]
+        case "topology_requests" | "discovery":
+            return []
+    return recorded
+
+
+def select(database: Database, node: Node, query: str) -> Any:
+    [name] = re.findall(r"FROM (\S+)", query)
+    table = scene(database.on_gossip)["tables"].get(name, {}).get(RECORDED_NODE, [None])[-1]
+    if not isinstance(table, dict):
+        return replay.error(replay.INVALID, "unconfigured table")
+    if table.get("rows"):
+        columns = [column for column, _ in table["columns"]]
+        recorded = [dict(zip(columns, row, strict=True)) for row in table["rows"]]
+        table = table | {"rows": [[row.get(it, recorded[0][it]) for it in columns] for row in rows(database, node, name, recorded)]}
+    return select_recorded(SimpleNamespace(sample=0, scene={"tables": {name: {0: [table]}}}), 0, query)
+
+
+def endpoint(node: Node, other: Node) -> Json:
+    states = {0: gossip_status(other), 12: other.host}
+    return {"addrs": other.address, "generation": other.generation, "is_alive": node.sees(other),
+            "version": (int(time.time()) - other.generation + 2) * node.sees(other),
+            "application_state": [{"application_state": key, "value": value} for key, value in states.items()]}
+
+
+def get(database: Database, node: Node, path: str) -> tuple[int, Any]:
+    members, leader = database.members(), database.leader(node)
+    bodies = {
+        "/failure_detector/endpoints/": [endpoint(node, it) for it in members],
+        "/gossiper/endpoint/live/": [it.address for it in members if node.sees(it)],
+        "/gossiper/endpoint/down/": [it.address for it in members if not node.sees(it)],
+        "/raft/leader_host": leader.host if leader else str(UUID(int=0)),
+        "/storage_proxy/schema_versions": [{}],
+        "/storage_service/host_id": [{"key": it.address, "value": it.host} for it in members],
+        "/storage_service/hostid/local": node.host,
+        "/storage_service/native_transport": node.serves,
+        "/storage_service/nodes/joining": [it.address for it in members if it.state == "bootstrapping"],
+        "/storage_service/operation_mode": "NORMAL" if node.serves else "JOINING",
+        "/system/uptime_ms": int((time.time() - node.generation) * 1000),
+    }
+    if path in bodies:
+        return 200, bodies[path]
+    if "/repair_async/" in path:
+        return 200, "SUCCESSFUL"
+    recorded = scene(database.on_gossip)["rest"].get(f"GET {path}")
+    return (200, recorded[RECORDED_NODE][1]["body"]) if recorded else (404, {"message": "Not found", "code": 404})

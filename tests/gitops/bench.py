@@ -1,0 +1,151 @@
+#!/usr/bin/env python3
+"""Measures the webhook's answer to a dry-run eviction, and `ok-to-stop` on the same replayed cluster.
+
+    bench.py PROGRAM [NODES TABLETS]    200 nodes and 200,000 tablets by default
+
+Three nodes have pods, and the operator reads the others at their addresses. The replica does not lead, so no
+reconcile counts in its processor time. The time includes the API server. It also includes the replay, which is
+one Python process for all nodes; the last column has its processor time.
+"""
+import functools
+import multiprocessing
+import os
+import resource
+import statistics
+import sys
+import time
+from collections.abc import Callable, Iterator
+from io import BytesIO
+from multiprocessing.connection import Connection
+from pathlib import Path
+from typing import Any, BinaryIO
+
+sys.dont_write_bytecode = True
+from git import Git  # noqa: E402
+from kubelet import Kubelet, now  # noqa: E402
+from plane import control_plane  # noqa: E402
+from release import Release  # noqa: E402
+from sandbox import Sandbox  # noqa: E402
+from scenes import replay, scale  # noqa: E402
+
+REPEATS = 5
+# `kubectl drain` retries at this interval.
+PAUSE_SECONDS = 5
+
+
+class ReplayedServers:
+    """The replay runs regardless of the pods."""
+
+    def start(self, address: str, disk: str, settings: str) -> None:
+        pass
+
+    def stop(self, address: str) -> None:
+        raise AssertionError("a dry run has evicted a pod")
+
+    def is_ready(self, address: str) -> bool:
+        return True
+
+
+def serve(net: str, count: int, tablets: int, parent: Connection) -> None:
+    served, select = replay.Replay(scale.generated(net, count, tablets, is_healthy=True), 1), functools.cache(replay.select)
+
+    @functools.cache
+    def answer(node: str, route: str) -> Any:
+        if route.rstrip("/") not in (it.rstrip("/") for it in served.scene["rest"]):
+            return replay.response(404, "{}")
+        return next(replay.serve_rest(served, node, BytesIO(f"{route} HTTP/1.1\r\n\r\n".encode())))
+
+    def serve_rest(_: object, node: str, file: BinaryIO) -> Iterator[Any]:
+        for route in replay.requests(file):
+            yield answer(node if route.endswith("hostid/local") else f"{net}.1", route)
+
+    replay.select = lambda it, node, query: select(it, node if "system.local" in query else f"{net}.1", query)
+    replay.SERVERS["rest"] = 10000, serve_rest
+    served.show(1)
+    parent.send("ready")
+    parent.poll(3600)
+
+
+def start_replay(box: Sandbox, count: int, tablets: int) -> int:
+    own, other = multiprocessing.Pipe()
+    server = multiprocessing.get_context("spawn").Process(target=serve, args=(box.net, count, tablets, other), daemon=True)
+    server.start()
+    other.close()
+    box.callback(own.close)
+    assert own.poll(600) and own.recv() and server.pid, "the replay has not started"
+    return server.pid
+
+
+def hold_lease(box: Sandbox, namespace: str) -> None:
+    def renew() -> None:
+        while not box.ended.wait(2):
+            lease = box.plane.call("PATCH", f"{leases}/{box.name}", {"spec": {"renewTime": now(".000000")}})
+            assert lease["spec"]["holderIdentity"] == "bench", "the replica has taken the Lease"
+
+    leases = box.path("leases", namespace)
+    spec = {"holderIdentity": "bench", "leaseDurationSeconds": 3600, "renewTime": now(".000000")}
+    box.plane.call("POST", leases, {"metadata": {"name": box.name}, "spec": spec})
+    box.background(renew)
+
+
+def processor_seconds(pid: int) -> float:
+    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def evict(release: Release) -> tuple[float, float, float]:
+    """Returns the seconds, the seconds of processor time and the peak megabytes of the newest replica."""
+    pid = release.replicas[-1].process.pid
+    used, began = processor_seconds(pid), time.monotonic()
+    status, message = release.evict("db-1", "?dryRun=All")
+    seconds = time.monotonic() - began
+    assert status == 201, f"{status} after {seconds:.1f} s: {message}"
+    return seconds, processor_seconds(pid) - used, int(Path(f"/proc/{pid}/status").read_text().partition("VmHWM:")[2].split()[0]) / 1024
+
+
+def ask_command(box: Sandbox) -> tuple[float, float, float]:
+    seconds, processor, memory, text = scale.measure(box.plane.program, "ok-to-stop", f"{box.net}.2", "--hosts", f"{box.net}.1", "--timeout", "60")
+    assert text.startswith("yes"), text
+    return seconds, processor, memory
+
+
+def report(title: str, measure: Callable[[], tuple[float, float, float]], runs: int, server: int) -> None:
+    samples = []
+    for _ in range(runs):
+        time.sleep(PAUSE_SECONDS)
+        used = processor_seconds(server)
+        samples.append((*measure(), processor_seconds(server) - used))
+    seconds, processor, memory, replayed = map(statistics.median, zip(*samples, strict=True))
+    print(f"{title:18}  {runs:4}  {seconds:5.2f} s  {max(samples)[0]:5.2f} s  {processor:7.2f} s  {memory:3.0f} MB  {replayed:5.2f} s", flush=True)
+
+
+def main(program: str, count: int = 200, tablets: int = 200_000) -> None:
+    assert 3 <= count <= 250, "the subnet has room for 3 to 250 nodes"
+    files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
+    with control_plane(program) as plane, Sandbox(plane, "bench") as box:
+        server = start_replay(box, count, tablets)
+        kubelet, release = Kubelet(box, ReplayedServers()), Release(box)
+        Git(box, {"dryRun": True}).sync()
+        kubelet.await_ready()
+        hold_lease(box, release.namespace)
+
+        # The replay encodes each answer once. Other processes cause that, so that the measured replica starts cold.
+        ask_command(box)
+        warming = release.start()
+        box.until("a yes of the webhook", lambda: release.evict("db-1", "?dryRun=All")[0] == 201, every=2)
+        warming.process.kill()
+        release.change_webhook(clientConfig={"url": release.url(1)})
+        release.start()
+
+        print(f"{count} nodes, {tablets} tablets\n{'':18}  runs   median  slowest  processor  memory   replay")
+        report("webhook, first", lambda: evict(release), 1, server)
+        report("webhook, repeated", lambda: evict(release), REPEATS, server)
+        report("ok-to-stop --hosts", lambda: ask_command(box), REPEATS, server)
+        box.check()
+
+
+if __name__ == "__main__":
+    if len(sys.argv) not in (2, 4):
+        sys.exit(__doc__)
+    main(sys.argv[1], *map(int, sys.argv[2:]))

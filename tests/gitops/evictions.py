@@ -1,0 +1,170 @@
+"""Stories of evictions, which the API server sends to the operator's webhook."""
+import re
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+from sandbox import Sandbox
+from world import World, expect
+
+PODS = ["db-0", "db-1", "db-2"]
+DRY_RUN = "?dryRun=All"
+RESERVED_SECONDS = 90
+
+
+def watched(box: Sandbox, **spec: object) -> World:
+    world = World(box, {"dryRun": True} | spec)
+    world.healthy()
+    await_yes(world, "db-0")
+    return world
+
+
+def await_yes(world: World, pod: str, query: str = DRY_RUN, seconds: float = 60) -> None:
+    """Retries as a drain does. The default limit ends before a reservation would."""
+    world.box.until(f"a yes for {pod}", lambda: world.release.evict(pod, query)[0] == 201, seconds, every=2)
+
+
+def refusal(world: World, pod: str, query: str = "") -> str:
+    status, message = world.release.evict(pod, query)
+    assert status == 429, f"the eviction of {pod} got {status} {message}"
+    return message
+
+
+def expect_no(world: World, pod: str, reason: str, query: str = "") -> None:
+    """Each answer must be a no. On a slow machine, the first ones may have a time-out as their reason."""
+    world.box.until(f"a no for {pod} with {reason!r}", lambda: re.search(reason, refusal(world, pod, query), re.S), 60, every=2)
+
+
+def restart(world: World, pod: str) -> None:
+    count = len(world.kubelet.starts)
+    await_yes(world, pod, query="")
+    world.box.until(f"the restart of {pod}", lambda: pod in world.kubelet.starts[count:])
+
+
+def commit(world: World, **spec: object) -> None:
+    world.git.spec |= spec
+    world.git.sync()
+    world.until("the new spec", bool)
+
+
+def eviction_asks_the_gate(box: Sandbox) -> None:
+    world = watched(box)
+    world.add_budget(1)
+    # The pod stays ready, so the budget allows an eviction. The view behind the last yes is stale now.
+    with world.servers.changing() as database:
+        database.nodes[1].is_seen_down = True
+    expect_no(world, "db-0", "admission webhook.*QUORUM")
+    expect_no(world, "db-0", "db-1", DRY_RUN)
+    box.call("POST", "pods", {"metadata": {"name": "web-0"}, "spec": {"containers": [{"name": "web", "image": "web"}]}})
+    await_yes(world, "web-0", query="")
+    box.call("DELETE", "poddisruptionbudgets/db")
+
+    with world.servers.changing() as database:
+        database.nodes[1].is_seen_down = database.nodes[1].runs = False
+    expect_no(world, "db-0", "db-1")
+    restart(world, "db-1")
+    await_yes(world, "db-0")
+
+    world.git.replicas = 4
+    world.git.sync()
+    box.until("a joining node", lambda: world.kubelet.pods.get("db-3", {}).get("status", {}).get("podIP"))
+    expect_no(world, "db-3", "join|bootstrap")
+    expect_no(world, "db-0", "join|bootstrap")
+    with world.servers.changing() as database:
+        database.finish_join(database.nodes[3])
+    restart(world, "db-3")
+
+
+def race(world: World) -> None:
+    for pod in PODS:
+        await_yes(world, pod)
+    # While the evicted node still serves, no reading of the cluster can refuse another eviction.
+    world.kubelet.delays_stops, count = True, len(world.kubelet.starts)
+
+    def evict_all() -> list[str]:
+        with ThreadPoolExecutor() as pool:
+            codes = [status for status, _ in pool.map(world.release.evict, PODS)]
+        assert sorted(codes) in ([201, 429, 429], [429] * 3), codes
+        return [pod for pod, code in zip(PODS, codes, strict=True) if code == 201]
+
+    [winner] = world.box.until("one eviction", evict_all, 30, every=2)
+    for pod in set(PODS) - {winner}:
+        expect_no(world, pod, winner)
+    world.kubelet.delays_stops = False
+    world.box.until(f"the restart of {winner}", lambda: world.kubelet.starts[count:] == [winner])
+
+
+def evictions_at_once(box: Sandbox) -> None:
+    world = watched(box)
+    box.until("a dry run by deleteOptions", lambda: world.release.evict("db-1", dryRun=["All"])[0] == 201, 60, every=2)
+    race(world)
+
+    world.release.start()
+    bundle = world.release.webhook()["clientConfig"]["caBundle"]
+    world.release.change_webhook(clientConfig={"url": world.release.url(0)})
+    box.until("both certificates in caBundle", lambda: len(world.release.webhook()["clientConfig"].get("caBundle", "")) == len(bundle), 40)
+    world.release.route_to_second_replica("db-1")
+    for _ in range(2):
+        race(world)
+
+
+def eviction_is_reserved(box: Sandbox) -> None:
+    """The budget refuses after the webhook's yes, so only the reservation records that yes."""
+    world = watched(box)
+    world.release.start()
+    world.release.route_to_second_replica("db-1")
+    await_yes(world, "db-1")
+    world.add_budget(0)
+    expect_no(world, "db-0", "^Cannot evict.*disruption budget")
+    reserved = time.monotonic()
+    box.call("DELETE", "poddisruptionbudgets/db")
+    expect_no(world, "db-1", 'webhook "second.*db-0')
+    time.sleep(max(0, reserved + RESERVED_SECONDS - 25 - time.monotonic()))
+    expect_no(world, "db-2", "db-0")
+    await_yes(world, "db-1")
+
+
+def eviction_options(box: Sandbox) -> None:
+    world = watched(box, deadlines={"noProgress": "10s"})
+
+    def is_blocked() -> bool:
+        return bool(re.search(r"(?m)^group0_operator_eviction_blocked\S* [1-9]", world.release.replicas[0].get("/metrics")[1]))
+
+    def events() -> list[str]:
+        return [it["message"] for it in box.call("GET", "events?fieldSelector=reason=EvictionBlocked")["items"]]
+
+    with world.servers.changing() as database:
+        database.set_replicas("pair", 2)
+    expect_no(world, "db-0", "pair", DRY_RUN)
+    for options in {"consistency": ["ONE"]}, {"ignoreKeyspaces": ["pair"]}:
+        commit(world, eviction=options)
+        await_yes(world, "db-0")
+    commit(world, eviction={"ignoreKeyspaces": ["shop"]})
+
+    assert not is_blocked() and not events()
+    expect_no(world, "db-0", "pair")
+    box.until("the event and the metric", lambda: refusal(world, "db-0") and is_blocked() and events(), every=3)
+    expect(events()[0], "db-0", "pair", "group0.dev/allow-eviction=true")
+    box.call("PATCH", "pods/db-0", {"metadata": {"annotations": {"group0.dev/allow-eviction": "true"}}})
+    restart(world, "db-0")
+    box.until("the end of the metric", lambda: not is_blocked())
+    expect_no(world, "db-0", "pair")
+
+
+def eviction_without_operator(box: Sandbox) -> None:
+    def misses_operator() -> bool:
+        return bool(re.search(r"(?i)no operator", world.plugin("status")))
+
+    world = watched(box)
+    world.add_budget(1)
+    assert not misses_operator()
+    world.release.replicas[0].process.kill()
+    world.release.replicas[0].process.wait()
+    assert world.release.evict("db-0")[0] == 500, "failurePolicy: Fail has let an eviction pass"
+    world.release.change_webhook(failurePolicy=world.release.default_policy)
+    world.kubelet.delays_stops = True
+    await_yes(world, "db-0", query="")
+    expect_no(world, "db-1", "^Cannot evict.*disruption budget")
+    box.until("a note on the missing operator", misses_operator, every=5)
+
+
+STORIES = [eviction_is_reserved, eviction_asks_the_gate, evictions_at_once, eviction_options, eviction_without_operator]

@@ -1,0 +1,118 @@
+"""Stands in for the scheduler and the kubelets of the pods db-N. Each has its own Kubernetes node and a fixed address.
+
+As in the official image, a container reads scylla.yaml once, and keeps running if its server fails.
+"""
+import ssl
+import time
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import partial
+from typing import Protocol
+
+import forward
+from listener import Listener
+from plane import Json
+from sandbox import Sandbox
+
+PORT = 10250
+
+
+class Servers(Protocol):
+    def start(self, address: str, disk: str, settings: str) -> None: ...
+    def stop(self, address: str) -> None: ...
+    def is_ready(self, address: str) -> bool: ...
+
+
+@dataclass
+class Container:
+    uid: str
+    started: str
+    is_ready: bool | None = None
+
+
+def now(fraction: str = "") -> str:
+    return time.strftime(f"%Y-%m-%dT%H:%M:%S{fraction}Z", time.gmtime())
+
+
+class Kubelet:
+    def __init__(self, box: Sandbox, servers: Servers) -> None:
+        self.box, self.servers, self.host = box, servers, f"{box.net}.253"
+        self.pods: dict[str, Json] = {}
+        self.running: dict[str, Container] = {}
+        self.nodes: set[str] = set()
+        self.starts: list[str] = []
+        self.before_start: Callable[[str], None] = lambda _: None
+        self.delays_stops = False
+        # The API server does not verify a kubelet's certificate, so any will do.
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(box.plane.certificate, box.plane.certificate.with_suffix(".key"))
+        Listener(box, (self.host, PORT), partial(forward.serve, tls, self.address))
+        box.watch("pods", self.notice)
+        box.background(self.run)
+        box.background(self.keep_nodes_ready)
+
+    def address(self, pod: str) -> str:
+        return f"{self.box.net}.{int(pod.removeprefix('db-')) + 1}"
+
+    def notice(self, kind: str, pod: Json) -> None:
+        if (name := pod["metadata"]["name"]).startswith("db-"):
+            self.pods[name] = pod | {"isGone": kind == "DELETED"}
+
+    def heartbeat(self, node: str) -> None:
+        self.box.plane.request("PATCH", f"/api/v1/nodes/{node}/status", {"status": {
+            "addresses": [{"type": "InternalIP", "address": self.host}], "daemonEndpoints": {"kubeletEndpoint": {"Port": PORT}},
+            "conditions": [{"type": "Ready", "status": "True", "lastHeartbeatTime": now()}]}})
+
+    def keep_nodes_ready(self) -> None:
+        while not self.box.ended.wait(15):
+            for node in list(self.nodes):
+                self.heartbeat(node)
+
+    def run(self) -> None:
+        while not self.box.ended.wait(0.3):
+            for name, pod in sorted(self.pods.items()):
+                self.reconcile(name, pod)
+
+    def reconcile(self, name: str, pod: Json) -> None:
+        uid, is_ending = pod["metadata"]["uid"], pod["isGone"] or "deletionTimestamp" in pod["metadata"]
+        if is_ending and self.delays_stops:
+            return
+        if name in self.running and (is_ending or self.running[name].uid != uid):
+            self.servers.stop(self.address(name))
+            del self.running[name]
+        if is_ending:
+            if not pod["isGone"]:
+                self.box.plane.request("DELETE", self.box.path(f"pods/{name}"), {"gracePeriodSeconds": 0, "preconditions": {"uid": uid}})
+        elif name in self.running:
+            self.report(name, self.running[name])
+        else:
+            self.start(name, uid)
+
+    def start(self, name: str, uid: str) -> None:
+        box, node = self.box, f"{self.box.name}-{name}"
+        status, claim = box.plane.request("GET", box.path(f"persistentvolumeclaims/data-{name}"))
+        if status != 200 or "deletionTimestamp" in claim["metadata"]:
+            return
+        if node not in self.nodes:
+            box.plane.call("POST", "/api/v1/nodes", {"metadata": {"name": node}})
+            self.nodes.add(node)
+            self.heartbeat(node)
+        if box.plane.request("POST", box.path(f"pods/{name}/binding"), {"metadata": {"name": name, "uid": uid}, "target": {"name": node}})[0] != 201:
+            return
+        self.before_start(name)
+        self.running[name] = Container(uid, now())
+        self.servers.start(self.address(name), claim["metadata"]["uid"], box.call("GET", "configmaps/settings")["data"]["scylla.yaml"])
+        self.starts.append(name)
+        self.report(name, self.running[name])
+
+    def report(self, name: str, container: Container) -> None:
+        is_ready = self.servers.is_ready(self.address(name))
+        if is_ready != container.is_ready:
+            status, _ = self.box.plane.request("PATCH", self.box.path(f"pods/{name}/status"), {"metadata": {"uid": container.uid}, "status": {
+                "phase": "Running", "podIP": self.address(name), "conditions": [{"type": "Ready", "status": str(is_ready), "lastTransitionTime": now()}],
+                "containerStatuses": [{"name": "scylla", "image": "scylla", "imageID": "", "ready": is_ready, "restartCount": 0,
+                                       "state": {"running": {"startedAt": container.started}}}]}})
+            container.is_ready = is_ready if status == 200 else None
+
+    def await_ready(self, count: int = 3) -> None:
+        self.box.until(f"{count} ready pods", lambda: sum(bool(it.is_ready) for it in list(self.running.values())) == count, 240)

@@ -1,0 +1,129 @@
+"""Stories of `kubectl group0 recover` after the loss of two of three nodes, with the manual's watching object in Git."""
+import re
+import time
+
+from database import LEADER_KEY, REPLACE_KEY
+from sandbox import Sandbox
+from world import World, condition, expect, printed_annotation
+
+# The fence and the suspension of Flux each end one run.
+RUNS_MAX = 3
+FAILED, WAITS = 1, 3
+RPC_SECONDS = 5
+
+
+def without_majority(box: Sandbox) -> World:
+    world = World(box, {"dryRun": True})
+    world.add_budget(1)
+    world.expect_verdicts(world.healthy(), "Current", "Healthy")
+    with world.servers.changing() as database:
+        for node in database.nodes[:2]:
+            node.runs, node.is_lost = False, True
+    world.until("the loss of the majority", lambda it: condition(it, "QuorumHealthy") == "False")
+    return world
+
+
+def run_once(world: World, number: int) -> tuple[int, str]:
+    box = world.box
+    output = box.plane.folder / f"{box.name}-{number}.txt"
+    process = box.spawn(["kubectl-group0", "-n", box.name, "recover", "--yes", "--lost", "db-0,db-1"], output)
+    try:
+        box.until("the end of recover", lambda: process.poll() is not None, 400)
+    finally:
+        box.say(f"$ kubectl group0 recover\n{output.read_text()}")
+    return process.returncode, output.read_text()
+
+
+def recover(world: World, codes: tuple[int, ...] = (WAITS,)) -> list[str]:
+    """Follows only the printed commands. Returns the output of each run."""
+    screens = []
+    for number in range(RUNS_MAX):
+        code, screen = run_once(world, number)
+        screens.append(screen)
+        if code == 0:
+            return screens
+        assert code in codes, f"recover has exit code {code}: {screen}"
+        last = [it for it in re.split(r"(?m)^\d\d:\d\d:\d\d  ", screen) if "kubectl" in it][-1]
+        if "kubectl annotate" in last:
+            world.expect_verdicts(world.blocked_by("ChangeReverted"), "Failed", "Degraded")
+        for command in re.findall(r"(?m)^    (kubectl .*)", last) or [printed_annotation(last)]:
+            world.shell(command)
+    raise AssertionError(f"{RUNS_MAX} runs of recover have not completed the recovery")
+
+
+def expect_whole_cluster(world: World) -> None:
+    database = world.database
+    assert len(database.members()) == 3 and database.group != database.former
+    for node in database.members():
+        assert node.serves and node.stored_group == database.group and node.logs == {database.group} and LEADER_KEY not in node.settings, node
+    assert world.file() == world.git.file(), world.file()
+    world.git.sync("the recovery")
+    world.expect_verdicts(world.healthy(), "Current", "Healthy")
+
+
+def resume_flux(world: World, screen: str) -> None:
+    [suspended] = world.object["status"]["otherWriters"]
+    expect(screen.partition("The recovery is complete")[2], "Flux", suspended["command"])
+    world.shell(suspended["command"])
+    world.until("nothing left to resume", lambda it: not it.get("otherWriters"))
+
+
+def recovery_with_each_sync(box: Sandbox) -> None:
+    world = without_majority(box)
+    world.git.follows_writes = True
+    _, approval, end = recover(world)
+    expect(approval.partition("The survivors restart several times")[0], "Flux", "kubectl annotate")
+    expect_whole_cluster(world)
+    resume_flux(world, end)
+    assert not world.database.failed_starts, world.database.failed_starts
+
+
+def recovery_with_late_syncs(box: Sandbox) -> None:
+    """The syncs begin when the leader forgets its group. Earlier ones would get Flux suspended before that step."""
+    world = without_majority(box)
+    delays = []
+
+    def after_write(request: str) -> None:
+        world.git.follows_writes |= "raft_group0_id" in request
+        began = time.monotonic()
+        world.git.after_write(request)
+        delays.append(time.monotonic() - began)
+
+    world.servers.after_write = after_write
+    screens = recover(world)
+    expect_whole_cluster(world)
+    resume_flux(world, screens[-1])
+    # After a time-out of its statement, the operator may have restarted the leader before the revert.
+    assert not world.database.failed_starts or max(delays[:2]) > RPC_SECONDS - 1, "the leader was restarted despite a known revert"
+
+
+def recover_after_failed_start(box: Sandbox, key: str, error: str, *codes: int) -> None:
+    """One sync removes the key after the operator's last read, just before the start that needs it."""
+    world = without_majority(box)
+
+    def before_start(pod: str) -> None:
+        is_needed = key == REPLACE_KEY or not world.database.nodes[2].stored_group
+        if is_needed and key in world.file() and not world.git.reverts:
+            world.git.sync(f"the scheduling of {pod}")
+
+    def expect_no_refusal() -> None:
+        box.until("a failed start", lambda: world.database.failed_starts, 400)
+        box.ended.wait(20)
+        assert world.object["status"].get("blockedBy") != "RecoveryRefused", world.line
+
+    world.kubelet.before_start = before_start
+    box.background(expect_no_refusal)
+    recover(world, codes)
+    expect(" ".join(world.database.failed_starts), error)
+    expect_whole_cluster(world)
+
+
+def recovery_of_a_failed_leader(box: Sandbox) -> None:
+    recover_after_failed_start(box, LEADER_KEY, "persistent group 0 ID is not present", WAITS)
+
+
+def recovery_of_a_failed_replacement(box: Sandbox) -> None:
+    recover_after_failed_start(box, REPLACE_KEY, "already exists", WAITS, FAILED)
+
+
+STORIES = [recovery_with_each_sync, recovery_with_late_syncs, recovery_of_a_failed_leader, recovery_of_a_failed_replacement]

@@ -1,0 +1,84 @@
+"""Installs the chart for one namespace, and runs the operator's replicas as processes with its service account."""
+import http.client
+import json
+import subprocess
+from contextlib import closing
+from dataclasses import dataclass
+
+from plane import CHART, Json
+from sandbox import Sandbox
+
+CONFIGURATIONS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
+HTTP_PORT, WEBHOOK_PORT = 8080, 9443
+
+
+@dataclass
+class Replica:
+    process: subprocess.Popen[bytes]
+    address: str
+
+    def get(self, path: str) -> tuple[int, str]:
+        assert self.process.poll() is None, "the operator has ended"
+        try:
+            with closing(http.client.HTTPConnection(self.address, timeout=30)) as link:
+                link.request("GET", path)
+                response = link.getresponse()
+                return response.status, response.read().decode()
+        except OSError as error:
+            return 0, str(error)
+
+
+class Release:
+    def __init__(self, box: Sandbox) -> None:
+        plane = box.plane
+        self.box, self.namespace, self.host = box, f"{box.name}-system", f"{box.net}.252"
+        self.replicas: list[Replica] = []
+        plane.call("POST", "/api/v1/namespaces", {"metadata": {"name": self.namespace}})
+        values = f"crd.install=false,scylla.portForward=true,evictionWebhook.enabled=true,watchNamespaces={{{box.name}}}"
+        version = plane.call("GET", "/version")["gitVersion"]
+        rendered = plane.run("helm", "template", box.name, str(CHART), "-n", self.namespace, "--kube-version", version, "--set", values)
+        objects = json.loads(plane.run("kubectl", "apply", "--server-side", "--validate=false", "-o", "json", "-f", "-", stdin=rendered))["items"]
+        token = plane.call("POST", box.path(f"serviceaccounts/{box.name}/token", self.namespace), {"spec": {}})["status"]["token"]
+        self.kubeconfig = plane.folder / f"{box.name}.kubeconfig"
+        self.kubeconfig.write_text(plane.kubeconfig.read_text().replace(plane.token, token))
+        [configuration] = [it for it in objects if it["kind"] == "ValidatingWebhookConfiguration"]
+        self.configuration, self.default_policy = configuration["metadata"]["name"], configuration["webhooks"][0]["failurePolicy"]
+        # With Ignore, a webhook that is broken or slow would look like one that says yes.
+        self.change_webhook(clientConfig={"url": self.url(0)}, failurePolicy="Fail")
+
+    def url(self, replica: int) -> str:
+        return f"https://{self.host}:{WEBHOOK_PORT + replica}/evictions"
+
+    def webhook(self) -> Json:
+        [webhook] = self.box.plane.call("GET", f"{CONFIGURATIONS}/{self.configuration}")["webhooks"]
+        return dict(webhook)
+
+    def change_webhook(self, **fields: object) -> None:
+        self.box.plane.call("PATCH", f"{CONFIGURATIONS}/{self.configuration}", {"webhooks": [self.webhook() | fields]})
+
+    def start(self) -> Replica:
+        box, number = self.box, len(self.replicas)
+        address = f"{self.host}:{HTTP_PORT + number}"
+        command = [box.plane.program, "run", "--namespace", box.name, "--lease", box.name, "--http-address", address,
+                   "--webhook", self.configuration, "--webhook-address", f"{self.host}:{WEBHOOK_PORT + number}"]
+        process = box.spawn(command, box.log, KUBECONFIG=str(self.kubeconfig), POD_NAMESPACE=self.namespace, POD_NAME=f"operator-{number}", NO_COLOR="1")
+        self.replicas.append(replica := Replica(process, address))
+        box.until("a ready operator", lambda: replica.get("/ready")[0] == 200)
+        return replica
+
+    def route_to_second_replica(self, pod: str) -> None:
+        """A Service would choose a replica by chance."""
+        webhook = self.webhook()
+
+        def conditions(relation: str) -> list[Json]:
+            return [*webhook.get("matchConditions", []), {"name": "replica", "expression": f"request.name {relation} '{pod}'"}]
+
+        second = webhook | {"name": f"second.{webhook['name']}", "matchConditions": conditions("=="), "clientConfig": webhook["clientConfig"] | {"url": self.url(1)}}
+        self.box.plane.call("POST", CONFIGURATIONS, {"metadata": {"name": f"{self.configuration}-second"}, "webhooks": [second]})
+        self.change_webhook(matchConditions=conditions("!="))
+
+    def evict(self, pod: str, query: str = "", **options: object) -> tuple[int, str]:
+        eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod}} | ({"deleteOptions": options} if options else {})
+        status, answer = self.box.plane.request("POST", self.box.path(f"pods/{pod}/eviction{query}"), eviction)
+        self.box.say(f"eviction of {pod}{query} {options or ''}: {status} {answer.get('message', '')}")
+        return status, answer.get("message", "")
