@@ -114,6 +114,7 @@ pub async fn run(arguments: &RunArguments) -> Result<(), Error> {
         let webhook = webhook::Webhook::new(
             &leader.client,
             (&home, &arguments.lease),
+            &arguments.namespaces,
             leader.recorder(),
             metrics.clone(),
         );

@@ -34,6 +34,8 @@ use std::{
 const READ_EVERY: Duration = Duration::from_secs(1);
 /// The survivors need up to 30 s to see a node down, and a new operator 15 s for its lease.
 const PATIENCE: Duration = Duration::from_secs(45);
+/// The operator sees the suspension of another writer within this time.
+const REVERT_PATIENCE: Duration = Duration::from_secs(10);
 const NO_OPERATOR: &str = "no operator answers. Check that its pod runs on a living machine, and \
                            that its chart has scylla.portForward=true and this namespace in \
                            watchNamespaces";
@@ -87,7 +89,10 @@ impl Run<'_> {
             if !matches!(next, Next::Unseen | Next::Refused(_) | Next::Done | Next::NotNeeded) {
                 (patient_since, has_followed) = (Instant::now(), true);
             }
-            let is_late = patient_since.elapsed() > PATIENCE;
+            let is_reverted =
+                matches!(next, Next::Refused(_)) && status.blocked_by == "ChangeReverted";
+            let is_late =
+                patient_since.elapsed() > if is_reverted { REVERT_PATIENCE } else { PATIENCE };
             match next {
                 Next::Unseen if is_late => return Err(Error::failure(NO_OPERATOR)),
                 Next::Unseen => {}

@@ -167,6 +167,9 @@ fn unsynced(
         (DatabaseTask::Write { write: Write::ForgetMembership, .. }, Some(led)) => {
             (LEADER_KEY, led.leader)
         }
+        (DatabaseTask::RestartPod { .. }, Some(led)) if recovery.without_group.contains(node) => {
+            (LEADER_KEY, led.leader)
+        }
         (DatabaseTask::Replace { host, .. }, _)
             if due::home(input, &node.name).is_some_and(|it| !it.is_managed) =>
         {

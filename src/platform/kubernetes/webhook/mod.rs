@@ -2,13 +2,14 @@
 //!
 //! Every replica answers, whether it leads or not. It takes a new [`reading`] for each question, and stores each yes
 //! in the [`ledger`] that all replicas share. [`server`] speaks to the API server, with a [`certificate`] of its own.
-//! [`refusals`] reports a drain that waits for long.
+//! [`watchers`] knows which pods concern us, and [`refusals`] reports a drain that waits for long.
 
 mod certificate;
 mod ledger;
 mod reading;
 mod refusals;
 mod server;
+mod watchers;
 
 pub(super) use server::serve;
 
@@ -20,7 +21,6 @@ use crate::{
         gate::eviction::{Eviction, Stops},
     },
     model::{
-        crd::{Dialect, Group0Upgrade, Phase},
         error::api_error_text,
         text::{printable, shortened},
     },
@@ -28,11 +28,9 @@ use crate::{
 use k8s_openapi::api::core::v1::Pod;
 use kube::{Api, Client, ResourceExt as _, api::ListParams, runtime::events::Recorder};
 use ledger::Ledger;
-use std::{collections::BTreeMap, time::Duration};
-use tokio::{
-    sync::Mutex,
-    time::{Instant, timeout_at},
-};
+use std::time::Duration;
+use tokio::time::{Instant, timeout_at};
+use watchers::Watchers;
 
 /// The annotation of a pod with which a person overrules the answer.
 const OVERRULE: &str = "group0.dev/allow-eviction";
@@ -55,8 +53,7 @@ pub(super) struct Webhook {
     ledger: Ledger,
     readers: reading::Readers,
     refusals: refusals::Refusals,
-    /// The last list of each namespace that has a ScyllaDB cluster.
-    known: Mutex<BTreeMap<String, Vec<Group0Upgrade>>>,
+    watchers: Watchers,
 }
 
 impl Webhook {
@@ -64,6 +61,7 @@ impl Webhook {
     pub fn new(
         client: &Client,
         (home, lease): (&str, &str),
+        namespaces: &[String],
         recorder: Recorder,
         metrics: Metrics,
     ) -> Self {
@@ -72,19 +70,23 @@ impl Webhook {
             ledger: Ledger::new(client, home, lease),
             readers: reading::Readers::default(),
             refusals: refusals::Refusals::new(recorder, metrics),
-            known: Mutex::default(),
+            watchers: Watchers::new(client, namespaces),
         }
     }
 
     async fn answer(&self, namespace: &str, pod: &str, is_dry_run: bool) -> Answer {
         let asked_at = Instant::now();
-        let listed = self.list(namespace, asked_at + LIST_MAX).await;
-        let Some(object) = self.watcher(namespace, pod).await else {
+        let is_known = self.watchers.of(namespace, pod).await.is_some();
+        let patience = if is_known { ANSWER_MAX / 2 } else { LIST_MAX };
+        let listed = self.watchers.read(Some(namespace), patience).await;
+        let Some(object) = self.watchers.of(namespace, pod).await else {
             return listed.map_or_else(Answer::Failed, |()| Answer::Yes);
         };
+        let eviction = Eviction { object: &object, pod };
         let judged = async {
+            let Some(pod) = self.guarded_pod(namespace, pod).await? else { return Ok(()) };
             listed?;
-            self.judge(&Eviction { object: &object, pod }, asked_at, is_dry_run).await
+            self.judge(&eviction, &pod, asked_at, is_dry_run).await
         };
         let late =
             |_| Err(format!("The cluster could not be read within {} s.", ANSWER_MAX.as_secs()));
@@ -103,67 +105,31 @@ impl Webhook {
         refusal.map_or(Answer::Yes, Answer::No)
     }
 
-    async fn list(&self, namespace: &str, until: Instant) -> Result<(), String> {
-        let api = Api::<Group0Upgrade>::namespaced(self.client.clone(), namespace);
-        let failed = |why: &str| format!("The Group0Upgrades cannot be read: {why}.");
-        let listed = timeout_at(until, api.list(&ListParams::default()))
-            .await
-            .map_err(|_| failed("no answer"))?;
-        let mut all = listed.map_err(|it| failed(&api_error_text(&it)))?.items;
-        all.retain(|it| {
-            it.spec.cluster_ref.dialect == Dialect::ScyllaDb
-                && it.metadata.deletion_timestamp.is_none()
-        });
-        let mut known = self.known.lock().await;
-        known.insert(namespace.into(), all);
-        known.retain(|_, it| !it.is_empty());
-        Ok(())
-    }
-
-    /// Of several objects for one StatefulSet, all but its owner have failed.
-    async fn watcher(&self, namespace: &str, pod: &str) -> Option<Group0Upgrade> {
-        let known = self.known.lock().await;
-        let watching = known
-            .get(namespace)?
-            .iter()
-            .filter(|it| reading::rack(&it.spec.cluster_ref, pod).is_some());
-        watching
-            .min_by_key(|it| {
-                (
-                    it.status.as_ref().is_none_or(|it| it.phase == Phase::Failed),
-                    it.creation_timestamp(),
-                )
-            })
-            .cloned()
+    /// Returns nothing for a pod that is missing, ends already, or is overruled. A pod of this name may exist by the
+    /// time of the deletion, but its node then does not serve yet.
+    async fn guarded_pod(&self, namespace: &str, name: &str) -> Result<Option<Pod>, String> {
+        let pods = Api::<Pod>::namespaced(self.client.clone(), namespace);
+        // The operator may list pods, but not get one.
+        let found =
+            pods.list(&ListParams::default().fields(&format!("metadata.name={name}"))).await;
+        let found =
+            found.map_err(|it| format!("The pod cannot be read: {}.", api_error_text(&it)))?;
+        Ok(found.into_iter().find(|it| {
+            it.metadata.deletion_timestamp.is_none()
+                && it.annotations().get(OVERRULE).is_none_or(|it| it != "true")
+        }))
     }
 
     async fn judge(
         &self,
         eviction: &Eviction<'_>,
+        pod: &Pod,
         asked_at: Instant,
         is_dry_run: bool,
     ) -> Result<(), String> {
         let object = eviction.object;
-        let pods =
-            Api::<Pod>::namespaced(self.client.clone(), &object.namespace().unwrap_or_default());
-        // The operator may list pods, but not get one.
-        let found = pods
-            .list(&ListParams::default().fields(&format!("metadata.name={}", eviction.pod)))
-            .await;
-        let found = found
-            .map_err(|it| format!("The pod cannot be read: {}.", api_error_text(&it)))?
-            .items
-            .pop();
-        // A pod of this name may exist by the time of the deletion, but its node then does not serve yet.
-        let Some(pod) = found.filter(|it| {
-            it.metadata.deletion_timestamp.is_none()
-                && it.annotations().get(OVERRULE).is_none_or(|it| it != "true")
-        }) else {
-            return Ok(());
-        };
-        if let Some(answer) =
-            eviction.at_once(pod::is_running(&pod, &container_of(&pod, &object.spec.cluster_ref)))
-        {
+        let is_running = pod::is_running(pod, &container_of(pod, &object.spec.cluster_ref));
+        if let Some(answer) = eviction.at_once(is_running) {
             return answer;
         }
         let reading = self.readers.read(&self.client, object, asked_at).await?;

@@ -17,12 +17,14 @@ use tokio::{
     net::{TcpListener, TcpStream},
     sync::watch,
     task::JoinSet,
-    time::{sleep, timeout},
+    time::{Instant, sleep, timeout},
 };
 use tokio_rustls::TlsAcceptor;
 
 /// The time between two checks of the bundle: while it lacks the certificate, and afterwards.
 const CHECK_EVERY: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(5)];
+/// The time between two lists of all `Group0Upgrade`s. Each question also lists those of its namespace.
+const LIST_EVERY: Duration = Duration::from_mins(1);
 /// A Service sends connections to a deleted pod for up to this time.
 const LINGER: Duration = Duration::from_secs(5);
 /// The time for a handshake and a request.
@@ -73,7 +75,12 @@ async fn maintain(
     is_ready: &watch::Sender<bool>,
 ) {
     let (api, mut own, mut last) = (Api::all(webhook.client.clone()), None, Ok(Publication::Added));
+    let mut listed_at: Option<Instant> = None;
     loop {
+        if listed_at.is_none_or(|it| it.elapsed() >= LIST_EVERY) {
+            webhook.watchers.refresh().await;
+            listed_at = Some(Instant::now());
+        }
         let state = certificate::publish(&api, name, &mut own).await;
         match &state {
             Ok(Publication::Trusted) => drop(tls.send_replace(own.clone().map(|it| it.acceptor))),

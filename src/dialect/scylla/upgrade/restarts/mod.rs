@@ -223,8 +223,8 @@ impl UpgradeStep for Restarts<'_> {
             .map(|it| &it.node)
             .collect();
         Some(format!(
-            "remove {GOSSIP_KEY} from the ConfigMap, and evict these pods one at a time, the \
-             leader last: {}",
+            "remove {GOSSIP_KEY} from the ConfigMap if it is there, and evict these pods one at a \
+             time, the leader last: {}",
             listed(&open)
         ))
     }
