@@ -1,6 +1,6 @@
 """Stories of `kubectl group0 recover` after the loss of two of three nodes, with the manual's watching object in Git."""
 import re
-import time
+import threading
 
 from database import LEADER_KEY, REPLACE_KEY
 from sandbox import Sandbox
@@ -9,7 +9,6 @@ from world import World, condition, expect, printed_annotation
 # The fence and the suspension of Flux each end one run.
 RUNS_MAX = 3
 FAILED, WAITS = 1, 3
-RPC_SECONDS = 5
 
 
 def without_majority(box: Sandbox) -> World:
@@ -81,20 +80,21 @@ def recovery_with_each_sync(box: Sandbox) -> None:
 def recovery_with_late_syncs(box: Sandbox) -> None:
     """The syncs begin when the leader forgets its group. Earlier ones would get Flux suspended before that step."""
     world = without_majority(box)
-    delays = []
+    reverted_in_time = threading.Event()
 
     def after_write(request: str) -> None:
         world.git.follows_writes |= "raft_group0_id" in request
-        began = time.monotonic()
         world.git.after_write(request)
-        delays.append(time.monotonic() - began)
+        if "raft_group0_id" in request and "forget group 0" in box.call("GET", "group0upgrades/db")["status"]["message"]:
+            box.say("the revert precedes the operator's next action")
+            reverted_in_time.set()
 
     world.servers.after_write = after_write
     screens = recover(world)
     expect_whole_cluster(world)
     resume_flux(world, screens[-1])
     # After a time-out of its statement, the operator may have restarted the leader before the revert.
-    assert not world.database.failed_starts or max(delays[:2]) > RPC_SECONDS - 1, "the leader was restarted despite a known revert"
+    assert not (reverted_in_time.is_set() and world.database.failed_starts), "the leader was restarted despite a known revert"
 
 
 def recover_after_failed_start(box: Sandbox, key: str, error: str, *codes: int) -> None:
