@@ -124,6 +124,12 @@ ssh: build
 ssh-half-%:
 	HALF=$* tests/ssh/run.py $(BUILT)/group0-operator
 
+.PHONY: gitops
+# Syncs by Flux's library, and evictions through the webhook, on a real API server.
+gitops: build
+	@if why=$$(tests/needs operator 2>&1); then tests/gitops/run.py $(BUILT)/group0-operator $(STORIES); \
+	else echo "skipped: the suite gitops, $$why"; fi
+
 .PHONY: crash
 # Kill a node at each persisted step, before and after, those of the upgrade ROUNDS times each.
 crash:
@@ -198,11 +204,12 @@ e2e-all: STORIES = all
 e2e-all: e2e
 
 .PHONY: e2e-scylla
-# Real ScyllaDB pods in kind are recovered. OPTIONS names the images: see tests/e2e/scylla/run --help.
+# Real ScyllaDB pods in kind are moved, drained and recovered. OPTIONS names the images: see tests/e2e/scylla/run --help.
 e2e-scylla: PROFILE = dist
 e2e-scylla: images
+	tests/cluster/tools gitops
 	tests/cluster/up $(IMAGES)/group0-operator.tar $(ARCHIVES)
-	tests/cluster/engine run tests/e2e/scylla/run --program $(BUILT)/group0-operator $(OPTIONS) $(or $(STORIES),managed again plain)
+	tests/cluster/engine run tests/e2e/scylla/run --program $(BUILT)/group0-operator $(OPTIONS) $(or $(STORIES),managed again plain synced drains lost)
 
 .PHONY: clean
 clean: ## remove build output and what the demo left

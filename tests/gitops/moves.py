@@ -46,7 +46,7 @@ def move_with_flux_suspended(box: Sandbox) -> None:
     world.expect_verdicts(stalled, "Failed", "Degraded")
     expect(stalled["status"]["message"], "Flux")
     with world.git.lock:
-        assert world.git.reverts == 3, f"{world.git.reverts} reverts"
+        assert world.git.reverts == 1, f"{world.git.reverts} reverts"
     assert "fluxcd" not in str(box.call("GET", "configmaps/settings")["metadata"].get("annotations")), "Flux was suspended unasked"
     world.shell(printed_annotation(stalled["status"]["message"]))
 
@@ -101,11 +101,18 @@ def move_by_a_commit(box: Sandbox) -> None:
 
 
 def move_after_a_retry(box: Sandbox) -> None:
+    """The sync comes after the eviction, as a periodic one does."""
     world = awaiting_approval(box, tool=["kubectl", "apply", "--server-side", "--force-conflicts", "--validate=false", "--field-manager=pipeline", "-f", "-"])
+    world.git.follows_writes = False
+
+    def before_start(pod: str) -> None:
+        if not world.git.reverts:
+            world.git.sync(f"the scheduling of {pod}")
+
+    world.kubelet.before_start = before_start
     world.plugin("approve", "--yes")
     expect(world.blocked_by("ChangeReverted")["status"]["message"], "pipeline", "kubectl group0 retry")
-    with world.git.lock:
-        world.git.follows_writes = False
+    assert len(world.kubelet.starts) <= 1, "a further pod has restarted in vain"
     world.plugin("retry")
     complete(world)
 

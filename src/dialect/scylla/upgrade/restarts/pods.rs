@@ -69,9 +69,24 @@ impl Restarts<'_> {
             .map_err(|all| self.refusals(&all))
     }
 
+    /// Fails once a tool that still syncs has brought the key back. It would do so during each further restart.
+    fn unsynced(&self) -> Result<(), Wait> {
+        let context = self.context;
+        let reverted = self.record.turns.iter().find_map(|turn| {
+            let action = Action::RemoveForcedGossip { node: context.node(turn.host)?.clone() };
+            let file = context.inspection(turn.host)?.file().filter(|it| it.forces_gossip())?;
+            let is_synced = !file.shared.as_ref()?.is_suspended();
+            (is_synced && context.input.journal.times_made(&action) > 0).then_some(action)
+        });
+        reverted.map_or(Ok(()), |it| Err(Wait::on([context.input.reverted(it)])))
+    }
+
     /// Fails unless the pods and the spec permit the next action. The approval is asked for last.
     pub(super) fn permit_pods(&self, next: &Next) -> Result<(), Wait> {
         let (context, input) = (self.context, self.context.input);
+        if !matches!(next, Next::Failed) && !input.spec.cancel {
+            self.unsynced()?;
+        }
         // The node of a pod that a drain has deleted still answers for a while.
         let is_leaving = |name| input.pod(name).is_none_or(|it| it.state != PodState::Running);
         if matches!(next, Next::Wait | Next::Failed | Next::Done)
