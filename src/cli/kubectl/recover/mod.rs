@@ -34,8 +34,8 @@ use std::{
 const READ_EVERY: Duration = Duration::from_secs(1);
 /// The survivors need up to 30 s to see a node down, and a new operator 15 s for its lease.
 const PATIENCE: Duration = Duration::from_secs(45);
-/// The operator sees the suspension of another writer within this time.
-const REVERT_PATIENCE: Duration = Duration::from_secs(10);
+/// The status shows within this time what a person has done, such as a suspension or the retry of a replacement.
+const STATUS_LAG: Duration = Duration::from_secs(15);
 const NO_OPERATOR: &str = "no operator answers. Check that its pod runs on a living machine, and \
                            that its chart has scylla.portForward=true and this namespace in \
                            watchNamespaces";
@@ -86,13 +86,15 @@ impl Run<'_> {
             let next = next::of(&self.object, &self.arguments.lost);
             let is_degraded =
                 status.conditions.iter().any(|it| it.type_ == "Degraded" && it.status == "True");
-            if !matches!(next, Next::Unseen | Next::Refused(_) | Next::Done | Next::NotNeeded) {
+            if !matches!(
+                next,
+                Next::Unseen | Next::Refused(_) | Next::Failed | Next::Done | Next::NotNeeded
+            ) {
                 (patient_since, has_followed) = (Instant::now(), true);
             }
             let is_reverted =
                 matches!(next, Next::Refused(_)) && status.blocked_by == "ChangeReverted";
-            let is_late =
-                patient_since.elapsed() > if is_reverted { REVERT_PATIENCE } else { PATIENCE };
+            let is_late = patient_since.elapsed() > if is_reverted { STATUS_LAG } else { PATIENCE };
             match next {
                 Next::Unseen if is_late => return Err(Error::failure(NO_OPERATOR)),
                 Next::Unseen => {}
@@ -142,6 +144,10 @@ impl Run<'_> {
                         .next()
                         .unwrap_or_default()
                 )),
+                // The command of an outdated failure would delete the disk of the next attempt.
+                Next::Failed if !has_followed && patient_since.elapsed() < STATUS_LAG => {
+                    self.say("the last step has failed: waiting whether a retry has begun");
+                }
                 Next::Failed => {
                     return Ok(self.end(
                         &format!(
