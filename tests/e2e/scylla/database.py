@@ -47,7 +47,7 @@ class Database:
         self.racks = "abc" if namespace.endswith("racks") else "a"
         if len(self.racks) > 1:
             self.pods = [f"db-dc-{rack}-0" for rack in self.racks]
-        self.lost = self.pods[:2]
+        self.lost, self.shown = self.pods[:2], None
         self.access = ["--credentials-secret", "login"]
 
     def kubectl(self, *words, given=None):
@@ -58,6 +58,18 @@ class Database:
 
     def apply(self, version, kind, name, **fields):
         self.kubectl("apply", "-f", "-", given={"apiVersion": version, "kind": kind, "metadata": {"name": name}, **fields})
+
+    def status(self, holds):
+        """Waits for a status of the Group0Upgrade, and prints each change."""
+        def probe():
+            found = self.get("g0u/db")
+            it = found.get("status", {})
+            it["steps"] = [node["step"] for node in it.get("nodes", [])]
+            if self.shown != (line := f"{it.get('phase')} {it['steps']}: {it.get('message', '')[:500]}"):
+                self.shown = line
+                say(line)
+            return it.get("observedGeneration") == found["metadata"]["generation"] and holds(it) and it
+        return until("the status", probe, 1800)
 
     def inside(self, pod, script):
         return self.kubectl("exec", pod, "-c", "scylla", "--", "bash", "-c", script)
@@ -105,10 +117,13 @@ class Database:
         self.ready()
 
     @contextlib.contextmanager
-    def client(self):
-        with subprocess.Popen(["kubectl", "-n", self.namespace, "port-forward", self.pods[2], ":9042"], stdout=subprocess.PIPE, text=True) as forward:
+    def client(self, pod=None, limit=120):
+        with subprocess.Popen(["kubectl", "-n", self.namespace, "port-forward", pod or self.pods[2], ":9042"],
+                              stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as forward:
             try:
-                yield Client(int(re.search(r":(\d+)", forward.stdout.readline())[1]))
+                if not (port := re.search(r":(\d+)", forward.stdout.readline())):
+                    raise ConnectionRefusedError(pod)
+                yield Client(int(port[1]), limit)
             finally:
                 forward.kill()
 
@@ -143,8 +158,8 @@ class Database:
 
 
 class Client(record.Cql):
-    def __init__(self, port):
-        super().__init__("127.0.0.1", 120, SUPERUSER, port=port)
+    def __init__(self, port, limit):
+        super().__init__("127.0.0.1", limit, SUPERUSER, port=port)
 
     def cql(self, statement, level="ONE"):
         answer = self.select(statement, level)

@@ -1,24 +1,12 @@
 """A cluster that forces gossip is watched, restarted and moved by one Group0Upgrade."""
 import json
-import re
 import time
 
 from database import FORCED, run, say, until
 
 
 def watch_roll_and_move(database):
-    shown = []
-
-    def status(holds):
-        def probe():
-            found = database.get("g0u/db")
-            it = found.get("status", {})
-            it["steps"] = [node["step"] for node in it.get("nodes", [])]
-            if shown[-1:] != [line := f"{it.get('phase')} {it['steps']}: {it.get('message', '')[:300]}"]:
-                shown.append(line)
-                say(line)
-            return it.get("observedGeneration") == found["metadata"]["generation"] and holds(it) and it
-        return until("the status", probe, 1800)
+    status = database.status
 
     def edit(**spec):
         database.kubectl("patch", "g0u/db", "--type=merge", "-p", json.dumps({"spec": spec}))
@@ -31,10 +19,6 @@ def watch_roll_and_move(database):
         "dialect": "ScyllaDB", "statefulSets": [database.set], "scylla": {"credentialsSecretRef": "login"}}})
     status(lambda it: it["health"]["status"] == "healthy")
     edit(dryRun=False, roll={"enabled": True})
-    with database.client() as client:
-        client.cql(re.search("ALTER KEYSPACE.*?;", status(lambda it: "lock users out" in it["message"])["message"])[0])
-    for pod in database.pods:
-        database.inside(pod, "nodetool repair system_auth")
     status(lambda it: it.get("blockedBy") == "AwaitingApproval")
     assert uids() == before and FORCED in database.get("configmap/scylla-config")["data"]["scylla.yaml"]
     say(until("the approval", lambda: run(*database.plugin, "approve", "db", "--yes"), 60))
