@@ -3,7 +3,7 @@
 use super::{
     observe::PodName,
     outline::{Entry, Section},
-    request::{Origin, Scope},
+    request::{Origin, Scope, Target},
 };
 use std::collections::BTreeSet;
 use uuid::Uuid;
@@ -46,6 +46,11 @@ pub(crate) enum Notice {
     Held(Vec<Entry>),
     /// No wait can help.
     Refused(Vec<Entry>),
+    /// The wanted release needs several runs, of which the first goes to `next`.
+    Detour {
+        reasons: Vec<Entry>,
+        next: Target,
+    },
     /// A node of the roll has failed.
     Failed {
         summary: String,

@@ -12,6 +12,8 @@ pub(crate) struct Request {
     /// `false` for a plain roll.
     pub is_upgrade: bool,
     pub target: Option<Target>,
+    /// Whether the topology stays on gossip in this run.
+    pub postpones_move: bool,
     pub changes: Changes,
     /// The hosts to restart. Empty for all.
     pub chosen: BTreeSet<Uuid>,

@@ -38,16 +38,24 @@ use std::io::{self, Write as _};
 /// Runs the check and prints the report. Returns exit code 0 if nothing is left to do on the
 /// cluster, and 1 if work remains. Returns 2 if readiness cannot be determined.
 pub async fn run(arguments: &CheckArguments) -> Result<u8, Error> {
-    of_source(Source::of(arguments).await?, arguments.output).await
+    let mut reports = reports(Source::of(arguments).await?).await?;
+    if !arguments.hosts.is_empty() {
+        reports.iter_mut().for_each(CheckReport::add_route_command);
+    }
+    print_all(&reports, arguments.output)
 }
 
-pub(crate) async fn of_source(mut source: Source, output: Output) -> Result<u8, Error> {
+pub(crate) async fn of_source(source: Source, output: Output) -> Result<u8, Error> {
+    print_all(&reports(source).await?, output)
+}
+
+async fn reports(mut source: Source) -> Result<Vec<CheckReport>, Error> {
     let clusters = source.read(Purpose::Check).await?;
     let report = |Cluster { found, survey, .. }: &Cluster| {
         let verdict = assess(survey, None, STUCK_AFTER).readiness;
         CheckReport::new(&survey.nodes, verdict, source.settings.access.api_port, &found.shell)
     };
-    print_all(&clusters.iter().map(report).collect::<Vec<_>>(), output)
+    Ok(clusters.iter().map(report).collect())
 }
 
 /// Queries the clusters of a Kubernetes namespace, and returns a report on each. Takes one sample,

@@ -2,12 +2,14 @@
 
 use super::shell::Shell;
 use crate::{
+    cli::driver::commands::plan_of_upgrade,
     dialect::scylla::{
         cluster::{
             answer::{Node, ReadFailure},
             facts::{Facts, Migration},
             quorum::Gossip,
             release::{Release, Rule},
+            route::{self, Leg, USUAL_END},
         },
         procedure::{commands::has_open_api, target::Target},
         readiness::verdict::{Next, Verdict},
@@ -34,6 +36,10 @@ pub struct CheckReport {
     notes: Vec<Finding>,
     /// The exact command to run next, if there is one.
     next: Option<String>,
+    /// The jumps that lead to 2026.2.
+    route: Vec<Leg>,
+    /// The command that shows the plan of the first jump.
+    route_command: Option<String>,
 }
 
 /// Describes one node in one line of the report's table. A field is `None` if the node did not
@@ -70,6 +76,9 @@ impl CheckReport {
                 .post("/storage_service/raft_topology/upgrade")
         });
         let gossip = Gossip::of(nodes.iter().filter_map(|node| node.answer.as_ref().ok()));
+        // A cluster with other troubles must not change its release.
+        let may_go_on = verdict.outcome == Outcome::Ready || next.is_some();
+        let answers = nodes.iter().filter_map(|it| it.answer.as_ref().ok()).filter(|_| may_go_on);
         Self {
             cluster: nodes.iter().find_map(|node| Some(node.answer.as_ref().ok()?.cluster.clone())),
             outcome: verdict.outcome,
@@ -79,7 +88,14 @@ impl CheckReport {
             findings: verdict.findings,
             notes: verdict.notes,
             next,
+            route: route::of(answers, USUAL_END),
+            route_command: None,
         }
+    }
+
+    /// For a cluster on machines, which `upgrade` reaches with the options of this command.
+    pub(super) fn add_route_command(&mut self) {
+        self.route_command = self.route.first().map(|it| plan_of_upgrade(it.to));
     }
 
     /// Returns the outcome, on which the exit code depends.
@@ -105,6 +121,16 @@ impl CheckReport {
         if !self.notes.is_empty() {
             text += "\nNotes:\n";
             text.extend(self.notes.iter().map(|finding| self.line(finding)));
+        }
+        // The summary names a single jump.
+        if self.route.len() > 1 {
+            let _ = writeln!(text, "\nThe route to {USUAL_END}:");
+            text.extend(
+                self.route.iter().zip(1..).map(|(leg, number)| format!("{number}. {leg}\n")),
+            );
+            text.extend(
+                self.route_command.iter().map(|it| format!("The plan of the first jump: {it}\n")),
+            );
         }
         if let Some(command) = &self.next {
             let _ = writeln!(

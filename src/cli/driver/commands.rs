@@ -5,7 +5,10 @@ use crate::{
         check::args::CheckArguments,
         roll::args::{RollArguments, UpgradeArguments},
     },
-    model::{request::Origin, text::shell_word},
+    model::{
+        request::{Origin, Target},
+        text::shell_word,
+    },
     platform::machines::host::hooks::Hooks,
 };
 use clap::{Args as _, Command};
@@ -28,17 +31,24 @@ pub(super) fn recovery(survivors: &[String], dead: &[Uuid], has_hooks: bool) -> 
 pub(super) fn rollback(origin: Origin) -> String {
     const ALSO: [&str; 7] =
         ["hosts", "ssh", "journal", "consistency", "ignore-keyspace", "return-within", "allow"];
+    again(&[if origin == Origin::Roll { "roll" } else { "upgrade" }, "--rollback"], &ALSO)
+}
+
+pub(in crate::cli) fn plan_of_upgrade(to: Target) -> String {
+    const ALSO: [&str; 7] =
+        ["hosts", "ssh", "from", "journal", "consistency", "ignore-keyspace", "postpone-move"];
+    again(&["upgrade", "--dry-run", "--to", &to.to_string()], &ALSO)
+}
+
+/// Returns a command of this program with these words, the user's connection, and `also` these of the user's options.
+fn again(own: &[&str], also: &[&str]) -> String {
     let mut words = std::env::args_os().map(|it| it.to_string_lossy().into_owned());
-    let own = [
-        words.next().unwrap_or_default(),
-        if origin == Origin::Roll { "roll" } else { "upgrade" }.into(),
-        "--rollback".into(),
-    ];
-    own.into_iter()
-        .chain(connection(words, &ALSO))
-        .map(|it| shell_word(&it))
-        .collect::<Vec<_>>()
-        .join(" ")
+    let line = words
+        .next()
+        .into_iter()
+        .chain(own.iter().map(ToString::to_string))
+        .chain(connection(words, also));
+    line.map(|it| shell_word(&it)).collect::<Vec<_>>().join(" ")
 }
 
 /// Returns those words of a command line that say how to reach a node and its machine, and `also` these options.
@@ -75,7 +85,7 @@ fn connection(mut words: impl Iterator<Item = String>, also: &[&str]) -> Vec<Str
 #[test]
 fn the_recovery_gets_the_login_but_no_confirmation() {
     let line = "upgrade --hosts a --skip-name-check --yes --user ops --ca=ca.crt --install x \
-         --journal j -o json --ssh-user dba --unit db";
+                --journal j -o json --ssh-user dba --unit db";
     assert_eq!(
         connection(line.split(' ').map(Into::into), &[]).join(" "),
         "--skip-name-check --user ops --ca=ca.crt --ssh-user dba --unit db"

@@ -3,7 +3,7 @@
 //! The one loop reconciles, shows the plan to a [`Procedure`], and has the site read what the plan needs. A
 //! procedure prints, asks, and chooses the exit code. It decides no action.
 
-mod commands;
+pub(super) mod commands;
 pub(super) mod console;
 pub(super) mod recovery;
 pub(super) mod roll;

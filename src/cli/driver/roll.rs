@@ -297,6 +297,13 @@ impl<S: Site> Procedure<S> for Rolling {
                 return Ok(self.hold(console, run, reasons, (now, SignedDuration::ZERO)));
             }
             Notice::Refused(reasons) => return Ok(Some(refuse(console, run, reasons))),
+            Notice::Detour { mut reasons, next } => {
+                reasons.extend([
+                    Entry::item("This shows the plan of the first run:"),
+                    Entry::Command(commands::plan_of_upgrade(next)),
+                ]);
+                return Ok(Some(refuse(console, run, reasons)));
+            }
             Notice::Failed { summary, advice } => {
                 events.say(summary);
                 self.advise(events, run, advice);

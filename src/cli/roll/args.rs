@@ -62,6 +62,9 @@ pub struct UpgradeArguments {
     /// its node is stopped. With --stop, it runs here, and gets $NODE.
     #[arg(long, value_name = "COMMAND", requires = "direction", value_parser = command)]
     pub(super) install: Option<String>,
+    /// Only install the release, and leave the topology on gossip. 2026.1 is the last release that allows this.
+    #[arg(long, requires = "to", conflicts_with = "rollback")]
+    postpone_move: bool,
     /// The tables of the snapshot that each node gets before the install.
     #[arg(long, value_name = "TABLES", default_value = "all", value_parser = ["all", "system"])]
     snapshot: String,
@@ -216,11 +219,16 @@ impl UpgradeArguments {
             ));
         } else if self.to.is_none() && !self.options.rollback && self.options.prepare.is_some() {
             return Err(Error::mistake("--prepare runs before an install, so it needs --to"));
+        } else if let Some(to) = self.to.filter(|it| self.postpone_move && !it.starts_on_gossip()) {
+            return Err(Error::mistake(format!(
+                "a node of {to} starts only after the move to Raft; leave --postpone-move out"
+            )));
         }
         let changes = Changes { install: self.install.clone(), ..Changes::default() };
         Ok(Request {
             is_upgrade: !self.options.rollback,
             target: self.to,
+            postpones_move: self.postpone_move,
             snapshots_only_system: self.snapshot == "system",
             ..self.options.request(Origin::Upgrade, changes)?
         })

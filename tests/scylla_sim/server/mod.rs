@@ -50,6 +50,11 @@ pub enum Family {
 }
 
 impl Family {
+    pub fn of(release: &str) -> Self {
+        let all = [Self::V5_4, Self::V6, Self::V2025, Self::V2026_1, Self::V2026_2];
+        all.into_iter().find(|it| it.version().starts_with(release)).unwrap()
+    }
+
     const fn version(self) -> &'static str {
         match self {
             Self::V5_4 => "5.4.9",

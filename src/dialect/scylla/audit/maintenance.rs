@@ -95,9 +95,13 @@ fn may_stop(observed: &Observation, plan: &Plan, job: &Job, node: &PodName) -> b
                     || would_start(observed, node, |it| it.has_all(job.settings(turn.host)))
             }
             Goal::WithoutForcedGossip => would_start(observed, node, |it| !it.forces_gossip()),
-            Goal::Release(_) => {
+            Goal::Release(target) => {
+                let is_on_gossip = observed
+                    .answers()
+                    .all(|it| matches!(it.facts.topology, Migration::NotYet | Migration::Absent));
                 job.snapshots.contains(&turn.host)
                     && (!must_move
+                        || (is_on_gossip && target.starts_on_gossip())
                         || observed.answers().all(|it| it.facts.topology == Migration::Raft))
             }
         }

@@ -1,15 +1,23 @@
 //! The changes of release that ScyllaDB's guides allow: `docs/upgrade` in its sources.
 
-use super::release::{Behavior, Release};
+use super::{
+    caveats,
+    release::{Behavior, Release},
+};
 use std::{fmt, str::FromStr};
 
 pub(crate) use crate::model::request::Target;
 
 /// Returns the series that may follow this one, the newest last. From 2025.4 on, minor releases may be skipped.
-const fn successors(series: (u32, u32)) -> &'static [(u32, u32)] {
+pub(super) const fn successors(series: (u32, u32)) -> &'static [(u32, u32)] {
     match series {
-        (5, 4) => &[(6, 0)],
-        (6, 0) => &[(6, 1)],
+        (4, 6) => &[(5, 0)],
+        (5, 0) => &[(5, 1)],
+        (5, 1) => &[(5, 2)],
+        (5, 2) => &[(5, 4), (2023, 1)],
+        (5, 4) => &[(6, 0), (2024, 1)],
+        (6, 0) => &[(6, 1), (2024, 2)],
+        (2023, 1) => &[(2024, 1)],
         (6, 1) => &[(6, 2)],
         (2024, 1) => &[(2024, 2), (2025, 1)],
         (6 | 2024, 2) => &[(2025, 1)],
@@ -25,23 +33,30 @@ const fn successors(series: (u32, u32)) -> &'static [(u32, u32)] {
 
 impl Target {
     pub fn is(self, release: Release) -> bool {
-        self.series == (release.major, release.minor)
-            && self.patch.is_none_or(|it| it == release.patch)
+        self.series == release.series() && self.patch.is_none_or(|it| it == release.patch)
+    }
+
+    /// Without a patch level, a package manager installs the newest.
+    pub fn release(self) -> Release {
+        Release::new(self.series.0, self.series.1, self.patch.unwrap_or(u32::MAX))
+    }
+
+    /// Whether its nodes start in a cluster whose topology is on gossip.
+    pub fn starts_on_gossip(self) -> bool {
+        self.release() < Behavior::StartConditions.since()
     }
 
     /// Says why a node of this release must not get the target.
     pub fn refusal(self, from: Release) -> Option<String> {
-        let (series, to) = (
-            (from.major, from.minor),
-            Release::new(self.series.0, self.series.1, self.patch.unwrap_or(u32::MAX)),
-        );
+        let (series, to) = (from.series(), self.release());
         Some(if to < from {
             format!(
                 "{self} is older than {from}, which a node runs. `upgrade --rollback` undoes \
                  an unfinished upgrade."
             )
         } else if series == self.series || successors(series).contains(&self.series) {
-            return None;
+            let (caveat, patch) = caveats::needed_patch(from, to)?;
+            format!("{caveat} Give --to {patch}, or a later patch level.")
         } else if to >= Behavior::Untested.since() || successors(series).is_empty() {
             format!(
                 "This program does not know the way from {from} to {self}. Follow \
@@ -84,6 +99,8 @@ fn only_the_jumps_of_the_guides_are_allowed() {
     for (from, to) in [
         ("2026.1.11", "2026.2"),
         ("2026.1.3", "2026.1.11"),
+        ("2026.1.5", "2026.3"),
+        ("5.4.9", "2024.1"),
         ("2025.1.14", "2026.1"),
         ("2026.2.5", "2026.2"),
         ("2027.1.0", "2027.1.1"),
@@ -93,7 +110,8 @@ fn only_the_jumps_of_the_guides_are_allowed() {
     for (from, to, words) in [
         ("2025.4.2", "2026.2", "--to 2026.1."),
         ("2025.1.0", "2025.3", "no way"),
-        ("6.0.4", "6.2", "--to 6.1."),
+        ("6.0.4", "6.2", "--to 6.1 or 2024.2."),
+        ("2026.1.4", "2026.3", "--to 2026.1.5,"),
         ("2026.1.11", "2026.1.3", "older"),
         ("2026.2.5", "2026.1", "older"),
         ("2026.2.5", "2027.1", "does not know"),

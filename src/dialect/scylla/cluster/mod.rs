@@ -6,6 +6,7 @@
 
 pub(crate) mod addresses;
 pub(crate) mod answer;
+pub(crate) mod caveats;
 pub(crate) mod disks;
 pub mod facts;
 mod hosts;
@@ -21,6 +22,7 @@ pub(crate) mod quorum;
 #[cfg(test)]
 pub mod recorded;
 pub mod release;
+pub(crate) mod route;
 pub(crate) mod rows;
 mod safe_reading;
 pub(crate) mod states;

@@ -87,6 +87,15 @@ impl Release {
         Self { major, minor, patch }
     }
 
+    pub(crate) const fn series(self) -> (u32, u32) {
+        (self.major, self.minor)
+    }
+
+    /// Whether the topology can move to Raft on this release.
+    pub(crate) fn has_move(self) -> bool {
+        matches!(self.rule(), Some(Rule::Move { topology: true, .. }))
+    }
+
     /// Whether this is a release of `group0-node`. No ScyllaDB with `system.versions` has its number.
     pub(crate) const fn is_group0_node(self) -> bool {
         self.major == 0

@@ -142,7 +142,7 @@ fn the_quorum_counts_voters_that_are_up() {
 #[test]
 fn the_report_has_a_row_for_each_node_and_the_next_command() {
     let report = |nodes: &[Node]| CheckReport::new(nodes, judge(nodes), 10000, &Shell::Machine);
-    expect![[r"
+    expect![[r#"
         cluster peer
 
         NODE        RELEASE  SCHEMA  TOPOLOGY  AUTH     VIEWS  UP
@@ -155,13 +155,20 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
         Not ready: something is left to do on this release.
         - all nodes: The topology is not on Raft yet. You must request the move, after you have resolved all other findings.
 
+        The route to 2026.2:
+        1. To 6.1. The topology moves to Raft before the install. The move is known to be faulty on this release. A node can miss the new CDC generation (commit 4f5550d7f2 in ScyllaDB's repository). No patch level of this series mends it; --postpone-move leaves the move to a later release.
+        2. To 6.2. The new release may not read the hints of the former one, and such a file blocks later hints. `upgrade` does not wait for their delivery, so give it a --pause that is long enough, and repair afterwards (db/commitlog/commitlog.cc of 6.2 in ScyllaDB's repository).
+        3. To 2025.1. The licence changes: 6.2 is the last release under the AGPL. Read the new licence before you install (LICENSE-ScyllaDB-Source-Available.md in ScyllaDB's repository).
+        4. To 2026.1.
+        5. To 2026.2.
+
         Next, on one node, once:
 
           curl -sS -X POST http://127.0.0.1:10000/storage_service/raft_topology/upgrade
 
         Before you run this command, make sure that nobody changes the schema, that no repair runs, and that `nodetool status` shows no node that leaves. Do not add, replace, remove or start a node in the 2 minutes before the command, or while it runs. A node that is still starting would be left out of the cluster permanently.
         Afterwards, run this check again. Do not add, replace or remove nodes until one minute after the last node has moved its topology to Raft.
-    "]]
+    "#]]
     .assert_eq(&report(&recorded("a-legacy-healthy")).text());
     expect![[r"
         cluster peer

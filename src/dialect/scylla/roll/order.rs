@@ -128,6 +128,7 @@ impl<'a> Chooser<'a> {
                 .findings
                 .iter()
                 .filter(|it| it.forbids_upgrade() && it.code != Code::MixedReleases)
+                .filter(|it| !self.terms.allowed.contains(&it.code))
             {
                 ruling.object(Ground::Unhealthy, it.described());
             }

@@ -21,14 +21,20 @@ pub(super) fn open(context: Context<'_>) -> Steps<'_> {
         add_roll(&mut all, context, Goal::Restart);
     } else {
         all.push(Box::new(RemoveGossipKey(context)));
-        add_roll(&mut all, context, Goal::WithoutForcedGossip);
+        if !context.postpones_move() {
+            add_roll(&mut all, context, Goal::WithoutForcedGossip);
+        }
+        let early = context.early_install();
+        if let Some(target) = early {
+            add_roll(&mut all, context, Goal::Release(target));
+        }
         if context.moves_topology() {
             all.push(Box::new(Move(context)));
             all.push(Box::new(Follow(context)));
         }
         all.push(Box::new(VersionSchema(context)));
         all.push(Box::new(Settle(context)));
-        if let Some(target) = request.and_then(|it| it.target) {
+        if let Some(target) = request.and_then(|it| it.target).filter(|_| early.is_none()) {
             add_roll(&mut all, context, Goal::Release(target));
         }
     }
@@ -45,7 +51,8 @@ fn add_roll<'a>(all: &mut Steps<'a>, context: Context<'a>, goal: Goal) {
         *all = vec![Box::new(roll)];
         return;
     }
-    if logins::are_at_stake(context, goal) {
+    let is_raised = all.iter().any(|it| it.name() == RaiseLogins::NAME && !it.is_done());
+    if logins::are_at_stake(context, goal) && !is_raised {
         let refusal = context.run().map_or_else(|| roll.foresee().err(), |_| None);
         let obstacles = refusal.map(|it| it.blockers).unwrap_or_default();
         all.push(Box::new(RaiseLogins::before(context, goal, obstacles.clone())));

@@ -31,7 +31,7 @@ pub(super) fn are_at_stake(context: Context<'_>, goal: Goal) -> bool {
     let is_before_move = match goal {
         Goal::Restart => false,
         Goal::WithoutForcedGossip => true,
-        Goal::Release(_) => !context.moves_topology(),
+        Goal::Release(_) => context.early_install().is_some(),
     };
     is_before_move
         && context.terms(goal).is_some_and(|it| it.ignored.iter().all(|it| it != AUTH))
@@ -87,6 +87,8 @@ pub(super) struct RaiseLogins<'a> {
 }
 
 impl<'a> RaiseLogins<'a> {
+    pub const NAME: &'static str = "replicateAuth";
+
     pub fn before(context: Context<'a>, goal: Goal, obstacles: Vec<Blocker>) -> Self {
         Self { context, obstacles, statement: raised(context, goal).as_ref().map(statement) }
     }
@@ -128,7 +130,7 @@ impl Step for RaiseLogins<'_> {
 
 impl UpgradeStep for RaiseLogins<'_> {
     fn name(&self) -> &'static str {
-        "replicateAuth"
+        Self::NAME
     }
 
     fn describe(&self) -> Result<Vec<Section>, Wait> {

@@ -23,6 +23,7 @@ pub(super) struct VersionSchema<'a>(pub Context<'a>);
 impl Step for VersionSchema<'_> {
     fn is_done(&self) -> bool {
         !matches!(self.0.rule(), Some(Rule::Move { views: true, .. } | Rule::Finished))
+            || self.0.postpones_move()
             || self.0.facts().all(|it| it.group0_versioning != Migration::NotYet)
     }
 

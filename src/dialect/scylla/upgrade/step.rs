@@ -5,7 +5,7 @@ use crate::{
         cluster::{
             facts::{Facts, Migration},
             identity::{belongs, main_cluster},
-            release::Rule,
+            release::{Release, Rule},
             view::View,
         },
         findings::releases,
@@ -16,12 +16,13 @@ use crate::{
     },
     model::{
         crd::Phase,
+        finding::Code,
         guidance::Guidance,
         journal::{Action, Journal, Maintenance, MaintenanceTask},
         observe::{HostId, Hosting, Inspection, PodName},
         outline::Section,
         plan::Plan,
-        request::{Goal, Risk},
+        request::{Goal, Risk, Target},
     },
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -31,6 +32,10 @@ use uuid::Uuid;
 /// If the request for the move had no effect, it is repeated after this time. An earlier request that
 /// arrives late does no harm.
 const REQUEST_EVERY: SignedDuration = SignedDuration::from_mins(1);
+
+/// The findings of every cluster before the move.
+pub(super) const ON_GOSSIP: [Code; 3] =
+    [Code::GossipForced, Code::TopologyNotOnRaft, Code::NoSchemaVersion];
 
 pub(super) trait UpgradeStep: Step {
     /// Its name in an approval and in JSON. It never changes.
@@ -170,7 +175,11 @@ impl<'a> Context<'a> {
     /// Returns `None` if no node may be restarted.
     pub fn terms(self, goal: Goal) -> Option<Terms> {
         if let Some(run) = self.run() {
-            return Some(Terms::of(&run.request, goal));
+            let mut terms = Terms::of(&run.request, goal);
+            if self.early_install().map(Goal::Release) == Some(goal) {
+                terms.allowed.extend(ON_GOSSIP);
+            }
+            return Some(terms);
         }
         let roll = self.input.spec.enabled_roll().filter(|_| !self.has_begun())?;
         Some(Terms { ignored: roll.ignore_keyspaces.clone(), ..Terms::new(goal) })
@@ -180,9 +189,36 @@ impl<'a> Context<'a> {
         releases::rule(self.view?.survey)
     }
 
+    pub fn releases(self) -> impl Iterator<Item = Release> {
+        self.facts().filter_map(|it| it.version.parse().ok())
+    }
+
+    /// A move that has begun is always followed to its end.
+    pub fn postpones_move(self) -> bool {
+        self.run().is_some_and(|it| it.request.postpones_move) && !self.has_begun()
+    }
+
+    /// Returns the wanted release, if it is installed while the topology is on gossip. That holds for a patch level,
+    /// for an install that has begun so, and where the move is postponed or not yet possible.
+    pub fn early_install(self) -> Option<Target> {
+        let target =
+            self.run()?.request.target.filter(|it| it.starts_on_gossip() && !self.has_begun())?;
+        (self.postpones_move()
+            || self.releases().any(|it| it.series() == target.series || !it.has_move()))
+        .then_some(target)
+    }
+
+    /// Returns the release that the nodes will run at the time of the move.
+    pub fn release_of_move(self) -> Option<Release> {
+        let to_come =
+            self.early_install().filter(|target| !self.releases().all(|it| target.is(it)));
+        to_come.map(Target::release).or_else(|| self.releases().min())
+    }
+
     /// A spec asks for nothing but the move, so it is refused on a release that has none.
     pub fn moves_topology(self) -> bool {
-        self.run().is_none() || matches!(self.rule(), Some(Rule::Move { topology: true, .. }))
+        self.run().is_none()
+            || (!self.postpones_move() && self.release_of_move().is_some_and(Release::has_move))
     }
 
     /// Whether topology, roles or views are still to move on this release.

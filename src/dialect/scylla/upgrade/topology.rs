@@ -6,6 +6,7 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
+        cluster::caveats,
         node::PlanInput,
         procedure::runner::{self, Step, Task, Wait},
     },
@@ -56,9 +57,15 @@ impl UpgradeStep for Move<'_> {
     }
 
     fn describe(&self) -> Result<Vec<Section>, Wait> {
+        let has_logins = self.0.facts().any(|it| it.needs_login != Some(false));
+        let entries = [
+            Some("This cannot be undone. It needs every node.".into()),
+            has_logins.then(|| "New logins can fail for a moment, while the roles move.".into()),
+            self.0.release_of_move().and_then(caveats::of_move),
+        ];
         Ok(vec![Section::new(
             "Move the topology to Raft.",
-            [Entry::item("This cannot be undone. It needs every node.")],
+            entries.into_iter().flatten().map(Entry::Item),
         )])
     }
 
@@ -100,7 +107,7 @@ pub(super) struct Follow<'a>(pub Context<'a>);
 
 impl Step for Follow<'_> {
     fn is_done(&self) -> bool {
-        !self.0.is_behind()
+        !self.0.is_behind() && self.0.early_install().is_none()
     }
 
     fn gate(&self, _: Option<&Advance>) -> Result<Task, Wait> {

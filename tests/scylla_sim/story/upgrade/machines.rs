@@ -171,13 +171,7 @@ impl World<Upgrade> {
             MaintenanceTask::Restart { nodes, install, .. } => {
                 self.request(
                     &nodes.iter().map(|(node, it)| (node.ordinal as usize, it.clone())).collect(),
-                    install.as_ref().map(|it| {
-                        if it.release.starts_with("2026.2") {
-                            Family::V2026_2
-                        } else {
-                            Family::V2026_1
-                        }
-                    }),
+                    install.as_ref().map(|it| Family::of(&it.release)),
                 );
             }
             other => self.cluster.harm.push(format!("no machine knows {other:?}")),

@@ -10,6 +10,7 @@ mod machines;
 mod pods;
 mod released;
 mod rollbacks;
+mod routes;
 mod stops;
 
 use super::{Story, assert_harmless};

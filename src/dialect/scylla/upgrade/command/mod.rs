@@ -202,6 +202,12 @@ fn ask(
 fn complete(context: Context<'_>, view: &View<'_>, run: &Maintenance) -> Notice {
     Notice::Complete(if context.is_rollback() {
         "The rollback is complete: no node has a setting or a release from the last run.".into()
+    } else if context.postpones_move() {
+        format!(
+            "The upgrade is complete, on release {}. The topology is still on gossip. To move it, \
+             run `upgrade` without --postpone-move.",
+            view.reference.version
+        )
     } else if run.request.is_upgrade {
         format!(
             "The upgrade is complete, on release {}. {}",

@@ -2,14 +2,14 @@
 
 use crate::{
     dialect::scylla::{
-        cluster::{facts::Migration, release::Release, view::View},
+        cluster::{facts::Migration, release::Release, route, view::View},
         findings::STUCK_AFTER,
         gate::advice,
         plan::due,
         procedure::runner::Wait,
         upgrade::{
             list::Steps,
-            step::{Consent, Context},
+            step::{Consent, Context, ON_GOSSIP},
         },
     },
     model::{
@@ -48,15 +48,18 @@ pub(super) fn check(
     if let Some(notice) = stall(view).filter(|_| !is_urgent) {
         return Err(Wait::telling(notice));
     } else if let Some(why) = run.request.target.and_then(|it| refusal(view, it)) {
-        return Err(refused(why));
+        return Err(detour(view, run, why));
     } else if is_under_way || is_urgent {
         return Ok(());
     }
     let has_work = steps.iter().any(|it| it.consent() != Consent::Needless);
-    let only_installs = !context.is_behind()
+    let only_installs = (!context.is_behind() || context.early_install().is_some())
         && run.request.target.is_some_and(|it| !Goal::Release(it).missed_by(view).is_empty());
-    let is_own =
-        |code| (has_work && OWN.contains(&code)) || (code == Code::MixedReleases && only_installs);
+    let is_own = |code| {
+        (has_work && OWN.contains(&code))
+            || (code == Code::MixedReleases && only_installs)
+            || (context.postpones_move() && ON_GOSSIP.contains(&code))
+    };
     let (commands, mut all) = (due::commands(context.input), Vec::new());
     for finding in advice::checked(view, STUCK_AFTER)
         .iter()
@@ -74,12 +77,25 @@ pub(super) fn check(
         .collect();
     if run.request.means.can_restart && has_work && !closed.is_empty() {
         all.push(Entry::Item(format!(
-            "The REST API of {} cannot be reached. Make --ssh work there, and check \
-             --api-port.",
+            "The REST API of {} cannot be reached. Make --ssh work there, and check --api-port.",
             listed(&closed)
         )));
     }
     if all.is_empty() { Ok(()) } else { Err(Wait::telling(Notice::Held(all))) }
+}
+
+/// Refuses a jump, and shows the runs that lead to its release.
+fn detour(view: &View<'_>, run: &Maintenance, why: String) -> Wait {
+    let route = run.request.target.map(|it| route::of(view.facts(), it)).unwrap_or_default();
+    let Some(next) = route.first().map(|it| it.to) else { return refused(why) };
+    let runs = route
+        .iter()
+        .zip(1..)
+        .map(|(leg, number)| format!("Run {number} of {}: {leg}", route.len()));
+    Wait::telling(Notice::Detour {
+        reasons: [why].into_iter().chain(runs).map(Entry::Item).collect(),
+        next,
+    })
 }
 
 /// Says why this cluster must not get this release.
@@ -92,8 +108,7 @@ fn refusal(view: &View<'_>, target: Target) -> Option<String> {
     former.iter().find_map(|it| target.refusal(*it)).or_else(|| {
         let newest = former.last().filter(|_| former.len() > 1)?;
         Some(format!(
-            "The nodes run different releases. First finish that upgrade, with --to \
-             {newest}."
+            "The nodes run different releases. First finish that upgrade, with --to {newest}."
         ))
     })
 }
@@ -109,10 +124,9 @@ fn stall(view: &View<'_>) -> Option<Notice> {
     };
     let dead = view.those(|it| it.state.is_dead());
     let text = format!(
-        "{effect}, because these nodes are down: {}. Start them, and run this command \
-         again. Do not remove or replace them. Only if they are permanently lost: switch \
-         them off, recover the cluster, and then run this command again. The recovery shows \
-         its loss and asks first:",
+        "{effect}, because these nodes are down: {}. Start them, and run this command again. Do \
+         not remove or replace them. Only if they are permanently lost: switch them off, recover \
+         the cluster, and then run this command again. The recovery shows its loss and asks first:",
         listed(&dead.iter().map(|it| &it.node).collect::<Vec<_>>())
     );
     let survivors =

@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
-        cluster::view::View,
+        cluster::{caveats, view::View},
         gate::answer::Objection,
         placement::{AUTH, Placement},
         procedure::runner::{self, Step, Task, Wait},
@@ -35,6 +35,9 @@ use crate::{
     },
 };
 use uuid::Uuid;
+
+const POSTPONED: &str = "The topology stays on gossip. ScyllaDB's guides expect it on Raft from \
+                         6.1 on, and its nodes demand that from 2026.2 on.";
 
 pub(super) struct Restarts<'a> {
     context: Context<'a>,
@@ -186,7 +189,8 @@ impl UpgradeStep for Restarts<'_> {
         if let Goal::Release(_) = terms.goal {
             terms.goal = Goal::Restart;
             terms.allowed.push(Code::GossipForced);
-            terms.ignored.extend(context.is_behind().then(|| AUTH.into()));
+            let moves_first = context.is_behind() && context.early_install().is_none();
+            terms.ignored.extend(moves_first.then(|| AUTH.into()));
         }
         let order =
             roll::preview(&self.record, view, &terms).map_err(|all| self.objections(&all))?;
@@ -194,6 +198,10 @@ impl UpgradeStep for Restarts<'_> {
         preflight::check(context, &self.job, &hosts)?;
         let mut plan = text::plan(&self.job, &run.request, view, &terms, &order);
         plan.entries.extend(preflight::diffs(context, &self.job, &hosts));
+        if let (Goal::Release(to), Some(from)) = (self.job.goal, context.releases().min()) {
+            plan.entries.extend(caveats::of_jump(from, to.release()).map(Entry::Item));
+            plan.entries.extend(context.postpones_move().then(|| Entry::item(POSTPONED)));
+        }
         let promise = text::promise(view, &terms, &order);
         let clients = trial::describe(context, &self.job, &self.record)?;
         Ok([plan, promise]

@@ -1,0 +1,53 @@
+//! A release is installed while the topology is on gossip.
+
+use super::{Upgrade, calm_world, cases::expect, machines::INSTALL};
+use crate::{
+    server::{Family, Topology},
+    world::World,
+};
+use std::collections::BTreeSet;
+
+fn on_gossip(from: Family, to: Family) -> World<Upgrade> {
+    let mut world = calm_world(0, (3, 1));
+    (world.cluster.family, world.cluster.lacks_schema_version) = (to, false);
+    for it in world.cluster.hosts.iter_mut().map(|it| &mut it.machine) {
+        (it.file, it.loaded) = Default::default();
+        (it.release, it.installed) = (Some(from), Some(from));
+    }
+    world
+}
+
+#[test]
+fn one_approval_covers_the_move_that_the_new_release_allows() {
+    for kills in [None, Some(BTreeSet::new())] {
+        let mut world = on_gossip(Family::V5_4, Family::V6);
+        expect(&mut world, INSTALL, 1, "Run 4 of 6: To 2025.1. The licence changes");
+        expect(&mut world, "upgrade --dry-run --to 6.0", 0, "CDC generation");
+        world.story.killed_after = kills;
+        world.complete(&INSTALL.replace("2026.2", "6.0"), |it| {
+            it.machine.release == Some(Family::V6)
+        });
+        assert_eq!(world.cluster.harm, [""; 0]);
+        assert!(matches!(world.cluster.topology, Topology::Done(_)));
+    }
+}
+
+#[test]
+fn a_postponed_move_waits_for_the_run_that_needs_it() {
+    let mut world = on_gossip(Family::V2025, Family::V2026_1);
+    let line = INSTALL.replace("2026.2", "2026.1 --postpone-move");
+    for _ in 0..2 {
+        expect(&mut world, &line, 0, "still on gossip");
+    }
+    assert!(world.cluster.topology == Topology::NotUpgraded && world.story.stopped.len() == 3);
+    world.complete(INSTALL, |it| it.machine.release == Some(Family::V2026_2));
+    assert_eq!(world.cluster.harm, [""; 0]);
+}
+
+#[test]
+fn an_install_that_began_on_gossip_ends_before_the_move() {
+    let mut world = on_gossip(Family::V2025, Family::V2026_1);
+    let line = INSTALL.replace("2026.2", "2026.1");
+    expect(&mut world, &format!("{line} --postpone-move --stop-after 1"), 0, "--rollback");
+    expect(&mut world, &line, 0, "Ready for 2026.2");
+}
