@@ -106,8 +106,8 @@ def move_after_a_retry(box: Sandbox) -> None:
     world.git.follows_writes = False
 
     def before_start(pod: str) -> None:
-        if not world.git.reverts:
-            world.git.sync(f"the scheduling of {pod}")
+        world.kubelet.before_start = lambda _: None
+        world.git.sync(f"the scheduling of {pod}")
 
     world.kubelet.before_start = before_start
     world.plugin("approve", "--yes")

@@ -54,7 +54,8 @@ async fn the_dashboard_shows_the_upgrade_of_a_scylladb_cluster() {
 
 /// Whether a query needs the metrics that only ScyllaDB clusters have.
 fn is_of_health(query: &str) -> bool {
-    query.contains("group0_operator_health") || query.contains("group0_operator_voters_may_fail")
+    let names = ["health", "voters_may_fail", "eviction_blocked"];
+    names.iter().any(|it| query.contains(&format!("group0_operator_{it}")))
 }
 
 /// Checks that the queries of the dashboard which `is_meant` accepts return data.

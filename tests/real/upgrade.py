@@ -20,8 +20,8 @@ def start(user, count):
         cluster.add(rack=f"r{number % 3}").start(user.programs.old)
 
 
-def found(user):
-    start(user, 6)
+def found(user, count=6):
+    start(user, count)
     cluster, first = user.cluster, user.cluster.nodes[0]
     first.cql("CREATE KEYSPACE shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 3}")
     first.cql("CREATE TABLE shop.rows (id int PRIMARY KEY, item text)")
@@ -82,6 +82,15 @@ def plain(user):
     assert starts(user) == [3] * 6, starts(user)
     verify(user, application)
     assert run(user, *to_new(user))[0] == 0 and starts(user) == [3] * 6
+
+
+def patch(user):
+    """--new is a later patch level of --old. The first run postpones the move, and stops early. The second does the rest."""
+    application = found(user, 3)
+    assert run(user, *to_new(user), "--postpone-move", "--stop-after", "1")[0] == 0
+    user.expect(1, "MixedReleases", "GossipForced", "TopologyNotOnRaft")
+    assert run(user, *to_new(user))[0] == 0
+    verify(user, application)
 
 
 def troubles(user):

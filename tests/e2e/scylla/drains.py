@@ -12,16 +12,21 @@ UNAVAILABLE = 0x1000
 
 
 def ask(database, pod, ended):
-    """Returns how often each error code has come. None stands for a success."""
-    codes = collections.Counter()
+    """Returns how often each error code has come. None stands for a success.
+
+    A restarted node serves CQL before it reaches its peers. No gate can prevent its errors, so they have a count of their own.
+    """
+    codes, has_served = collections.Counter(), True
     while not ended.wait(3):
         with contextlib.suppress(OSError, record.LoginRefused), database.client(pod, 20) as client:
             while not ended.wait(0.5):
                 for statement in "INSERT INTO shop.rows (id) VALUES (1)", "SELECT id FROM shop.rows WHERE id = 1":
                     answer = client.select(statement, "QUORUM")
-                    codes[answer.get("code")] += 1
-                    if "error" in answer:
+                    has_served |= "error" not in answer
+                    codes[answer.get("code") if has_served else "before the first success after a restart"] += 1
+                    if "error" in answer and has_served:
                         say(f"{pod}: {answer['error']}")
+        has_served = False
     return codes
 
 
