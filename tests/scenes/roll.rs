@@ -38,7 +38,7 @@ fn an_upgrade_plans_what_is_left_and_only_prints_what_takes_away() {
 #[test]
 fn a_patch_level_comes_before_the_move() {
     let scene = Scene::load("2026.1.11/healthy-gossip-a").serve();
-    scene.expect("upgrade --dry-run --to 2026.1.12", '0', &["3. Install", "4. Move"]);
+    scene.expect("upgrade --dry-run --to 2026.1.12", '0', &["2. Install", "3. Restart", "4. Move"]);
     scene.expect(
         "upgrade --dry-run --to 2026.1.12 --postpone-move",
         '0',

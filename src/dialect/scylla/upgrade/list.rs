@@ -21,12 +21,12 @@ pub(super) fn open(context: Context<'_>) -> Steps<'_> {
         add_roll(&mut all, context, Goal::Restart);
     } else {
         all.push(Box::new(RemoveGossipKey(context)));
-        if !context.postpones_move() {
-            add_roll(&mut all, context, Goal::WithoutForcedGossip);
-        }
         let early = context.early_install();
         if let Some(target) = early {
             add_roll(&mut all, context, Goal::Release(target));
+        }
+        if !context.postpones_move() {
+            add_roll(&mut all, context, Goal::WithoutForcedGossip);
         }
         if context.moves_topology() {
             all.push(Box::new(Move(context)));
