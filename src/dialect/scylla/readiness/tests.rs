@@ -142,7 +142,7 @@ fn the_quorum_counts_voters_that_are_up() {
 #[test]
 fn the_report_has_a_row_for_each_node_and_the_next_command() {
     let report = |nodes: &[Node]| CheckReport::new(nodes, judge(nodes), 10000, &Shell::Machine);
-    expect![[r#"
+    expect![[r"
         cluster peer
 
         NODE        RELEASE  SCHEMA  TOPOLOGY  AUTH     VIEWS  UP
@@ -168,7 +168,7 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
 
         Before you run this command, make sure that nobody changes the schema, that no repair runs, and that `nodetool status` shows no node that leaves. Do not add, replace, remove or start a node in the 2 minutes before the command, or while it runs. A node that is still starting would be left out of the cluster permanently.
         Afterwards, run this check again. Do not add, replace or remove nodes until one minute after the last node has moved its topology to Raft.
-    "#]]
+    "]]
     .assert_eq(&report(&recorded("a-legacy-healthy")).text());
     expect![[r"
         cluster peer
