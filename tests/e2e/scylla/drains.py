@@ -14,7 +14,7 @@ UNAVAILABLE = 0x1000
 def ask(database, pod, ended):
     """Returns how often each error code has come. None stands for a success.
 
-    A restarted node serves CQL before it reaches its peers. No gate can prevent its errors, so they have a count of their own.
+    A restarted node serves CQL before it reaches its peers. Its errors are also counted apart, to show their cause.
     """
     codes, has_served = collections.Counter(), True
     while not ended.wait(3):
@@ -23,7 +23,8 @@ def ask(database, pod, ended):
                 for statement in "INSERT INTO shop.rows (id) VALUES (1)", "SELECT id FROM shop.rows WHERE id = 1":
                     answer = client.select(statement, "QUORUM")
                     has_served |= "error" not in answer
-                    codes[answer.get("code") if has_served else "before the first success after a restart"] += 1
+                    codes[answer.get("code")] += 1
+                    codes["of these, before the first success after a restart"] += not has_served
                     if "error" in answer and has_served:
                         say(f"{pod}: {answer['error']}")
         has_served = False
