@@ -1072,7 +1072,7 @@ spec:
                   description: Another tool that writes an object which the operator changes.
                   properties:
                     advice:
-                      description: What a person should do about it now.
+                      description: The next step for the administrator.
                       maxLength: 512
                       type: string
                     command:

@@ -550,7 +550,7 @@ pub struct OtherWriter {
     /// The tool, such as Flux, Argo CD or Helm.
     #[schemars(length(max = 512))]
     pub writer: String,
-    /// What a person should do about it now.
+    /// The next step for the administrator.
     #[schemars(length(max = 512))]
     pub advice: String,
     /// The command that suspends or resumes the tool.
