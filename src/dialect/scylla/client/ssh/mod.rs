@@ -168,12 +168,12 @@ impl SshMachine {
             },
         };
         match &opened {
-            Ok((_, address)) => master.ports.known().insert(port, Port::Open(address.clone())),
-            Err(SshError { cause: Cause::Port(_), .. }) => {
-                master.ports.known().insert(port, Port::Closed(Instant::now()))
+            Ok((_, address)) => {
+                drop(master.ports.known().insert(port, Port::Open(address.clone())))
             }
-            Err(_) => master.ports.known().remove(&port),
-        };
+            Err(SshError { cause: Cause::Port(_), .. }) => master.ports.close(port).await,
+            Err(_) => drop(master.ports.known().remove(&port)),
+        }
         opened.map(|(stream, address)| (stream, address == LOOPBACK && address != self.host))
     }
 

@@ -40,6 +40,14 @@ impl Ports {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Records that a port is closed. A list from before no longer vouches for it.
+    pub async fn close(&self, port: u16) {
+        self.known().insert(port, Port::Closed(Instant::now()));
+        if let Some((_, Some(all))) = &mut *self.list.lock().await {
+            all.retain(|it| it.port() != port);
+        }
+    }
+
     pub async fn has_list(&self) -> bool {
         matches!(*self.list.lock().await, Some((_, Some(_))))
     }
@@ -52,10 +60,11 @@ impl Ports {
         limit: Duration,
     ) -> Option<Vec<IpAddr>> {
         let mut list = self.list.lock().await;
+        // While a script has the session, the last list stands.
         if list.as_ref().is_none_or(|(at, all)| {
             at.elapsed() >= if all.is_some() { LIST_EVERY } else { TRY_EVERY }
-        }) {
-            let _only = self.sessions.try_write().ok()?;
+        }) && let Ok(_only) = self.sessions.try_write()
+        {
             let output =
                 timeout(limit, shell::run(session, User::Own, include_bytes!("listeners.sh")))
                     .await;
