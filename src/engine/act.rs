@@ -82,6 +82,7 @@ fn event(action: &Action) -> Option<Event> {
         Action::RemoveHost { node, .. } => ("RemoveHost", node),
         Action::Replace { node, .. } => ("Replace", node),
         Action::RemoveForcedGossip { node } => ("RemoveForcedGossip", node),
+        Action::EnableRaftSchema { node } => ("EnableRaftSchema", node),
         Action::UpgradeTopology { node } => ("UpgradeTopology", node),
         Action::RecoverDatabase { node, .. } => ("RecoverDatabase", node),
         Action::Maintain { node, .. } => ("Maintain", node),

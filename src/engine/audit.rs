@@ -62,7 +62,7 @@ impl<N: NodeFacts> Audit<'_, N> {
         let are_all = replicas.is_some_and(|count| {
             usize::try_from(count).is_ok_and(|count| count <= self.observed.nodes.len())
         });
-        let is_final = |view: &NodeView<N>| view.node.known().is_some_and(N::has_moved);
+        let is_final = |view: &NodeView<N>| view.node.known().is_some_and(N::has_moved_what_it_can);
         let is_seen = are_all
             && !self.observed.nodes.is_empty()
             && self.observed.nodes.values().all(is_final);

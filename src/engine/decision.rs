@@ -7,7 +7,9 @@ use crate::model::{
     blocker::Blocker,
     crd::{Group0Upgrade, Group0UpgradeStatus, HealthFinding, HealthStatus, Phase},
     finding::{Code, Severity},
-    journal::{Action, Contradiction, FailedAction, Intent, Journal, Turn},
+    journal::{
+        Action, Comparison, Contradiction, FailedAction, Intent, Journal, MaintenanceTask, Turn,
+    },
     observe::Observation,
     plan::Plan,
     rules::Rules,
@@ -268,7 +270,9 @@ impl Decision {
                 && *outcome != Err(Failure::Running)
             {
                 let error = outcome.as_ref().err().map(Failure::reason);
-                if let Some(run) = &mut journal.maintenance {
+                if *task == MaintenanceTask::CompareMetadata {
+                    journal.comparison = Some(Comparison::of(outcome));
+                } else if let Some(run) = &mut journal.maintenance {
                     run.settle(journal.roll.as_mut(), node, task, error);
                 } else if let Some(logins) = &mut journal.logins {
                     logins.settle(task, error);
@@ -349,7 +353,9 @@ fn record_success(journal: &mut Journal, action: &Action) {
             journal.database_recovery.iter_mut().for_each(|it| it.complete(&node.name, task));
         }
         // In pods, this is all that a node needs before its stop.
-        Action::RemoveForcedGossip { node } if journal.maintenance.is_none() => {
+        Action::RemoveForcedGossip { node } | Action::EnableRaftSchema { node }
+            if journal.maintenance.is_none() =>
+        {
             let turns = journal.roll.iter_mut().flat_map(|it| &mut it.turns);
             turns.filter(|it| it.node == node.name).for_each(Turn::has_prepared);
         }

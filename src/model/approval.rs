@@ -38,6 +38,11 @@ pub enum Approval {
         /// The id of the run.
         run_id: String,
     },
+    /// The restarts that move the schema of a ScyllaDB cluster to Raft.
+    Schema {
+        /// The id of the run.
+        run_id: String,
+    },
 }
 
 impl fmt::Display for Approval {
@@ -51,14 +56,23 @@ impl fmt::Display for Approval {
                  automaticOrphanedNodeCleanup: false in scylla-operator. Then, to approve the \
                  move, set spec.approvedRunID to {run_id}"
             ),
+            Self::Schema { run_id } => write!(
+                f,
+                "the pods can restart with consistent_cluster_management: true, one at a time. \
+                 The last restart is the point of no return: the schema then moves to Raft. From \
+                 your approval until the phase is Complete, do not change the schema, add or \
+                 remove nodes, or run a repair. First suspend ScyllaDB Manager, and set the key \
+                 in any source from which the ConfigMap is applied. Then, to approve, set \
+                 spec.approvedRunID to {run_id}"
+            ),
             Self::Roll { run_id } => write!(
                 f,
-                "the pods can restart without force_gossip_topology_changes, one at a \
-                 time, and the topology can then move to Raft. From your approval until the \
-                 phase is Complete, do not change the schema, add or remove nodes, or run a \
-                 repair. First suspend ScyllaDB Manager, and take the key out of any source \
-                 from which the ConfigMap is applied. Then, to approve restarts and move, \
-                 set spec.approvedRunID to {run_id}"
+                "the pods can restart without force_gossip_topology_changes, one at a time, and \
+                 the topology can then move to Raft. From your approval until the phase is \
+                 Complete, do not change the schema, add or remove nodes, or run a repair. First \
+                 suspend ScyllaDB Manager, and take the key out of any source from which the \
+                 ConfigMap is applied. Then, to approve restarts and move, set spec.approvedRunID \
+                 to {run_id}"
             ),
             Self::Run { run_id } => {
                 write!(

@@ -142,7 +142,7 @@ blockers! {
     /// carry out a recovery plan. Ends when `spec.approvedRunID` or `recovery.approvedPlanHash` is
     /// set to the value in the message.
     AwaitingApproval { of: Approval }: ByDecision => match of {
-        Approval::Run { .. } | Approval::Topology { .. } | Approval::Roll { .. } => row(of.to_string()),
+        Approval::Run { .. } | Approval::Topology { .. } | Approval::Roll { .. } | Approval::Schema { .. } => row(of.to_string()),
         Approval::Plan { .. } => row(of.to_string()).page("Approve"),
         Approval::DatabaseRecovery { .. } => {
             row(of.to_string()).how_to("scylladb/recover")

@@ -101,6 +101,7 @@ codes! {
         NoRecovery,
         BadConfiguration,
         SharedMachine,
+        SchemaMoving,
     }
 }
 

@@ -13,6 +13,8 @@ use uuid::Uuid;
 pub struct Guidance {
     pub(crate) needs: Needs,
     pub(crate) notice: Option<Notice>,
+    /// Facts that the person sees once each.
+    pub(crate) news: Vec<String>,
 }
 
 /// The facts that the next observation must have. Each of them puts load on the servers.

@@ -72,10 +72,11 @@ pub(crate) enum Risk {
     LostKeys,
     RiskySetting,
     UnparsedFile,
+    ChangedRoles,
 }
 
 impl Risk {
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::ClientErrors,
         Self::Crash,
         Self::UncleanStop,
@@ -84,6 +85,7 @@ impl Risk {
         Self::LostKeys,
         Self::RiskySetting,
         Self::UnparsedFile,
+        Self::ChangedRoles,
     ];
 
     /// Its word after `--accept`.
@@ -97,6 +99,7 @@ impl Risk {
             Self::LostKeys => "lost-keys",
             Self::RiskySetting => "risky-setting",
             Self::UnparsedFile => "unparsed-file",
+            Self::ChangedRoles => "changed-roles",
         }
     }
 }
@@ -178,6 +181,7 @@ impl Changes {
 pub(crate) enum Goal {
     Restart,
     WithoutForcedGossip,
+    WithRaftSchema,
     Release(Target),
 }
 

@@ -11,6 +11,7 @@ OPTIONS = ("--overprovisioned --developer-mode 1 --task-quota-ms 20 --unsafe-byp
 
 # What a story is about. Stories also set the keys of the procedure that they follow.
 ON_GOSSIP = {"force_gossip_topology_changes": True, "tablets_mode_for_new_keyspaces": "disabled"}
+WITHOUT_RAFT = {"consistent_cluster_management": False}
 ABORTING = {"abort_on_internal_error": True}
 WITHOUT_HINTS = {"hinted_handoff_enabled": False}
 NEVER_JOINING = {"error_injections_at_startup": ["crash_before_group0_join"]}

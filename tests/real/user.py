@@ -16,6 +16,7 @@ class Programs:
     new: str | None
     binaries: Path
     scenes: Path | None
+    via: tuple[str, ...] = ()
 
 
 class User:

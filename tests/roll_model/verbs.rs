@@ -40,6 +40,7 @@ pub fn act(setup: &Setup, world: &mut World, action: &Action, epoch: u64) -> Out
         | Action::RemoveHost { .. }
         | Action::UpgradeTopology { .. }
         | Action::RemoveForcedGossip { .. }
+        | Action::EnableRaftSchema { .. }
         | Action::Maintain { .. }
         | Action::RecoverDatabase { .. }
         | Action::Replace { .. } => false,

@@ -302,6 +302,7 @@ impl Platform for SimPlatform {
             }
             Action::UpgradeTopology { .. }
             | Action::RemoveForcedGossip { .. }
+            | Action::EnableRaftSchema { .. }
             | Action::Maintain { .. }
             | Action::RecoverDatabase { .. } => {
                 Err(Failure::Refused("these nodes have no such request".into()))

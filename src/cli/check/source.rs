@@ -190,6 +190,19 @@ impl Source {
         Ok(clusters)
     }
 
+    /// Adds the space on the machines, as far as ssh reaches them.
+    pub async fn add_volumes(&self, Cluster { found, survey, .. }: &mut Cluster) {
+        let read = async |node: &Node| {
+            Some((
+                node.answer.as_ref().ok()?.host_id,
+                self.settings.access.volume(found.routes.get(&node.name)?).await?,
+            ))
+        };
+        // Each reading takes a process.
+        let all: Vec<_> = stream::iter(&survey.nodes).map(read).buffered(16).collect().await;
+        survey.volumes.extend(all.into_iter().flatten());
+    }
+
     /// Saves the facts, if a file was named.
     pub fn write(&self, clusters: &[Cluster]) -> Result<(), Error> {
         self.save.as_deref().map_or(Ok(()), |path| saved::write(path, clusters))

@@ -31,6 +31,7 @@ pub(crate) struct Rolling {
     /// Since when the next step is forbidden.
     held: Option<Timestamp>,
     waits: Waits,
+    news: Waits,
     /// Whether the person has the commands that lead on.
     is_advised: bool,
 }
@@ -219,6 +220,9 @@ impl<S: Site> Procedure<S> for Rolling {
             .as_deref()
             .ok_or_else(|| Error::failure("the journal has no roll"))?;
         self.show_nodes(events, &plan.journal);
+        for line in &plan.report.guidance.news {
+            self.news.say_once(events, line.clone());
+        }
         if let Some(why @ Blocker::AuditFailed { .. }) = plan.report.blockers.first() {
             return Ok(Some(refuse(console, run, vec![Entry::Item(why.to_string())])));
         }

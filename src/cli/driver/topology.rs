@@ -1,7 +1,7 @@
 //! The person's side of `move-topology`.
 
 use super::{
-    FORBIDDEN, NOT_CONFIRMED, Procedure,
+    FORBIDDEN, NOT_CONFIRMED, Procedure, STOPPED,
     console::Console,
     waits::{GIVE_UP_AFTER, Waits},
 };
@@ -11,6 +11,7 @@ use crate::{
         blocker::{Approval, Blocker},
         crd::{Dialect, Phase},
         error::Error,
+        journal::Comparison,
         outline::Section,
         plan::Plan,
     },
@@ -29,8 +30,19 @@ impl<S: Site> Procedure<S> for Move {
     ) -> Result<Option<u8>, Error> {
         let events = console.events.clone();
         if plan.report.phase == Phase::Complete {
-            events.say("The topology is on Raft. `group0-operator check` says what the next release needs.");
-            return Ok(Some(0));
+            events.say(
+                "The topology is on Raft. `group0-operator check` says what the next release \
+                 needs.",
+            );
+            let comparison = plan.journal.comparison.as_ref();
+            if let Some(text) = comparison.and_then(Comparison::text) {
+                events.say(text);
+            }
+            return Ok(Some(if let Some(Comparison::Differs(_)) = comparison {
+                STOPPED
+            } else {
+                0
+            }));
         } else if let Some(Blocker::AwaitingApproval { of: Approval::Topology { run_id } }) =
             plan.report.blockers.first()
         {

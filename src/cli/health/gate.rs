@@ -54,7 +54,10 @@ pub(crate) async fn answer(
     let (began, wait) = (Instant::now(), question.options().wait.filter(|_| source.is_live()));
     let mut told = None;
     let answer = loop {
-        let clusters = source.read(Purpose::Gate).await?;
+        let mut clusters = source.read(Purpose::Gate).await?;
+        for cluster in clusters.iter_mut().filter(|_| matches!(question, Question::Remove(_))) {
+            source.add_volumes(cluster).await;
+        }
         let answer = question.judge(&clusters, &source).await?;
         let Some(Objection { message, .. }) = answer.ruling.objections.first() else {
             break answer;

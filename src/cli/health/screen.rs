@@ -73,21 +73,18 @@ fn map(members: &[Member]) -> String {
     let headings = ["DC", "RACK", "NODE", "STATE", "GROUP 0", "LAG", "HOST ID"];
     let mut rows = vec![headings.map(str::to_owned).to_vec()];
     let mut last = None;
+    let outside = if members.iter().any(|it| it.voter) { "non-voter" } else { "-" };
     for rack in members.chunk_by(|a, b| (&a.data_center, &a.rack) == (&b.data_center, &b.rack)) {
         let is_plain =
             |it: &&Member| members.len() > ROWS_MAX && it.state == State::Up && !it.voter;
         let (plain, single): (Vec<_>, Vec<_>) = rack.iter().partition(is_plain);
         let rest = (!plain.is_empty()).then(|| {
             let lag = plain.iter().filter_map(|member| member.lag).max();
-            [
-                counted(plain.len(), "node"),
-                "up".into(),
-                "non-voter".into(),
-                number(lag),
-                String::new(),
-            ]
+            [counted(plain.len(), "node"), "up".into(), outside.into(), number(lag), String::new()]
         });
-        for (index, cells) in single.into_iter().map(cells).chain(rest).enumerate() {
+        for (index, cells) in
+            single.into_iter().map(|it| cells(it, outside)).chain(rest).enumerate()
+        {
             let Member { data_center, rack, .. } = &rack[0];
             let is_new = last.replace(data_center) != Some(data_center);
             let place = [(data_center, is_new), (rack, index == 0)];
@@ -102,11 +99,12 @@ fn number(value: Option<i64>) -> String {
     value.map_or("-".into(), |value| value.to_string())
 }
 
-fn cells(member: &Member) -> [String; 5] {
+/// `outside` is the role of a member without a vote.
+fn cells(member: &Member, outside: &str) -> [String; 5] {
     let role = match (member.leader, member.voter) {
         (Some(true), _) if member.failure.is_none() => "leader",
         (_, true) => "voter",
-        (_, false) => "non-voter",
+        (_, false) => outside,
     };
     let host = member.host_id.to_string();
     [member.node.clone(), member.state.name(), role.into(), number(member.lag), host]

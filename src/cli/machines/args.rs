@@ -39,6 +39,12 @@ pub struct RecoverArguments {
     /// Begin a failed replacement again. Its message gives the number, which works once.
     #[arg(long, value_name = "NUMBER", overrides_with = "retry")]
     pub(super) retry: Option<u32>,
+    /// Go on in spite of a risk that a refusal has named.
+    #[arg(long, value_name = "RISK", value_parser = ["little-space"])]
+    pub(super) accept: Option<String>,
+    /// The Prometheus port of the nodes, which shows how far vnodes have been copied.
+    #[arg(long, value_name = "PORT", default_value_t = 9180)]
+    pub(super) metrics_port: u16,
     /// Leave the final repair to another tool, such as ScyllaDB Manager.
     #[arg(long)]
     pub(super) skip_repair: bool,

@@ -76,7 +76,15 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
     situation.skips_repair = arguments.skip_repair;
     situation.to_replace = to_replace(arguments, &situation)?;
     let mut remarks = match recovery::plan(&situation) {
-        Ok(plan) => match routes::of_recovery(access, hooks, &cluster, &plan).await {
+        Ok(plan) => match routes::of_recovery(
+            &source,
+            hooks,
+            &mut cluster,
+            &plan,
+            arguments.accept.is_some(),
+        )
+        .await
+        {
             Ok(ways) => ways,
             Err(lines) => {
                 drop(facts.map(std::fs::remove_file));
@@ -112,6 +120,7 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
         recovery_object(arguments, stored.clone().filter(|_| begun.is_some()), &lost);
     let mut site = machines((file, object), &source, cluster, hooks.clone(), events);
     (site.is_assumed_down, site.to_replace) = (arguments.assume_down, situation.to_replace);
+    site.metrics_port = Some(arguments.metrics_port);
     if was_contradicted && !console.confirms(ARE_OFF).await {
         return Ok(NOT_CONFIRMED);
     }

@@ -51,7 +51,11 @@ impl Configuration {
     }
 
     pub(crate) fn forces_gossip(&self) -> bool {
-        self.keys.get(GOSSIP_KEY).is_some_and(|it| unquoted(it) == true)
+        self.flag(GOSSIP_KEY) == Some(true)
+    }
+
+    pub(crate) fn flag(&self, key: &str) -> Option<bool> {
+        unquoted(self.keys.get(key)?).as_bool()
     }
 
     pub(crate) fn seeds(&self) -> impl Iterator<Item = &str> {

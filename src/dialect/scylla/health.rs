@@ -110,6 +110,7 @@ const fn causes(code: Code) -> &'static [Code] {
         Code::TopologyMoving => {
             &[GhostInGroup0, TooFewAuthNodes, TooFewDistributedNodes, NodeDown, NodeFrozen]
         }
+        Code::SchemaMoving => &[NodeDown, NodeFrozen],
         Code::Excluded | Code::OtherGroup0 => &[InRecovery],
         _ => &[],
     }

@@ -12,6 +12,7 @@ pub(crate) mod cluster;
 mod configuration;
 pub(crate) mod findings;
 pub(crate) mod gate;
+pub(crate) mod gossip_key;
 pub(crate) mod health;
 mod heartbeats;
 pub(crate) mod log;

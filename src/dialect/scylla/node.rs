@@ -72,6 +72,10 @@ impl NodeFacts for ScyllaNode {
         self.facts.topology == Migration::Raft && self.facts.group.is_some()
     }
 
+    fn has_moved_what_it_can(&self) -> bool {
+        self.has_moved() || (self.facts.is_raft_optional() && self.facts.schema == Migration::Raft)
+    }
+
     fn peers(&self) -> impl Iterator<Item = (HostId, bool)> {
         let members = self.facts.members.iter().filter_map(|it| Some((HostId(it.host_id?), it.up)));
         members.filter(|(host, _)| *host != self.host())

@@ -32,9 +32,9 @@ pub(super) fn report(plan: &Plan, observed: &Observation) -> ClusterReport {
         nodes: observed
             .nodes
             .iter()
-            .map(|(name, view)| (name.clone(), node(view, in_roll(plan, name))))
+            .map(|(name, view)| (name.clone(), node(plan, view, in_roll(plan, name))))
             .collect(),
-        done: observed.answers().filter(|node| node.facts.topology == Migration::Raft).count(),
+        done: observed.answers().filter(|node| is_final(plan, node)).count(),
         has_quorum: has_quorum(observed),
         has_group: observed.every(|node| node.facts.group.is_some()),
         is_schema_on_raft: observed.every(|node| node.facts.schema == Migration::Raft),
@@ -90,10 +90,13 @@ fn in_roll(plan: &Plan, pod: &PodName) -> Option<&'static str> {
     })
 }
 
-fn node(view: &NodeView, in_roll: Option<&str>) -> NodeReport {
+fn node(plan: &Plan, view: &NodeView, in_roll: Option<&str>) -> NodeReport {
     let node = view.node.known();
     let in_roll = in_roll.filter(|it| node.is_some() || matches!(*it, "restarting" | "failed"));
-    let step = in_roll.map(str::to_owned).or(node.map(step)).or(view.pod_step().map(str::to_owned));
+    let step = in_roll
+        .map(str::to_owned)
+        .or(node.map(|it| step(plan, it)))
+        .or(view.pod_step().map(str::to_owned));
     NodeReport {
         step: step.unwrap_or_else(|| "unreachable".into()),
         since: None,
@@ -102,30 +105,30 @@ fn node(view: &NodeView, in_roll: Option<&str>) -> NodeReport {
     }
 }
 
-fn step(node: &ScyllaNode) -> String {
+/// A run that has rolled a release without a topology on Raft ends with the schema.
+fn is_final(plan: &Plan, node: &ScyllaNode) -> bool {
+    node.facts.topology == Migration::Raft
+        || (plan.journal.roll.is_some() && node.has_moved_what_it_can())
+}
+
+fn step(plan: &Plan, node: &ScyllaNode) -> String {
     match (&node.api.mode, &node.facts.schema, &node.facts.topology) {
         (Some(mode), ..) if !node.is_normal() => mode.to_lowercase().chars().take(32).collect(),
         (_, Migration::Recovery, _) => "recovering".into(),
         (_, _, Migration::Moving(_)) => "moving".into(),
-        (_, _, Migration::Raft) => "final".into(),
+        _ if node.facts.is_schema_moving() => "moving".into(),
+        _ if is_final(plan, node) => "final".into(),
         _ => "serving".into(),
     }
 }
 
 fn answer(node: &ScyllaNode) -> NodeAnswer {
     let facts = &node.facts;
-    let name = |progress: &Migration, [before, after]: [&str; 2]| match progress {
-        Migration::NotYet => Some(before.to_owned()),
-        Migration::Moving(state) => Some(state.clone()),
-        Migration::Raft => Some(after.to_owned()),
-        Migration::Recovery => Some("recovery".to_owned()),
-        Migration::Absent | Migration::Unknown => None,
-    };
     NodeAnswer {
         host: node.host(),
         generation: node.generation(),
-        upgrade_state: name(&facts.schema, ["use_pre_raft_procedures", "use_post_raft_procedures"]),
-        topology_state: name(&facts.stored_topology, ["not_upgraded", "done"]),
+        upgrade_state: facts.upgrade_state().map(Into::into),
+        topology_state: facts.stored_topology.word(["not_upgraded", "done"]).map(Into::into),
         schema_version: facts.schema_version.map(|it| it.to_string()).unwrap_or_default(),
         // A node in recovery mode has the id of its group, but takes no part in it.
         raft: facts.group.filter(|_| !facts.voters.is_empty()).map(|group| NodeRaft {

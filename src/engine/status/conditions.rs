@@ -1,5 +1,5 @@
 //! The conditions of the `Group0Upgrade`. Every condition is always present, except
-//! `ActionRequired`, `Healthy`, `ReadyForNextRelease`, `RecoveryPossible`, `RestoreNeeded` and `FieldsWithoutEffect`,
+//! `ActionRequired`, `Healthy`, `MetadataKept`, `ReadyForNextRelease`, `RecoveryPossible`, `RestoreNeeded` and `FieldsWithoutEffect`,
 //! which only ScyllaDB clusters have.
 //! `Ready`, `Reconciling` and `Stalled` follow the kstatus conventions.
 
@@ -7,6 +7,7 @@ use super::{attention, bounded};
 use crate::model::{
     blocker::{Approval, Blocker},
     crd::{Group0UpgradeStatus, Phase},
+    journal::Comparison,
     plan::Plan,
     report::{ClusterReport, Preparation},
 };
@@ -42,8 +43,8 @@ pub(super) fn all(
     };
     let mut conditions: Vec<_> = values(plan, cluster).into_iter().map(condition).collect();
     if let Some(preparation) = &cluster.preparation {
-        let prepared = "a recovery is possible: every node accepts the operator's login, grants the \
-                        required permissions and runs a suitable ScyllaDB release";
+        let prepared = "a recovery is possible: every node accepts the operator's login, grants \
+                        the required permissions and runs a suitable ScyllaDB release";
         let (value, reason, text) = match preparation {
             Preparation::Prepared => (Some(true), "Prepared", prepared),
             Preparation::NotPrepared(text) => (Some(false), "NotPrepared", text.as_str()),
@@ -71,6 +72,18 @@ pub(super) fn all(
         reason: "RowsLost".into(),
         message: bounded(&text),
         ..condition(("RestoreNeeded", Some(true)))
+    }));
+    conditions.extend(plan.journal.comparison.as_ref().and_then(|it| {
+        let (value, reason) = match it {
+            Comparison::Same => (Some(true), "Same"),
+            Comparison::Differs(_) => (Some(false), "Differs"),
+            _ => (None, "NotChecked"),
+        };
+        Some(Condition {
+            reason: reason.into(),
+            message: bounded(&it.text()?),
+            ..condition(("MetadataKept", value))
+        })
     }));
     if !plan.report.without_effect.is_empty() {
         let fields = plan.report.without_effect.join(", ");
@@ -108,7 +121,10 @@ fn is_stalled(plan: &Plan, cluster: &ClusterReport) -> bool {
             blocker,
             Blocker::Paused
                 | Blocker::AwaitingApproval {
-                    of: Approval::Run { .. } | Approval::Topology { .. } | Approval::Roll { .. }
+                    of: Approval::Run { .. }
+                        | Approval::Topology { .. }
+                        | Approval::Roll { .. }
+                        | Approval::Schema { .. }
                 }
                 | Blocker::Cancelled
         )

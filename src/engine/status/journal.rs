@@ -107,6 +107,7 @@ fn intent(Intent { action, epoch, at }: &Intent) -> IntentStatus {
         | Action::RetryUpgrade { node }
         | Action::UpgradeTopology { node }
         | Action::RemoveForcedGossip { node }
+        | Action::EnableRaftSchema { node }
         | Action::Maintain { node, .. }
         | Action::RecoverDatabase { node, .. } => (&node.name, "", 0),
         Action::Recover { node, plan, .. } => (&node.name, host.as_str(), *plan),

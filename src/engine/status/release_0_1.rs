@@ -38,6 +38,7 @@ pub(super) fn journal<'a>(
         maintenance: None,
         contested: None,
         logins: None,
+        comparison: None,
         run_id: status.run_id.clone(),
         epoch: u64::try_from(status.epoch).unwrap_or_default(),
         started_at: at(status.started_at.as_ref()),

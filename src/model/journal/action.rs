@@ -138,6 +138,11 @@ pub enum Action {
         /// The task.
         task: MaintenanceTask,
     },
+    /// Set `consistent_cluster_management: true` in the file or the ConfigMap of a ScyllaDB node. No node restarts.
+    EnableRaftSchema {
+        /// The pod.
+        node: PodName,
+    },
 }
 
 impl Action {
@@ -160,6 +165,7 @@ impl Action {
             Self::RemoveHost { .. } => "RemoveHost",
             Self::Replace { .. } => "Replace",
             Self::RemoveForcedGossip { .. } => "RemoveForcedGossip",
+            Self::EnableRaftSchema { .. } => "EnableRaftSchema",
             Self::Maintain { .. } => "Maintain",
             Self::UpgradeTopology { .. } => "UpgradeTopology",
             Self::RecoverDatabase { .. } => "RecoverDatabase",
@@ -201,6 +207,7 @@ impl Action {
             | Self::RetryUpgrade { .. }
             | Self::UpgradeTopology { .. }
             | Self::RemoveForcedGossip { .. }
+            | Self::EnableRaftSchema { .. }
             | Self::Maintain { .. }
             | Self::RecoverDatabase { .. }
             | Self::Recover { .. } => {}
@@ -260,6 +267,7 @@ impl Action {
             | Self::RetryUpgrade { node }
             | Self::UpgradeTopology { node }
             | Self::RemoveForcedGossip { node }
+            | Self::EnableRaftSchema { node }
             | Self::Maintain { node, .. }
             | Self::RecoverDatabase { node, .. }
             | Self::Recover { node, .. }
@@ -273,6 +281,7 @@ impl Action {
         matches!(
             self,
             Self::RemoveForcedGossip { .. }
+                | Self::EnableRaftSchema { .. }
                 | Self::RecoverDatabase { task: DatabaseTask::Configure { .. }, .. }
                 | Self::Maintain {
                     task: MaintenanceTask::Prepare(_)
@@ -342,6 +351,9 @@ impl fmt::Display for Action {
             }
             Self::RemoveForcedGossip { node } => {
                 write!(f, "remove force_gossip_topology_changes from scylla.yaml of {node}")
+            }
+            Self::EnableRaftSchema { node } => {
+                write!(f, "set consistent_cluster_management: true in scylla.yaml of {node}")
             }
             Self::Maintain { node, task } => task.describe(f, node),
             Self::UpgradeTopology { node } => write!(f, "ask {node} to move the topology to Raft"),

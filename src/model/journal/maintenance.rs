@@ -69,6 +69,8 @@ pub enum MaintenanceTask {
     RepairLogins,
     /// Change the schema without an effect, so that group 0 gives it a version.
     VersionSchema,
+    /// Compare roles, grants, service levels and built views with those before the move. It only reads.
+    CompareMetadata,
     /// Write the schema to this `file`, unless that exists.
     SaveSchema { file: String },
     /// Prepare a node while it still serves.
@@ -108,6 +110,9 @@ pub struct Preparation {
     pub keyspaces: Vec<String>,
     /// The user's command.
     pub command: Option<String>,
+    /// The addresses to which the node must have delivered its hints.
+    #[serde(default)]
+    pub hinted: Vec<std::net::IpAddr>,
 }
 
 impl MaintenanceTask {
@@ -117,6 +122,9 @@ impl MaintenanceTask {
             Self::RaiseLogins { .. } => f.write_str("give system_auth more replicas"),
             Self::RepairLogins => f.write_str("repair system_auth"),
             Self::VersionSchema => f.write_str("give the schema a version from group 0"),
+            Self::CompareMetadata => {
+                f.write_str("compare roles, grants, service levels and built views")
+            }
             Self::SaveSchema { file } => write!(f, "save the schema in {file}"),
             Self::Prepare(it) if it.settings.is_empty() => write!(f, "prepare {node}"),
             Self::Prepare(it) => {

@@ -6,6 +6,7 @@
 //! unreadable or lose data. Add new fields with a default.
 
 mod action;
+mod comparison;
 mod database;
 mod hosts;
 mod job;
@@ -15,6 +16,7 @@ mod roll;
 mod stall;
 
 pub use action::Action;
+pub use comparison::Comparison;
 pub use database::{
     Advance, Contradiction, DatabaseRecovery, DatabaseTask, Exposure, Fate, LastTask, LeaderPlan,
     LostRange, TableLoss, Write,
@@ -109,6 +111,8 @@ pub struct Journal {
     pub contested: Option<(i64, usize)>,
     /// The work on `system_auth` for `spec.roll`. `None` if the run was approved under a release whose plan lacked it.
     pub logins: Option<Logins>,
+    /// Whether the move of the topology has kept the metadata.
+    pub comparison: Option<Comparison>,
     /// The run of a command on machines. It has a file of its own, so no object can supply it.
     #[serde(skip)]
     pub maintenance: Option<Box<Maintenance>>,

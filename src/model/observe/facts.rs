@@ -13,6 +13,10 @@ pub trait NodeFacts: Clone + Send + Sync + 'static {
     fn has_joined(&self) -> bool;
     /// Whether it has completed its move to Raft, and is in a group 0.
     fn has_moved(&self) -> bool;
+    /// Whether it has moved all that its release can move.
+    fn has_moved_what_it_can(&self) -> bool {
+        self.has_moved()
+    }
     /// The other members, each with whether this node sees it up.
     fn peers(&self) -> impl Iterator<Item = (HostId, bool)>;
     /// The voters of its group 0.

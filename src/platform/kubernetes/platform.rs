@@ -12,8 +12,13 @@ use super::{
     settings::SharedFile,
 };
 use crate::{
-    dialect::Observed,
-    dialect::scylla::{recovery::writes::REPLACE_KEY, roll::terms::GOSSIP_KEY, settings::edited},
+    dialect::{
+        Observed,
+        scylla::{
+            gossip_key::GossipKey, recovery::writes::REPLACE_KEY, roll::terms::GOSSIP_KEY,
+            settings::edited,
+        },
+    },
     engine::act::Platform,
     model::{
         act::{Event, Failure, Order, Stored},
@@ -399,6 +404,9 @@ impl Platform for KubernetesPlatform {
                 requests::evict(&pods, &node.name, uid, *version).await
             }
             Action::RemoveForcedGossip { node } => self.configure(node, GOSSIP_KEY, None).await,
+            Action::EnableRaftSchema { node } => {
+                self.configure(node, GossipKey::Schema.name(), GossipKey::Schema.value()).await
+            }
             Action::Backup { node } => self.back_up(node, &order.run_id).await,
             Action::Replace { node, uid } => self.replace(node, uid).await,
             Action::RecoverDatabase { node, task: DatabaseTask::RestartPod { uid } } => {

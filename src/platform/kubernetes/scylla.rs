@@ -179,8 +179,8 @@ impl Nodes {
             Err(why) if self.access.is_err() => self.access = Err(why),
             Err(why) => tracing::warn!(
                 why,
-                "the Secrets for connections to the ScyllaDB nodes cannot be read; the values that \
-                 were read last stay in use"
+                "the Secrets for connections to the ScyllaDB nodes cannot be read; the values \
+                 that were read last stay in use"
             ),
         }
     }
@@ -268,9 +268,11 @@ impl Nodes {
     /// Carries out an action that is a request to this node.
     pub async fn perform(&mut self, node: &PodName, action: &Action) -> Result<(), Failure> {
         let access = self.access.as_ref().map_err(|why| Failure::Refused(why.clone()))?;
+        let routes = self.followed.all().map(|it| it.way.0.clone()).collect();
         if let Action::Maintain { task: MaintenanceTask::RepairLogins, .. } = action {
-            let routes = self.followed.all().map(|it| it.way.0.clone()).collect();
             return self.job.repair_logins(access.clone(), routes, action).await;
+        } else if let Action::Maintain { task: MaintenanceTask::CompareMetadata, .. } = action {
+            return self.job.compare_metadata(access.clone(), routes, action).await;
         }
         let polled =
             self.followed.get(node).map_err(|why| Failure::Refused(format!("{node}: {why}")))?;

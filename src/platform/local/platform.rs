@@ -218,6 +218,7 @@ impl Platform for LocalPlatform {
             | Action::RemoveHost { node, .. }
             | Action::UpgradeTopology { node }
             | Action::RemoveForcedGossip { node }
+            | Action::EnableRaftSchema { node }
             | Action::Maintain { node, .. }
             | Action::RecoverDatabase { node, .. } => {
                 self.admin(node).await?.perform(action, order).await

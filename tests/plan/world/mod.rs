@@ -10,10 +10,9 @@ mod recover;
 
 pub use parts::{host, known, new_node, new_pod, new_set, peer};
 
-use group0_operator::engine::audit::audit;
 use group0_operator::{
     dialect::group0::{NodeView, Observation, ObservedNode, Peer},
-    engine::{plan::plan, status},
+    engine::{audit::audit, plan::plan, status},
     model::{
         crd::{ClusterRef, Group0UpgradeSpec, Group0UpgradeStatus, Mode},
         journal::{Action, FailedAction, Intent, Journal},
@@ -271,6 +270,7 @@ impl World {
                 Action::Replace { node, .. } => self.replace(&node),
                 Action::UpgradeTopology { .. }
                 | Action::RemoveForcedGossip { .. }
+                | Action::EnableRaftSchema { .. }
                 | Action::Maintain { .. }
                 | Action::RecoverDatabase { .. } => {
                     panic!("these nodes have no such request")

@@ -7,6 +7,8 @@ use std::{collections::BTreeMap, fmt::Display, sync::Arc};
 
 pub const GOSSIP_KEY: &str = "force_gossip_topology_changes";
 
+pub const RAFT_KEY: &str = "consistent_cluster_management";
+
 pub type File = BTreeMap<String, String>;
 
 #[derive(Clone, Debug, Default)]
@@ -51,6 +53,10 @@ pub fn inspection(file: &BTreeMap<String, impl Display>) -> Inspection {
     }
 }
 
+pub fn disables_raft(file: &File, release: Option<Family>) -> bool {
+    release == Some(Family::V5_4) && file.get(RAFT_KEY).is_some_and(|it| it == "false")
+}
+
 impl Host {
     pub fn votes(&self) -> bool {
         !self.machine.is_non_voter || self.role != Role::Member(FORMER)
@@ -86,7 +92,14 @@ impl Cluster {
                 !is_new && has(GOSSIP_KEY) && self.has_left_gossip,
                 "Feature 'TABLETS' was previously enabled",
             ),
-            (host.group().is_none() && !has(leader::KEY), "persistent group 0 ID is not present"),
+            (
+                self.has_raft_feature == Some(true) && disables_raft(&host.machine.file, release),
+                "Feature 'SUPPORTS_RAFT_CLUSTER_MANAGEMENT' was previously enabled",
+            ),
+            (
+                host.group().is_none() && self.has_raft_feature.is_none() && !has(leader::KEY),
+                "persistent group 0 ID is not present",
+            ),
             (
                 is_new
                     && (self.lacks_schema_version || !matches!(self.topology, Topology::Done(_))),
@@ -111,6 +124,9 @@ impl Cluster {
                 self.start(of, takes, now);
             }
         }
+        let supports =
+            self.members().all(|(_, it)| !disables_raft(&it.machine.loaded, it.machine.release));
+        self.has_raft_feature = self.has_raft_feature.map(|it| it || supports);
         self.has_left_gossip = self.has_left_gossip
             || self.members().all(|(_, it)| !it.machine.loaded.contains_key(GOSSIP_KEY));
     }

@@ -203,6 +203,8 @@ pub struct Cluster {
     pub lacks_schema_version: bool,
     /// Whether all members have run without the forced gossip. None starts with it then.
     pub has_left_gossip: bool,
+    /// Whether all members have started with Raft. `None` in a cluster that was founded with it.
+    pub has_raft_feature: Option<bool>,
     /// The harm that was done.
     pub harm: Vec<String>,
 }

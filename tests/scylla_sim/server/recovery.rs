@@ -22,7 +22,9 @@ impl Cluster {
     /// Forms the new group 0 when every member looks for one, or lets the last ones join it.
     fn discover(&mut self, now: Millis) {
         let is_searching = |node: &&Host| node.role == Role::Discovering && node.is_normal(now);
-        if !self.hosts.iter().any(|node| is_searching(&node)) {
+        if !self.hosts.iter().any(|node| is_searching(&node))
+            || self.has_raft_feature == Some(false)
+        {
             return;
         }
         let others: Vec<_> = self.members().map(|(_, node)| node).collect();
@@ -82,6 +84,9 @@ impl Cluster {
                 if !node.local.contains_key(key) {
                     node.local.insert(key.clone(), value.clone());
                 }
+            }
+            (Some("UPDATE"), [value, key]) if value == "recovery" && node.group().is_none() => {
+                drop(node.local.insert(key.clone(), value.clone()))
             }
             (Some("DELETE"), [key, seen]) => {
                 if node.local.get(key) == Some(seen) {

@@ -1,6 +1,10 @@
 //! Simulates the rows of a node's system tables, which the operator's own code reads.
 
-use super::{Cluster, FORMER, Family, Millis, Role, Topology, leader, machine::GOSSIP_KEY, number};
+use super::{
+    Cluster, FORMER, Family, Millis, Role, Topology, leader,
+    machine::{GOSSIP_KEY, RAFT_KEY},
+    number,
+};
 use group0_operator::dialect::scylla::{
     ScyllaNode,
     readiness::{
@@ -53,13 +57,24 @@ impl Cluster {
             }
             answers.insert(Table::ClusterStatus, gossip);
         }
-        let facts = Facts::read(&answers).unwrap();
+        let awaits_restart =
+            host.role == Role::Discovering && host.local.values().any(|it| it == "recovery");
+        let facts = Facts { awaits_restart, ..Facts::read(&answers).unwrap() };
         let mode = host.mode(now).filter(|_| has_rest);
         let api = Api { mode: mode.map(Into::into), ..Api::default() };
         let (under_way, details) =
             (self.under_way(now), suggest_recovery(&facts).then(Details::default));
         let sequence = number(now);
         Ok(Ok(ScyllaNode { sequence, api, under_way, details, ..scylla_node(facts) }))
+    }
+
+    fn features(&self) -> String {
+        let raft = if self.has_raft_feature == Some(true) {
+            "SUPPORTS_RAFT_CLUSTER_MANAGEMENT,"
+        } else {
+            ""
+        };
+        format!("{raft}SUPPORTS_CONSISTENT_TOPOLOGY_CHANGES")
     }
 
     fn rows(&self, of: usize, now: Millis) -> Answers {
@@ -74,9 +89,7 @@ impl Cluster {
         };
         let mut own: Vec<_> =
             host.local.iter().map(|(key, value)| json!({"key": key, "value": value})).collect();
-        own.push(
-            json!({"key": "enabled_features", "value": "SUPPORTS_CONSISTENT_TOPOLOGY_CHANGES"}),
-        );
+        own.push(json!({"key": "enabled_features", "value": self.features()}));
         if !self.lacks_schema_version {
             own.push(json!({"key": "group0_schema_version", "value": Uuid::from_u128(9)}));
         }
@@ -120,6 +133,7 @@ impl Cluster {
             if self.needs_login { "PasswordAuthenticator" } else { "AllowAllAuthenticator" };
         let config = [
             (GOSSIP_KEY, json!(forces)),
+            (RAFT_KEY, json!(host.machine.loaded.get(RAFT_KEY))),
             (leader::KEY, json!(host.key)),
             ("authenticator", json!(authenticator)),
         ];

@@ -50,7 +50,14 @@ fn run(upgrade: &Upgrade<'_>) -> Result<Change, ChangeRefusal> {
     if spec.approved_run_id.as_ref() == Some(run_id) {
         return Err(already(upgrade, "the run"));
     }
-    let follows = profile(spec.cluster_ref.dialect).after_approval;
+    let is_before_raft = upgrade.status.nodes.iter().any(|it| it.raft.is_none());
+    let follows = if spec.enabled_roll().is_some() && is_before_raft {
+        "The operator restarts each pod with consistent_cluster_management: true. After the last \
+         restart, the schema moves to Raft. This cannot be undone. Until the end, do not add or \
+         remove nodes, run repairs, or change the schema."
+    } else {
+        profile(spec.cluster_ref.dialect).after_approval
+    };
     Ok(Change {
         subject: run_id.clone(),
         summary: format!("allow run {run_id} to pass its point of no return"),

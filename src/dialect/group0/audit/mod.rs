@@ -66,6 +66,7 @@ impl Audit<'_> {
                 action,
                 Action::UpgradeTopology { .. }
                     | Action::RemoveForcedGossip { .. }
+                    | Action::EnableRaftSchema { .. }
                     | Action::Maintain { .. }
                     | Action::RecoverDatabase { .. }
             )

@@ -8,6 +8,7 @@ use crate::{
             facts::Migration,
             release::{Release, Rule},
         },
+        gossip_key::GossipKey,
         node::Observation,
     },
     model::{
@@ -42,6 +43,7 @@ pub(in crate::dialect::scylla) fn audit(
                     }
                     Goal::Restart => has("restart") && job.changes == run.request.changes,
                     Goal::WithoutForcedGossip => has("restartWithoutForcedGossip"),
+                    Goal::WithRaftSchema => has("restartWithRaftSchema"),
                     Goal::Release(target) => has("install") && run.request.target == Some(target),
                 }
         })
@@ -49,7 +51,9 @@ pub(in crate::dialect::scylla) fn audit(
     let is_whole = observed.answers().count() == observed.nodes.len();
     let is_sound = match action {
         Action::UpgradeTopology { .. } => has("moveTopology") && after.moving_at.is_some(),
-        Action::RemoveForcedGossip { .. } => run.approved.is_some() && run.request.is_upgrade,
+        Action::RemoveForcedGossip { .. } | Action::EnableRaftSchema { .. } => {
+            run.approved.is_some() && run.request.is_upgrade
+        }
         Action::Maintain { node, task } => match task {
             Task::RaiseLogins { .. } => has("replicateAuth") && after.owes_repair && is_whole,
             Task::RepairLogins => has("repairAuth") || run.owes_repair,
@@ -58,6 +62,7 @@ pub(in crate::dialect::scylla) fn audit(
                     && is_whole
                     && observed.answers().all(|it| it.facts.topology == Migration::Raft)
             }
+            Task::CompareMetadata => true,
             Task::SaveSchema { .. } => has("saveSchema"),
             Task::Prepare(work) => rolls(node).zip(host_of(node)).is_some_and(|(it, host)| {
                 (it.settings(host), &it.changes.prepare) == (&work.settings, &work.command)
@@ -95,6 +100,10 @@ fn may_stop(observed: &Observation, plan: &Plan, job: &Job, node: &PodName) -> b
                     || would_start(observed, node, |it| it.has_all(job.settings(turn.host)))
             }
             Goal::WithoutForcedGossip => would_start(observed, node, |it| !it.forces_gossip()),
+            Goal::WithRaftSchema => {
+                observed.answers().count() == observed.nodes.len()
+                    && would_start(observed, node, |it| it.has_all(&GossipKey::Schema.settings()))
+            }
             Goal::Release(target) => {
                 let is_on_gossip = observed
                     .answers()

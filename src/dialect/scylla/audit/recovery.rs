@@ -80,9 +80,16 @@ impl Audit<'_> {
             .map(|(name, node)| (name, &node.facts))
     }
 
+    /// Whether a lost member has kept this survivor from getting any group 0.
+    fn never_had_group(&self, facts: &Facts) -> bool {
+        facts.group.is_none()
+            && facts.has_raft_only_for_schema()
+            && self.recovery.lost.iter().any(|it| facts.admits(it.0))
+    }
+
     fn has_forgotten(&self) -> bool {
         let is_in_the_former = |facts: &Facts| facts.group == Some(self.recovery.group.0);
-        self.survivors().any(|(_, facts)| !is_in_the_former(facts))
+        self.survivors().any(|(_, facts)| !is_in_the_former(facts) && !self.never_had_group(facts))
     }
 
     fn approved(&self) -> Option<String> {
@@ -105,6 +112,11 @@ impl Audit<'_> {
         let is_moving = |progress: &Migration| matches!(progress, Migration::Moving(_));
         let is_stuck =
             |facts: &Facts| is_moving(&facts.schema) || is_moving(&facts.stored_topology);
+        let is_unused = self.observed.answers().any(|it| {
+            it.facts.has_raft_only_for_schema()
+                && it.facts.schema != Migration::Raft
+                && it.details.as_ref().is_some_and(|it| it.history.is_none())
+        });
         let reporting = self.survivors().map(|(_, facts)| facts).filter(|it| !it.voters.is_empty());
         let newest =
             reporting.max_by_key(|it| (it.commit_index, it.joint.is_some(), it.voters.len()))?;
@@ -112,8 +124,11 @@ impl Audit<'_> {
         let is_majority = |set: &BTreeSet<Uuid>| set.iter().filter(answers).count() * 2 > set.len();
         let sets = newest.joint.as_ref().map_or(std::slice::from_ref(&newest.voters), |sets| sets);
         let has_majority = sets.iter().all(is_majority);
-        (has_majority && !self.has_forgotten() && !self.survivors().any(|(_, it)| is_stuck(it)))
-            .then(|| "to recover the cluster although a majority of its voters answers".into())
+        (has_majority
+            && !is_unused
+            && !self.has_forgotten()
+            && !self.survivors().any(|(_, it)| is_stuck(it)))
+        .then(|| "to recover the cluster although a majority of its voters answers".into())
     }
 
     /// Returns a violation if a host answers although it is declared lost. This rule no longer
@@ -166,11 +181,14 @@ impl Audit<'_> {
         let Some((_, facts)) = self.survivors().find(|(name, _)| *name == node) else {
             return false;
         };
-        let all_have_forgotten =
-            || self.survivors().all(|(_, facts)| facts.group != Some(self.recovery.group.0));
+        let all_have_forgotten = || {
+            self.survivors().all(|(_, facts)| {
+                facts.group != Some(self.recovery.group.0) && !self.never_had_group(facts)
+            })
+        };
         match task {
             DatabaseTask::Write { write: Write::OrderRecovery, .. } => {
-                facts.group == Some(self.recovery.group.0)
+                facts.group == Some(self.recovery.group.0) || self.never_had_group(facts)
             }
             DatabaseTask::Write { write: Write::ForgetGroup, .. }
             | DatabaseTask::RemoveHost { .. } => is_in_recovery_mode(facts),

@@ -6,6 +6,7 @@
 use crate::{
     dialect::scylla::{
         cluster::facts::{Facts, Migration},
+        gossip_key::GossipKey,
         node::{NodeView, Observation, ScyllaNode},
     },
     model::{
@@ -63,10 +64,16 @@ pub(in crate::dialect::scylla) fn audit(
                         MaintenanceTask::RaiseLogins { .. } | MaintenanceTask::RepairLogins
                     )
             }
-            other => matches!(other, Action::RemoveForcedGossip { .. }),
+            other => {
+                matches!(other, Action::RemoveForcedGossip { .. } | Action::EnableRaftSchema { .. })
+            }
         };
-        let is_of_command =
-            matches!(action, Action::Maintain { .. } | Action::RemoveForcedGossip { .. });
+        let is_of_command = matches!(
+            action,
+            Action::Maintain { .. }
+                | Action::RemoveForcedGossip { .. }
+                | Action::EnableRaftSchema { .. }
+        );
         (may_roll && is_of_roll)
             || (owes_repair(before)
                 && matches!(action, Action::Maintain { task: MaintenanceTask::RepairLogins, .. }))
@@ -76,6 +83,7 @@ pub(in crate::dialect::scylla) fn audit(
                 Action::Own { .. }
                     | Action::Disown { .. }
                     | Action::TouchSet { .. }
+                    | Action::Maintain { task: MaintenanceTask::CompareMetadata, .. }
                     | Action::UpgradeTopology { .. }
                     | Action::RecoverDatabase { .. }
             )
@@ -96,7 +104,9 @@ fn owes_repair(journal: &Journal) -> bool {
 }
 
 fn starts_without_gossip(observed: &Observation, node: &PodName) -> bool {
-    super::would_start(observed, node, |it| !it.forces_gossip())
+    super::would_start(observed, node, |file| {
+        observed.answers().all(|it| !GossipKey::of([&it.facts]).is_in(file, &it.facts))
+    })
 }
 
 fn is_ready(facts: &Facts) -> bool {

@@ -2,7 +2,7 @@
 //! reachable. Changes nothing on the node.
 
 use super::{
-    cql::{Connection, CqlFailure, Login, Results},
+    cql::{Cell, Connection, CqlFailure, Login, Results},
     error::Error,
     gossip::{self, Endpoint},
     rest,
@@ -235,7 +235,26 @@ impl Session {
             has_unnamed_joiner = results.has_read_failure(questions.len() - 1);
         }
         let facts = Facts::read_partly(&answers, unread).map_err(ReadFailure::Refused)?;
-        Ok(Facts { has_unnamed_joiner, ..facts })
+        let is_ambiguous = facts.schema == Migration::Recovery
+            && facts.group.is_none()
+            && facts.has_raft_only_for_schema()
+            && facts.members.iter().any(|it| !it.up);
+        let awaits_restart =
+            is_ambiguous && self.is_state_newer_than_process().await.map_err(unanswered)?;
+        Ok(Facts { has_unnamed_joiner, awaits_restart, ..facts })
+    }
+
+    async fn is_state_newer_than_process(&mut self) -> Result<bool, CqlFailure> {
+        let (mut written, mut started) = (None, None);
+        let statement =
+            "SELECT WRITETIME(value) FROM system.scylla_local WHERE key = 'group0_upgrade_state'";
+        self.cql
+            .each_row(statement, &mut |[micros]: [Cell<'_>; 1]| written = micros.bigint())
+            .await?;
+        self.cql
+            .scan("system.local", ["gossip_generation"], 0, |[seconds]| started = seconds.int())
+            .await?;
+        Ok(written > started.map(|it| i64::from(it) * 1_000_000))
     }
 
     /// Reads only what the node says of itself, so that the cost does not grow with the cluster.

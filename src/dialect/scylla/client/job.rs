@@ -60,6 +60,15 @@ impl Job {
         self.follow(action, repair).await
     }
 
+    pub async fn compare_metadata(
+        &mut self,
+        access: Arc<Access>,
+        routes: Vec<Route>,
+        action: &Action,
+    ) -> Result<(), Failure> {
+        self.follow(action, async move { access.compare_metadata(&routes).await }).await
+    }
+
     async fn follow(
         &mut self,
         action: &Action,

@@ -3,7 +3,7 @@
 use super::{
     ask::{Access, Session},
     cql::{Cell, CqlFailure},
-    repair::Scope,
+    repair::{Scope, escaped, until},
     route::Route,
     sessions::Sessions,
 };
@@ -12,10 +12,12 @@ use crate::{
     model::{act::Failure, observe::InEffect, text::cql_string},
 };
 use cassandra_protocol::consistency::Consistency;
+use hyper::Method;
 use k8s_openapi::jiff::Timestamp;
 use serde::de::IgnoredAny;
 use std::{
     collections::{BTreeMap, BTreeSet},
+    net::IpAddr,
     time::Duration,
 };
 use tokio::time::{Instant, sleep};
@@ -98,6 +100,30 @@ impl Access {
             sleep(ASK_EVERY).await;
         }
         self.repair(route, AUTH, scope).await
+    }
+
+    /// Waits until the node has sent all hints that it has now for these peers.
+    pub(crate) async fn deliver_hints(
+        &self,
+        route: &Route,
+        peers: &[IpAddr],
+    ) -> Result<(), Failure> {
+        const SYNC_POINT: &str = "/hinted_handoff/sync_point";
+        // The id has a position for each peer and shard, and must fit into a URL.
+        for some in peers.chunks(4) {
+            let hosts: Vec<_> = some.iter().map(ToString::to_string).collect();
+            let id = self
+                .loopback(route)
+                .await?
+                .text(Method::POST, &format!("{SYNC_POINT}?target_hosts={}", hosts.join(",")))
+                .await?;
+            let path = format!("{SYNC_POINT}?id={}", escaped(id.trim().trim_matches('"')));
+            until(|| async {
+                Ok((self.loopback(route).await?.read(&path).await? == "DONE").then_some(()))
+            })
+            .await?;
+        }
+        Ok(())
     }
 
     /// Takes a snapshot of these keyspaces, or else of all. It replaces one with this tag, which a kill may have

@@ -94,7 +94,9 @@ impl Focus {
         };
         let nodes: Vec<_> = nodes.collect();
         let rolls = object.spec.enabled_roll().is_some()
-            && nodes.iter().any(|it| it.facts.forces_gossip && it.facts.is_on_gossip());
+            && nodes.iter().any(|it| {
+                it.facts.disables_raft || (it.facts.forces_gossip && it.facts.is_on_gossip())
+            });
         let furthest =
             nodes.into_iter().filter(|node| !lost.contains(&node.host())).max_by_key(rank);
         let is_needed = active.is_some() || !lost.is_empty() || rolls;

@@ -122,7 +122,7 @@ impl Access {
 }
 
 /// Asks until there is a result, or a refusal.
-async fn until<T, F: Future<Output = Result<Option<T>, Error>>>(
+pub(super) async fn until<T, F: Future<Output = Result<Option<T>, Error>>>(
     ask: impl Fn() -> F,
 ) -> Result<T, Failure> {
     let (mut pause, mut answered) = (Duration::from_millis(50), Instant::now());
@@ -143,7 +143,7 @@ async fn until<T, F: Future<Output = Result<Option<T>, Error>>>(
 }
 
 /// Returns a name as a part of a URL.
-fn escaped(name: &str) -> String {
+pub(super) fn escaped(name: &str) -> String {
     let plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'_';
     name.bytes()
         .map(|it| if plain(it) { char::from(it).to_string() } else { format!("%{it:02X}") })

@@ -108,11 +108,11 @@ impl Connection {
         self.answer(Method::DELETE, path, Splitter::default(), |_| Ok(())).await.map(drop)
     }
 
-    /// Sends `GET path`, whose answer is plain text.
-    pub(super) async fn text(&mut self, path: &str) -> Result<String, Error> {
+    /// Sends a request, and returns its whole answer as text.
+    pub(super) async fn text(&mut self, method: Method, path: &str) -> Result<String, Error> {
         let limit = self.limit;
         let exchange = async {
-            let response = self.send(Method::GET, path).await?;
+            let response = self.send(method, path).await?;
             if !response.status().is_success() {
                 return Err(AnyError::from(response.status().to_string()));
             }

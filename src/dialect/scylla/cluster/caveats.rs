@@ -15,6 +15,8 @@ enum Concern {
     Move(&'static [Range<Release>]),
     /// It holds for a jump from one of these releases to that one, or to a later one.
     Jump(Range<Release>, Release),
+    /// Such a jump changes the format of hints.
+    Hints(Range<Release>, Release),
     /// Such a jump fails. The end of the range is the patch level that allows it.
     BrokenJump(Range<Release>, Release),
 }
@@ -24,10 +26,9 @@ const fn at(major: u32, minor: u32, patch: u32) -> Release {
 }
 
 const OLD_HINTS: &str = "The new release may not read the hints of the former one, and such a \
-                         file blocks later hints. `upgrade` does not wait for their delivery, so \
-                         give it a --pause that is long enough, and repair afterwards";
+                         file blocks later hints. So each node delivers its hints before it stops";
 
-static ALL: [Caveat; 7] = [
+static ALL: [Caveat; 9] = [
     Caveat {
         concern: Concern::Move(&[at(6, 0, 0)..at(7, 0, 0)]),
         text: "A node can miss the new CDC generation",
@@ -52,12 +53,22 @@ static ALL: [Caveat; 7] = [
         source: "commit ffae4a9698",
     },
     Caveat {
-        concern: Concern::Jump(at(5, 4, 0)..at(6, 0, 0), at(6, 0, 0)),
+        concern: Concern::Hints(at(5, 4, 0)..at(6, 0, 0), at(6, 0, 0)),
         text: OLD_HINTS,
         source: "db/commitlog/commitlog.cc of 6.0",
     },
     Caveat {
-        concern: Concern::Jump(at(6, 1, 0)..at(6, 2, 0), at(6, 2, 0)),
+        concern: Concern::Hints(at(6, 1, 0)..at(6, 2, 0), at(6, 2, 0)),
+        text: OLD_HINTS,
+        source: "db/commitlog/commitlog.cc of 6.2",
+    },
+    Caveat {
+        concern: Concern::Hints(at(2024, 1, 0)..at(2024, 2, 0), at(2024, 2, 0)),
+        text: OLD_HINTS,
+        source: "db/commitlog/commitlog.cc of 6.0",
+    },
+    Caveat {
+        concern: Concern::Hints(at(2024, 2, 0)..at(2024, 3, 0), at(2025, 1, 0)),
         text: OLD_HINTS,
         source: "db/commitlog/commitlog.cc of 6.2",
     },
@@ -115,7 +126,9 @@ pub(crate) fn of_move(on: Release) -> Option<String> {
 
 pub(crate) fn of_jump(from: Release, to: Release) -> impl Iterator<Item = String> {
     let holds = move |it: &&Caveat| match &it.concern {
-        Concern::Jump(former, first) => former.contains(&from) && to >= *first,
+        Concern::Jump(former, first) | Concern::Hints(former, first) => {
+            former.contains(&from) && to >= *first
+        }
         _ => false,
     };
     ALL.iter().filter(holds).map(Caveat::to_string)
@@ -129,4 +142,10 @@ pub(super) fn needed_patch(from: Release, to: Release) -> Option<(&'static Cavea
         }
         _ => None,
     })
+}
+
+/// Whether one of these releases may not read the hints of the other.
+pub(crate) fn changes_hints(one: Release, other: Release) -> bool {
+    let (from, to) = (one.min(other), one.max(other));
+    ALL.iter().any(|it| matches!(&it.concern, Concern::Hints(former, first) if former.contains(&from) && to >= *first))
 }

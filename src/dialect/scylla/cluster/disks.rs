@@ -31,3 +31,10 @@ impl Disk {
         self.room == 0
     }
 }
+
+/// The data of a node and the free space beside it, as its machine reports them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Volume {
+    pub data: u64,
+    pub free: u64,
+}

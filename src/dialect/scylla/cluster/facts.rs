@@ -19,6 +19,8 @@ use uuid::Uuid;
 
 /// The cluster feature without which a node refuses to move the topology to Raft.
 const TOPOLOGY_FEATURE: &str = "SUPPORTS_CONSISTENT_TOPOLOGY_CHANGES";
+/// The cluster feature with which the nodes begin to move the schema to Raft.
+const SCHEMA_FEATURE: &str = "SUPPORTS_RAFT_CLUSTER_MANAGEMENT";
 /// The key in `system.scylla_local` that says how far the schema has moved.
 const UPGRADE_STATE: &str = "group0_upgrade_state";
 /// The most rows of `system.topology`. The table keeps a row of each node that has ever left.
@@ -42,6 +44,19 @@ pub enum Migration {
     /// The node did not return the table that says it.
     #[default]
     Unknown,
+}
+
+impl Migration {
+    /// Returns the server's word for it, given the words for the first and the last state.
+    pub(crate) fn word(&self, [before, after]: [&'static str; 2]) -> Option<&str> {
+        match self {
+            Self::NotYet => Some(before),
+            Self::Moving(state) => Some(state),
+            Self::Raft => Some(after),
+            Self::Recovery => Some("recovery"),
+            Self::Absent | Self::Unknown => None,
+        }
+    }
 }
 
 /// The facts that one node reports.
@@ -108,6 +123,16 @@ pub struct Facts {
     /// Whether `force_gossip_topology_changes` is set. With this setting, a node refuses to start
     /// if the topology of its cluster is on Raft.
     pub forces_gossip: bool,
+    /// Whether the node runs with `consistent_cluster_management: false`, on a release that obeys it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub disables_raft: bool,
+    /// Whether the cluster has enabled Raft for its schema. No node starts without it afterwards.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_raft_feature: bool,
+    /// Whether the state `recovery` was stored after the start of the process. It is read only on a node
+    /// without a group 0, where nothing else shows that.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub awaits_restart: bool,
     /// Whether `abort_on_internal_error` is known to be off.
     pub survives_internal_errors: bool,
     /// Whether clients must log in. `None` if that was not read.
@@ -214,6 +239,7 @@ impl Facts {
         };
         let features = own.get("enabled_features").map(String::as_str).unwrap_or_default();
         self.can_upgrade_topology = features.split(',').any(|one| one == TOPOLOGY_FEATURE);
+        self.has_raft_feature = features.split(',').any(|one| one == SCHEMA_FEATURE);
         self.group = own.get("raft_group0_id").and_then(|id| id.parse().ok());
     }
 
@@ -245,6 +271,9 @@ impl Facts {
                 }
                 Some("force_gossip_topology_changes") | None => {
                     self.forces_gossip |= value == "true";
+                }
+                Some("consistent_cluster_management") => {
+                    self.disables_raft = value == "false" && self.is_raft_optional()
                 }
                 Some("authenticator") => {
                     self.needs_login = Some(!value.ends_with("AllowAllAuthenticator"));
@@ -296,6 +325,35 @@ impl Facts {
     /// Whether the node's release has this behavior. A version that is no release has none.
     pub(crate) fn has(&self, behavior: Behavior) -> bool {
         behavior.of(&self.version) == Some(true)
+    }
+
+    /// Whether the node's release can run without group 0. Such a release has no topology on Raft.
+    pub(crate) fn is_raft_optional(&self) -> bool {
+        self.version.parse().ok().and_then(Release::raft_by_default).is_some()
+    }
+
+    /// Whether the cluster has not begun to form a group 0.
+    pub(crate) fn is_before_raft(&self) -> bool {
+        self.is_raft_optional() && !self.has_raft_feature && self.schema == Migration::NotYet
+    }
+
+    /// Whether the cluster has enabled Raft for its schema, and has never moved more than that.
+    pub(crate) fn has_raft_only_for_schema(&self) -> bool {
+        self.has_raft_feature
+            && self.auth != Migration::Raft
+            && !self.is_group0_node()
+            && !self.has(Behavior::StartConditions)
+    }
+
+    /// Whether the node runs the procedure that moves the schema to Raft. Its stored state changes only late in it.
+    pub(crate) fn is_schema_moving(&self) -> bool {
+        self.has_raft_only_for_schema()
+            && matches!(self.schema, Migration::NotYet | Migration::Moving(_))
+    }
+
+    /// Returns `group0_upgrade_state` in the server's words.
+    pub(crate) fn upgrade_state(&self) -> Option<&str> {
+        self.schema.word(["use_pre_raft_procedures", "use_post_raft_procedures"])
     }
 
     /// Whether gossip decides who is a member.

@@ -1,6 +1,6 @@
 //! The facts about a pod that its node cannot tell. `--save` writes them, so they have no value of a setting.
 
-use crate::model::observe::Configuration;
+use crate::{dialect::scylla::gossip_key::GossipKey, model::observe::Configuration};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,6 +19,8 @@ pub(crate) struct NextFile {
     pub writer: Option<String>,
     pub is_missing: bool,
     pub forces_gossip: bool,
+    /// The value of `consistent_cluster_management`.
+    pub enables_raft: Option<bool>,
     pub invalid_line: Option<u64>,
 }
 
@@ -29,6 +31,7 @@ impl PodFacts {
             writer: it.shared.as_ref().map(|it| it.writer.to_string()),
             is_missing: it.is_missing,
             forces_gossip: it.forces_gossip(),
+            enables_raft: it.flag(GossipKey::Schema.name()),
             invalid_line: it.invalid_line,
         });
         Self { machine, file }

@@ -130,7 +130,8 @@ pub const QUESTIONS: [Query; 10] = [
     question(
         Table::Config,
         "SELECT name, value FROM system.config WHERE name IN ('force_gossip_topology_changes', \
-         'recovery_leader', 'abort_on_internal_error', 'authenticator')",
+         'recovery_leader', 'abort_on_internal_error', 'authenticator', \
+         'consistent_cluster_management')",
         true,
     ),
 ];

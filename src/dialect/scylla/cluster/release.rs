@@ -96,6 +96,20 @@ impl Release {
         matches!(self.rule(), Some(Rule::Move { topology: true, .. }))
     }
 
+    /// Whether one of ScyllaDB's recovery procedures is known to apply to this release.
+    pub(crate) fn can_recover(self) -> bool {
+        self.rule().is_some() && !self.is_group0_node()
+    }
+
+    /// Returns the default of `consistent_cluster_management`, if this release obeys that key (`db/config.cc`).
+    pub(crate) const fn raft_by_default(self) -> Option<bool> {
+        match self.series() {
+            (5, 2) | (2023, 1) => Some(false),
+            (5, 4) | (2024, 1) => Some(true),
+            _ => None,
+        }
+    }
+
     /// Whether this is a release of `group0-node`. No ScyllaDB with `system.versions` has its number.
     pub(crate) const fn is_group0_node(self) -> bool {
         self.major == 0
@@ -108,6 +122,8 @@ impl Release {
         let during = |verdict| Some(Rule::Move { topology: true, views: false, verdict });
         match (self.major, self.minor) {
             _ if self.is_group0_node() => before("The schema is on Raft. Nothing is left to do."),
+            (5, 2) => before("The schema is on Raft. The next release is 5.4."),
+            (2023, 1) => before("The schema is on Raft. The next release is 2024.1."),
             (5, 4) => {
                 before("Upgrade to 6.0, where the topology can move to Raft. Then check again.")
             }
@@ -197,7 +213,7 @@ mod tests {
     #[test]
     fn the_needs_of_an_unknown_release_are_not_guessed() {
         for text in
-            ["4.6.0", "5.2.1", "6.3.0", "2023.1.0", "2024.3.0", "2025.5.0", "2025.0.1", "666.0.0"]
+            ["4.6.0", "5.1.1", "6.3.0", "2022.2.0", "2024.3.0", "2025.5.0", "2025.0.1", "666.0.0"]
         {
             assert_eq!(rule(text), None, "{text}");
         }

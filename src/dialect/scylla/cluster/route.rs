@@ -37,10 +37,20 @@ impl fmt::Display for Leg {
 /// Empty if the guides have no way, or if the nodes run different releases.
 pub(crate) fn of<'a>(nodes: impl Iterator<Item = &'a Facts>, to: Target) -> Vec<Leg> {
     let mut states = nodes.map(|it| {
-        (it.version.parse().ok(), matches!(it.topology, Migration::NotYet | Migration::Absent))
+        (
+            it.version.parse().ok(),
+            matches!(it.topology, Migration::NotYet | Migration::Absent),
+            it.is_before_raft(),
+        )
     });
     match states.next().filter(|first| states.all(|it| it == *first)) {
-        Some((Some(from), is_on_gossip)) => legs(from, is_on_gossip, to),
+        Some((Some(from), is_on_gossip, lacks_group)) => {
+            let mut all = legs(from, is_on_gossip, to);
+            if let Some(first) = all.first_mut().filter(|_| lacks_group) {
+                first.notes.insert(0, "The schema moves to Raft before the install.".into());
+            }
+            all
+        }
         _ => Vec::new(),
     }
 }
@@ -89,7 +99,7 @@ fn a_route_has_the_fewest_jumps_and_patches_before_the_move() {
     for (from, is_on_gossip, to, expected) in [
         ("5.4.9", true, "2026.2", "6.0+hints+after+CDC 6.1 6.2+hints 2025.1+licence 2026.1 2026.2"),
         ("5.2.19", true, "2024.1.3", "5.4 2024.1.3+hints"),
-        ("2024.1.9", true, "2026.2.5", "2025.1+after 2026.1 2026.2.5"),
+        ("2024.1.9", true, "2026.2.5", "2025.1+hints+after 2026.1 2026.2.5"),
         ("2025.1.5", true, "2026.2", "2025.1.11+after 2026.1 2026.2"),
         ("2025.1.5", false, "2026.2", "2026.1 2026.2"),
         ("2025.2.0", true, "2026.1", "2026.1+roles"),

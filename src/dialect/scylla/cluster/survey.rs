@@ -3,7 +3,7 @@
 
 use super::{
     answer::{Node, ReadFailure},
-    disks::Disk,
+    disks::{Disk, Volume},
     facts::Facts,
     quorum,
 };
@@ -36,6 +36,9 @@ pub(crate) struct Survey {
     pub activity: Option<Activity>,
     /// The disk of each host, as far as the leader of group 0 knows it.
     pub disks: BTreeMap<Uuid, Disk>,
+    /// Read only before a removal.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub volumes: BTreeMap<Uuid, Volume>,
     /// The facts that Kubernetes has about each pod, by its name.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub pods: BTreeMap<String, super::pod::PodFacts>,

@@ -2,7 +2,7 @@
 //! their own.
 
 use super::{
-    facts::{Facts, Member as Listed},
+    facts::{Facts, Member as Listed, Migration},
     liveness::Views,
     members::{self, Member, State},
     placement::{Location, Placement},
@@ -70,6 +70,16 @@ impl<'a> View<'a> {
 
     pub fn facts(&self) -> impl Iterator<Item = &'a Facts> {
         self.survey.facts()
+    }
+
+    pub fn is_schema_moving(&self) -> bool {
+        self.facts().any(Facts::is_schema_moving)
+    }
+
+    /// Whether schema or topology are on their way to Raft. That needs every member.
+    pub fn is_moving(&self) -> bool {
+        self.is_schema_moving()
+            || self.facts().any(|it| matches!(it.stored_topology, Migration::Moving(_)))
     }
 
     pub fn member(&self, host: Uuid) -> Option<&Member> {

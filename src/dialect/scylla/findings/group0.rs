@@ -12,7 +12,7 @@ use crate::{
         quorum::created,
         release::Behavior,
     },
-    model::finding::Code,
+    model::{finding::Code, text::listed},
 };
 use k8s_openapi::jiff::SignedDuration;
 use uuid::Uuid;
@@ -31,6 +31,10 @@ impl Cluster<'_> {
         let moving = "The schema is not on Raft yet. It moves automatically when all nodes are up \
                       and run the same ScyllaDB release. Check again in a minute. It does not \
                       move while any node has consistent_cluster_management: false in scylla.yaml.";
+        let is_held = self.facts().any(|it| it.disables_raft);
+        let held = "The schema is on gossip, and the cluster has no group 0. Every node must \
+                    restart with consistent_cluster_management: true. `group0-operator upgrade` \
+                    does that, and so does spec.roll of a Group0Upgrade.";
         let no_group = "The node says that its schema is on Raft, but it has no group 0 and will \
                         not get one by itself. Recover group 0 by ScyllaDB's manual procedure.";
         let unfinished = "The node's roles and permissions are on Raft, but its schema is not. \
@@ -52,13 +56,50 @@ impl Cluster<'_> {
             ),
             self.if_any(
                 Code::SchemaNotOnRaft,
-                |node| is_moving(node) && node.auth != Migration::Raft,
-                moving,
+                |node| is_moving(node) && node.auth != Migration::Raft && !node.is_schema_moving(),
+                if is_held { held } else { moving },
             ),
+            self.schema_moving(),
             self.if_any(Code::NoGroup0, |node| lacks_group(node) && !is_led, no_group),
             self.other_group().filter(|_| !is_led),
         ];
         self.recovery().chain(findings.into_iter().flatten()).chain(self.ghosts()).collect()
+    }
+
+    fn schema_moving(&self) -> Option<ExplainedFinding> {
+        let dead: Vec<_> = self.those(|it| it.state.is_dead()).iter().map(|it| &it.node).collect();
+        let remedy = if dead.is_empty() {
+            "That takes seconds. If it lasts, look for raft_group0_upgrade in the logs, and check \
+             the network. A restart begins it anew: `group0-operator roll NODE --allow \
+             SchemaMoving`."
+                .into()
+        } else {
+            format!(
+                "It waits for {}. Start that node, and do not remove or replace it. If it is \
+                 permanently lost, run `group0-operator recover`, or for pods `kubectl group0 \
+                 recover`.",
+                listed(&dead)
+            )
+        };
+        let states: Vec<_> = self
+            .facts()
+            .filter_map(|it| Some(format!("{} on {}", it.upgrade_state()?, self.name(it.host_id))))
+            .collect();
+        // A node that starts begins the move anew.
+        let newest = self.survey.vitals.values().filter_map(|it| it.started).max();
+        let hangs = !dead.is_empty() || newest.is_some_and(|at| self.age(at) >= self.stuck_after);
+        let finding = self.if_any(
+            Code::SchemaMoving,
+            Facts::is_schema_moving,
+            "The schema is moving to Raft, which needs every node.",
+        )?;
+        Some(
+            finding
+                .shown_by(format!("group0_upgrade_state is {}", listed(&states)))
+                .remedy(remedy)
+                .graded(Grade::certain_if(hangs))
+                .cured_by(Cure::Stop),
+        )
     }
 
     /// Returns the findings about nodes that take part in a recovery, or are prepared for one.

@@ -149,7 +149,7 @@ impl Cluster<'_> {
             "keep it off, and continue the recovery."
         } else if self.is_quorum_lost() {
             "see QuorumLost: without a majority, no other node can take its place."
-        } else if self.facts().any(|it| matches!(it.stored_topology, Migration::Moving(_))) {
+        } else if self.is_moving() {
             "only a recovery ends the move to Raft: see `group0-operator recovery-plan`."
         } else {
             "replace it, or ask `group0-operator ok-to-remove HOST`. After either it can never \

@@ -7,8 +7,8 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
-        cluster::{members::Member, pod::NextFile, release::Behavior},
-        roll::terms::GOSSIP_KEY,
+        cluster::{members::Member, pod::NextFile},
+        gossip_key::{GossipKey, disables_raft},
     },
     model::{finding::Code, text::counted},
 };
@@ -35,6 +35,13 @@ impl Cluster<'_> {
     }
 
     fn bad_file(&self, file: &NextFile, mut pods: Vec<String>) -> Option<ExplainedFinding> {
+        let key = GossipKey::of([self.reference]);
+        let (has_key, correction) = match key {
+            GossipKey::Schema => {
+                (disables_raft(file.enables_raft, self.reference), "Set the key to true")
+            }
+            GossipKey::Topology => (file.forces_gossip, "Remove the key"),
+        };
         let (mut grade, mut cure) = (Grade::Certain, Cure::Other);
         let (fault, remedy) = if file.is_missing {
             ("is missing".into(), "Restore it")
@@ -42,15 +49,13 @@ impl Cluster<'_> {
             // The server's parser accepts more than ours, so the user may vouch for the file.
             cure = Cure::Stop;
             (format!("is no valid YAML at line {line}"), "Correct it")
-        } else if file.forces_gossip {
-            let without = self.names(|it| {
-                it.unread.is_empty() && !it.forces_gossip && !it.has(Behavior::StartConditions)
-            });
+        } else if has_key {
+            let without = self.names(|it| key.is_lifted(it));
             // While one node runs with the key, the cluster enables no feature that the key forbids.
-            let is_fatal = !without.is_empty() && self.facts().all(|it| !it.forces_gossip);
+            let is_fatal = !without.is_empty() && self.facts().all(|it| !key.holds(it));
             pods.retain(|it| is_fatal || without.contains(it));
             grade = Grade::certain_if(is_fatal);
-            (format!("has {GOSSIP_KEY}, although the nodes run without that key"), "Remove the key")
+            (format!("has {}, although the nodes run without that", key.setting()), correction)
         } else {
             return None;
         };

@@ -53,7 +53,7 @@ impl Cluster<'_> {
             let name = text(release);
             if release.ok().and_then(Release::rule).is_none() {
                 let message = format!(
-                    "This check does not know release {name}: it knows 5.4 to 6.2, and 2024.1 and \
+                    "This check does not know release {name}: it knows 5.2 to 6.2, and 2023.1 and \
                      later."
                 );
                 findings.push(doubt(Code::UnknownRelease, message));
@@ -71,8 +71,9 @@ impl Cluster<'_> {
 
     fn without_recovery(&self) -> Option<ExplainedFinding> {
         let has_tablets = self.survey.activity.as_ref().is_some_and(|it| it.has_tablets);
-        let message = "Tables use tablets, and a release before 2025.2 cannot recover group 0 then. After the \
-                       loss of the majority, the data must be loaded into a new cluster.";
+        let message = "Tables use tablets, and a release before 2025.2 cannot recover group 0 \
+                       then. After the loss of the majority, the data must be loaded into a new \
+                       cluster.";
         let remedy = if self.is_quorum_lost() {
             "Change no release now. If the voters cannot return, take a snapshot on each survivor."
         } else {

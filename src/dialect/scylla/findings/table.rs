@@ -76,6 +76,7 @@ pub(crate) const fn policy(code: Code) -> Policy {
         C::OtherGroup0                                 => (Problem, Both,             Yes,     Yes,     Yes,     Some(R::GroupsDiffer)),
         C::SchemaDiffers                               => (Problem, Both,             Lasting, Lasting, Lasting, None),
         // The move to Raft.
+        C::SchemaMoving                                => (Problem, As(C::SchemaNotOnRaft), Yes, Yes, Yes,     None),
         C::TopologyMoving                              => (Problem, Both,             Yes,     Yes,     Yes,     None),
         C::TooFewAuthNodes | C::TooFewDistributedNodes => (Problem, Both,             No,      No,      Yes,     None),
         C::SchemaNotOnRaft | C::TopologyNotOnRaft      => (Note,    Both,             No,      No,      Yes,     None),

@@ -25,8 +25,11 @@ impl Cluster<'_> {
              voters, and at most five.",
             counted(others.len(), "member")
         );
-        let non_voters = (!others.is_empty() && !self.reference.is_group0_node())
-            .then(|| ExplainedFinding::new(Code::NonVoters, normal));
+        let non_voters = (!others.is_empty()
+            && !self.reference.voters.is_empty()
+            && !self.is_schema_moving()
+            && !self.reference.is_group0_node())
+        .then(|| ExplainedFinding::new(Code::NonVoters, normal));
         [self.lost_quorum(), self.in_one_place(), non_voters].into_iter().flatten()
     }
 

@@ -5,7 +5,7 @@ pub(crate) mod advice;
 pub(crate) mod answer;
 pub(crate) mod eviction;
 mod replicas;
-pub(super) mod room;
+pub(crate) mod room;
 
 use super::{
     cluster::{

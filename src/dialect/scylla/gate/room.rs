@@ -9,7 +9,7 @@ use super::{
 use crate::{
     dialect::scylla::{
         cluster::{members::Member, view::View},
-        placement::Placement,
+        placement::{Placement, WHOLE_CLUSTER},
     },
     model::text::listed,
 };
@@ -44,13 +44,7 @@ impl Gate<'_> {
             return ruling.object(Ground::Replicas, message);
         }
         ruling.covers.push("Enough nodes and racks stay for the replicas.".into());
-        if keyspaces.iter().any(|it| !placement.with_tablets.contains(*it)) {
-            ruling.except(
-                Gap::Disks,
-                "The disk space for keyspaces without tablets is unchecked. Compare `nodetool \
-                 status` with `df`.",
-            );
-        }
+        vnode_space(self.view, placement, &[host].into(), ruling);
         if placement.names(host) {
             space(placement, own, others, ruling);
         }
@@ -108,7 +102,95 @@ fn space(placement: &Placement, own: &Member, mut takers: Vec<&Member>, ruling: 
     }
 }
 
+/// Estimates whether the other nodes have room for the vnodes of these hosts. It assumes that tokens are spread
+/// evenly, and that all data grows like that of the keyspace that grows most.
+pub(crate) fn vnode_space(
+    view: &View<'_>,
+    placement: &Placement,
+    leaving: &BTreeSet<Uuid>,
+    ruling: &mut Ruling,
+) {
+    let keyspaces: Vec<_> = placement
+        .keyspaces
+        .iter()
+        .filter(|it| placement.is_of_users(it.0) && !placement.with_tablets.contains(it.0))
+        .map(|it| it.1)
+        .collect();
+    if keyspaces.is_empty() {
+        return;
+    }
+    let storing = view.those(|it| placement.stores(it.host_id));
+    let mut needs = Vec::new();
+    for own in storing.iter().filter(|it| !leaving.contains(&it.host_id) && it.failure.is_none()) {
+        let Some(volume) = view.survey.volumes.get(&own.host_id) else {
+            return ruling.except(
+                Gap::Disks,
+                "The disk space for keyspaces without tablets is unchecked. Add --ssh, or compare \
+                 `nodetool status` with `df`.",
+            );
+        };
+        let data = volume.data.saturating_sub(own.disk.map_or(0, |it| it.tablets));
+        let of_place = |(place, copies): (&String, &usize)| {
+            let mut peers: Vec<_> = storing
+                .iter()
+                .filter(|it| place == WHOLE_CLUSTER || it.data_center == *place)
+                .collect();
+            let racks: BTreeSet<_> = peers
+                .iter()
+                .filter(|it| !leaving.contains(&it.host_id))
+                .map(|it| &it.rack)
+                .collect();
+            // With one replica in each rack, the data stays in its rack.
+            let by_rack = place != WHOLE_CLUSTER
+                && racks.len() == *copies
+                && peers.iter().all(|it| racks.contains(&it.rack));
+            peers.retain(|it| !by_rack || it.rack == own.rack);
+            let staying = peers.iter().filter(|it| !leaving.contains(&it.host_id)).count();
+            growth(data, if by_rack { 1 } else { *copies }, peers.len(), staying)
+        };
+        let places = keyspaces
+            .iter()
+            .flat_map(|it| &it.0)
+            .filter(|it| it.0 == WHOLE_CLUSTER || *it.0 == own.data_center);
+        needs.push((places.map(of_place).max().unwrap_or_default(), volume.free, &own.node));
+    }
+    let Some((need, free, node)) =
+        needs.into_iter().max_by_key(|it| i128::from(it.0) - i128::from(it.1))
+    else {
+        return;
+    };
+    let sizes = format!(
+        "{node} has the least room for vnodes: it gets about {}, and has {} of free space.",
+        gigabytes(need),
+        gigabytes(free)
+    );
+    if need > free {
+        ruling.object(
+            Ground::Space,
+            format!("{sizes} Delete snapshots that you do not need, or enlarge its disk."),
+        );
+    } else {
+        ruling.covers.push(sizes);
+    }
+}
+
+/// Returns by how much the data of a node grows when fewer nodes share the replicas.
+fn growth(data: u64, copies: usize, before: usize, after: usize) -> u64 {
+    let [gains, loses] =
+        [copies.min(after) * before, copies.min(before) * after].map(|it| it as u64);
+    data.saturating_mul(gains).checked_div(loses).unwrap_or_default().saturating_sub(data)
+}
+
 pub(crate) fn gigabytes(bytes: u64) -> String {
     let tenths = bytes / 100_000_000;
     format!("{}.{} GB", tenths / 10, tenths % 10)
+}
+
+#[test]
+fn a_node_grows_only_until_it_has_every_row() {
+    let all = [(3, 3, 1), (3, 4, 3), (3, 6, 2), (1, 2, 1), (3, 6, 6), (0, 3, 2)];
+    assert_eq!(
+        all.map(|(copies, before, after)| growth(300, copies, before, after)),
+        [0, 100, 300, 300, 0, 0]
+    );
 }

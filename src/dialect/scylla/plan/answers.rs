@@ -6,15 +6,15 @@ use crate::{
             answer::{Api, Node, ReadFailure},
             identity::{add_remote, keep_strangers_out, unlisted},
             pod::PodFacts,
-            release::Behavior,
             survey::{Probe, Samples, Signs, Survey},
             view::View,
         },
         findings::STUCK_AFTER,
+        gossip_key::GossipKey,
         health::{Health, assess},
         node::{NodeView, PlanInput, ScyllaNode},
     },
-    model::observe::{Configuration, HostId, Inspection, Part, Pod, PodName, PodState, RemoteNode},
+    model::observe::{HostId, Inspection, Part, Pod, PodName, PodState, RemoteNode},
 };
 use k8s_openapi::jiff::SignedDuration;
 use std::collections::BTreeSet;
@@ -152,18 +152,19 @@ pub(in crate::dialect::scylla) fn view<'a>(
     })
 }
 
-/// Returns the nodes that run without `force_gossip_topology_changes`, and would start with it.
+/// Returns the nodes that run without the setting of their [`GossipKey`], and would start with it.
 pub(in crate::dialect::scylla) fn with_returned_gossip_key<'a>(
     input: &'a PlanInput<'a>,
 ) -> impl Iterator<Item = &'a PodName> {
+    let key = gossip_key(input);
     let is_endangered = move |(name, view): &(&PodName, &NodeView)| {
         let file = input.observed.reach.hosting.inspection(name).and_then(Inspection::file);
-        file.is_some_and(Configuration::forces_gossip)
-            && input.fresh(&view.node).is_ok_and(|it| {
-                it.facts.unread.is_empty()
-                    && !it.facts.forces_gossip
-                    && !it.facts.has(Behavior::StartConditions)
-            })
+        file.zip(input.fresh(&view.node).ok())
+            .is_some_and(|(file, it)| key.is_lifted(&it.facts) && key.is_in(file, &it.facts))
     };
     input.observed.nodes.iter().filter(is_endangered).map(|it| it.0)
+}
+
+pub(in crate::dialect::scylla) fn gossip_key(input: &PlanInput<'_>) -> GossipKey {
+    GossipKey::of(input.observed.answers().map(|it| &it.facts))
 }

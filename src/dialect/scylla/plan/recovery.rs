@@ -355,13 +355,12 @@ fn follow(
         let report = DatabaseRecoveryReport { hash: String::new(), ..report };
         return proceed_without(input, vec![Blocker::RecoveryByHand { why }], Some(report));
     }
-    // While the schema is moving to Raft, leave the recovery to a person, because the operator
-    // could get stuck halfway. The recovery's first write overwrites the nodes' stored upgrade
-    // state, which is what shows that the move is unfinished. If a majority of the voters survives,
-    // that unfinished move is the only reason for a recovery. So the next reconcile would consider
-    // the recovery unnecessary and refuse to continue.
-    let answers = situation.nodes.iter().filter_map(|node| node.answer.as_ref().ok());
-    if answers.into_iter().any(|facts| matches!(facts.schema, Migration::Moving(_))) {
+    // The first write overwrites the stored state. Without another sign of the unfinished move, the next reconcile
+    // would find a majority, and call the recovery needless.
+    if recovery::survivors::of(situation)
+        .iter()
+        .any(|it| matches!(it.facts.schema, Migration::Moving(_)) && !it.has_unfinished_move())
+    {
         return by_hand(SCHEMA_MOVES);
     }
     let has_pod = |name: &str| input.observed.nodes.keys().any(|pod| pod.name == name);

@@ -47,7 +47,7 @@ fn class(input: &PlanInput<'_>, plan: &Plan) -> StallClass {
         StallClass::NodeUnreachable
     } else if plan.journal.point_of_no_return_at.is_none() {
         StallClass::MoveBlocked
-    } else if input.observed.answers().all(NodeFacts::has_moved) {
+    } else if input.observed.answers().all(NodeFacts::has_moved_what_it_can) {
         StallClass::ClusterUnhealthy
     } else {
         StallClass::MoveStuck

@@ -13,7 +13,6 @@ use crate::{
             steps::{NodeRequest, RecoveryStep, Request, StepKind},
             writes::{LEADER_KEY, REPLACE_KEY},
         },
-        roll::terms::GOSSIP_KEY,
     },
     model::{
         blocker::Blocker,
@@ -139,8 +138,11 @@ pub(super) fn reread(input: &PlanInput<'_>) -> Result<(), Wait> {
 /// Fails if the file of a survivor has a key with which it would refuse to start.
 fn would_start(input: &PlanInput<'_>) -> Result<(), Wait> {
     let doomed: Vec<_> = answers::with_returned_gossip_key(input).cloned().collect();
+    let key = answers::gossip_key(input);
     let why = format!(
-        "Its scylla.yaml has {GOSSIP_KEY}, with which it would not start again. Remove that key."
+        "Its scylla.yaml has {}, with which it would not start again. First {}.",
+        key.setting(),
+        key.change("that file")
     );
     let nodes = doomed.iter().map(ToString::to_string).collect();
     let refusal = Blocker::RecoveryRefused { code: RefusalCode::WouldNotStart, nodes, why };

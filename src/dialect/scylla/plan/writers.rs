@@ -1,13 +1,9 @@
 //! Names the other writers of `scylla.yaml` in the plan of a roll or a recovery, and at its end.
 
 use crate::{
-    dialect::scylla::{
-        cluster::release::Behavior, node::PlanInput, recovery::steps::StepKind,
-        roll::terms::GOSSIP_KEY,
-    },
+    dialect::scylla::{cluster::release::Behavior, node::PlanInput, recovery::steps::StepKind},
     model::{
         crd::{OtherWriter, Phase},
-        observe::Configuration,
         outline,
         plan::Plan,
         writers::Need,
@@ -20,11 +16,15 @@ pub(in crate::dialect::scylla) fn report(
 ) {
     let (input, hosting) = (&input.with(journal), &input.observed.reach.hosting);
     let recovery = report.database_recovery.as_mut().filter(|it| it.step != StepKind::Done.name());
-    let has_key = hosting
-        .homes
-        .keys()
-        .filter_map(|it| hosting.inspection(it)?.file())
-        .any(Configuration::forces_gossip);
+    let key = super::answers::gossip_key(input);
+    let has_key =
+        hosting.homes.keys().filter_map(|it| hosting.inspection(it)?.file()).any(|file| {
+            input
+                .observed
+                .answers()
+                .next()
+                .map_or_else(|| file.forces_gossip(), |it| key.is_in(file, &it.facts))
+        });
     let is_led = journal.active_database_recovery().map_or_else(
         || {
             recovery.is_some()
@@ -42,15 +42,14 @@ pub(in crate::dialect::scylla) fn report(
         if let Some(plan) = recovery.filter(|_| !report.other_writers.is_empty()) {
             plan.lines.splice(0..0, ["Before you approve".to_owned()].into_iter().chain(lines));
         }
-    } else if rolls && (has_key || journal.changes.keys().any(|it| it.contains(GOSSIP_KEY))) {
-        report.other_writers =
-            input.other_writers(Need::Change(&format!("remove {GOSSIP_KEY} from scylla.yaml")));
+    } else if rolls && (has_key || journal.changes.keys().any(|it| it.contains(key.name()))) {
+        report.other_writers = input.other_writers(Need::Change(&key.change("scylla.yaml")));
         report.outlook.splice(0..0, report.other_writers.iter().map(OtherWriter::text));
     } else {
         let first = journal
             .roll
             .as_ref()
-            .map(|_| format!(", once its source lacks {GOSSIP_KEY}"))
+            .map(|_| format!(", once its source lacks {}", key.setting()))
             .unwrap_or_default();
         report.other_writers = input.other_writers(Need::Resumption(&first));
     }

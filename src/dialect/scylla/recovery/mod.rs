@@ -150,7 +150,10 @@ pub fn plan(situation: &RecoveryInput) -> Result<RecoveryPlan, Vec<Refusal>> {
         .collect();
     let lost_names = names_of_the_lost(situation);
     let former = survivors.iter().filter(|node| node.reached != RecoveryStage::Joined);
-    let group = former.filter_map(|node| node.facts.group).min();
+    // The nil id stands for a group 0 that was never formed.
+    let is_unformed =
+        survivors.iter().any(|it| it.has_unfinished_move() && it.reached < RecoveryStage::Forgot);
+    let group = former.filter_map(|node| node.facts.group).min().or(is_unformed.then(Uuid::nil));
     // A survivor that lags may lack keyspaces.
     let newest = leader::choose(&survivors).unwrap_or(first);
     // The first removal overwrites the evidence.

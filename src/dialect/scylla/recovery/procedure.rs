@@ -9,7 +9,7 @@ use crate::{
     dialect::scylla::{
         cluster::{
             facts::Migration,
-            release::{Behavior, Release, Rule},
+            release::{Behavior, Release},
         },
         findings::RESET_STATE,
     },
@@ -118,15 +118,11 @@ impl SafetyChecks<'_> {
             self.survivors.iter().map(|node| node.facts.version.as_str()).collect();
         let releases: BTreeSet<_> = versions.iter().map(|text| text.parse::<Release>()).collect();
         match releases.into_iter().collect::<Vec<_>>().as_slice() {
-            [Ok(release)]
-                if !matches!(release.rule(), None | Some(Rule::Move { topology: false, .. })) =>
-            {
-                Ok(*release)
-            }
+            [Ok(release)] if release.can_recover() => Ok(*release),
             [_] => {
                 let message = format!(
-                    "This program has no recovery procedure for release {}. It supports 6.0 to \
-                     6.2, and 2024.2 and later. Follow ScyllaDB's manual for your release.",
+                    "This program has no recovery procedure for release {}. It supports 5.2 to \
+                     6.2, and 2023.1 and later. Follow ScyllaDB's manual for your release.",
                     versions.into_iter().collect::<Vec<_>>().join(", ")
                 );
                 Err(Refusal::new(RefusalCode::UnknownRelease, vec![], message))

@@ -137,6 +137,11 @@ pub(super) fn procedure(
     let survey = Survey::of(situation.nodes.iter().filter(is_witness).cloned().collect());
     let view = View::of(&survey).ok_or_else(Vec::new)?;
     let judge = SafetyChecks { situation, survivors, members, view };
+    if survivors.iter().all(|it| it.facts.is_before_raft()) {
+        let message = "The cluster has no group 0 yet. Start the nodes that are down. Replace or \
+                       remove lost nodes in the usual way.";
+        return Err(vec![Refusal::new(RefusalCode::NotNeeded, vec![], message)]);
+    }
     let mut refusals = judge.silent();
     if let Some(needless) = judge.majority(refusals.is_empty()) {
         return Err(vec![needless]);
@@ -335,7 +340,9 @@ impl SafetyChecks<'_> {
         }
         let groups: BTreeSet<_> = self.survivors.iter().map(|node| node.facts.group).collect();
         let has_one_group = groups.len() == 1 && !groups.contains(&None) && !self.has_forgotten();
-        if self.situation.none_lost && has_one_group {
+        if self.situation.none_lost
+            && (has_one_group || self.survivors.iter().all(Survivor::has_unfinished_move))
+        {
             return Ok(Procedure::LeaveRecovery);
         }
         let message = "Every member answers, but this node is in recovery mode, is about to enter \
@@ -409,7 +416,9 @@ impl SafetyChecks<'_> {
         });
         let is_stuck = |node: &Survivor<'_>| {
             let is_moving = |progress: &Migration| matches!(progress, Migration::Moving(_));
-            is_moving(&node.facts.stored_topology) || is_moving(&node.facts.schema)
+            is_moving(&node.facts.stored_topology)
+                || is_moving(&node.facts.schema)
+                || node.has_unfinished_move()
         };
         if self.survivors.iter().any(is_stuck) || (lost.is_empty() && is_known) {
             return None;

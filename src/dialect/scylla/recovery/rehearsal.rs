@@ -4,7 +4,7 @@
 use super::survivors::tablets;
 use crate::dialect::scylla::cluster::{
     facts::{Answers, Facts, Migration, Query, Table, question},
-    release::{Behavior, Release, Rule},
+    release::{Behavior, Release},
 };
 
 /// The role whose password ScyllaDB reads with consistency level QUORUM.
@@ -52,15 +52,14 @@ impl Rehearsal {
             Ok(has_tablets) => *has_tablets,
             Err(why) => return Some(why.clone()),
         };
-        let rule = facts.version.parse::<Release>().ok().and_then(Release::rule);
-        if matches!(rule, None | Some(Rule::Move { topology: false, .. })) {
+        if !facts.version.parse().is_ok_and(Release::can_recover) {
             let release = &facts.version;
             return Some(format!("this program has no recovery procedure for release {release}"));
         }
         if has_tablets && !facts.has(Behavior::RecoveryLeader) {
             return Some(
-                "some tables use tablets, and releases before 2025.2 cannot recover a cluster with \
-                 tablets: keep a backup"
+                "some tables use tablets, and releases before 2025.2 cannot recover a cluster \
+                 with tablets: keep a backup"
                     .into(),
             );
         }

@@ -11,7 +11,7 @@
 use super::{
     Procedure,
     survivors::{RecoveryStage, Survivor},
-    writes::{exclusion_path, removal_path},
+    writes::{DELETE_STATE, exclusion_path, removal_path},
 };
 use crate::{
     dialect::scylla::{
@@ -385,11 +385,12 @@ pub(super) fn recovery_state(
         RecoveryStep::new(
             StepKind::RestartInRecovery,
             "Restart the survivors, one after the other",
-            "After its restart, each survivor runs in recovery mode, and its log says RECOVERY. \
-             You can still cancel the recovery at this step. To cancel, run this statement on \
-             every survivor: UPDATE system.scylla_local SET value = 'use_post_raft_procedures' \
-             WHERE key = 'group0_upgrade_state' IF value = 'recovery'; then restart the \
-             survivors, one after the other.",
+            &format!(
+                "After its restart, each survivor runs in recovery mode, and its log says \
+                 RECOVERY. You can still cancel the recovery at this step. To cancel, run this \
+                 statement on every survivor: {}; then restart the survivors, one after the other.",
+                cancellation(survivors)
+            ),
             restart(survivors, RecoveryStage::InRecovery, &Request::Restart),
         ),
         RecoveryStep::new(
@@ -433,6 +434,11 @@ pub(super) fn recovery_state(
     ]
 }
 
+/// Returns the statement that withdraws the state `recovery`. It must not call an unfinished move finished.
+fn cancellation(survivors: &[Survivor<'_>]) -> &'static str {
+    if survivors.iter().all(Survivor::has_unfinished_move) { DELETE_STATE } else { RESET_STATE }
+}
+
 /// The way back for nodes that are in recovery mode although no node is lost.
 pub(super) fn leave_recovery(survivors: &[Survivor<'_>]) -> Vec<RecoveryStep> {
     let there = |node: &&Survivor<'_>| node.reached != RecoveryStage::Nothing;
@@ -447,7 +453,7 @@ pub(super) fn leave_recovery(survivors: &[Survivor<'_>]) -> Vec<RecoveryStep> {
             survivors
                 .iter()
                 .filter(there)
-                .map(|node| order(node, Request::Cql(vec![RESET_STATE.into()])))
+                .map(|node| order(node, Request::Cql(vec![cancellation(survivors).into()])))
                 .collect(),
         ),
         RecoveryStep::new(
@@ -487,12 +493,14 @@ pub(super) fn afterwards(
         ),
     ];
     if procedure == Procedure::RecoveryState {
-        left.insert(
-            1,
-            "The topology is not on Raft any more. Once all nodes are up, `group0-operator check` \
-             prints the request that moves it back to Raft."
-                .into(),
-        );
+        if !survivors.iter().any(|it| it.facts.is_raft_optional()) {
+            left.insert(
+                1,
+                "The topology is not on Raft any more. Once all nodes are up, `group0-operator \
+                 upgrade` or a Group0Upgrade moves it back to Raft."
+                    .into(),
+            );
+        }
         let copies: usize =
             survivors.first().map(|node| node.facts.auth_copies.values().sum()).unwrap_or_default();
         let on_raft = survivors.iter().any(|node| node.facts.stored_topology == Migration::Raft);

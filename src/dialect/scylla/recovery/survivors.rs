@@ -46,7 +46,7 @@ pub(crate) fn questions() -> Vec<Query> {
 /// Whether the answer of this node suggests that a recovery is necessary or in progress.
 pub fn suggest_recovery(facts: &Facts) -> bool {
     facts.schema == Migration::Recovery
-        || facts.group.is_none()
+        || (facts.group.is_none() && !facts.is_before_raft())
         || facts.members.iter().any(|member| !member.up)
 }
 
@@ -161,6 +161,16 @@ pub struct Survivor<'a> {
     pub reached: RecoveryStage,
 }
 
+impl Survivor<'_> {
+    /// Whether its schema may never have reached Raft. The state `recovery` overwrites the proof, so a group 0
+    /// without any change stands for it.
+    pub(crate) fn has_unfinished_move(&self) -> bool {
+        self.facts.has_raft_only_for_schema()
+            && self.facts.schema != Migration::Raft
+            && self.details.history.is_none()
+    }
+}
+
 /// Returns the survivors that have returned all their tables, in the order of their names.
 pub fn of(situation: &RecoveryInput) -> Vec<Survivor<'_>> {
     let survivor = |node: &'_ crate::dialect::scylla::cluster::answer::Node| -> Option<Uuid> {
@@ -194,7 +204,14 @@ fn reached(facts: &Facts, lost: &BTreeSet<Uuid>) -> RecoveryStage {
     let is_new = !facts.voters.is_empty()
         && !lost.is_empty()
         && facts.in_group().all(|it| !lost.contains(it));
+    // A host that was lost early in the schema's move is in no group 0, and may have kept the others from forming one.
+    let lists_lost =
+        facts.has_raft_only_for_schema() && facts.member_ids().any(|it| lost.contains(&it));
     match (&facts.schema, facts.group) {
+        _ if facts.is_before_raft() => RecoveryStage::Nothing,
+        (Migration::NotYet | Migration::Moving(_), _) if lists_lost => RecoveryStage::Nothing,
+        (Migration::Recovery, None) if facts.awaits_restart => RecoveryStage::Ordered,
+        (Migration::Recovery, None) if lists_lost => RecoveryStage::InRecovery,
         (Migration::Recovery, None) => RecoveryStage::Forgot,
         (Migration::Recovery, _) if facts.voters.is_empty() => RecoveryStage::InRecovery,
         (Migration::Recovery, _) => RecoveryStage::Ordered,

@@ -14,7 +14,13 @@ use uuid::Uuid;
 /// with `DELETE`, which affects only the node that receives the statement. ScyllaDB 6.0 would send
 /// a `TRUNCATE` to all nodes, including those that have already recovered.
 const PARTITIONS: [(&str, &str); 3] =
-    [("topology", "topology"), ("discovery", "peers"), ("group0_history", "history")];
+    [("topology", "topology"), DISCOVERY, ("group0_history", "history")];
+
+const DISCOVERY: (&str, &str) = ("discovery", "peers");
+
+/// With its next start, the node begins the move of the schema anew.
+pub(super) const DELETE_STATE: &str = "DELETE value FROM system.scylla_local WHERE key = \
+                                       'group0_upgrade_state' IF value = 'recovery'";
 
 /// The setting that names the survivor which founds the new group 0.
 pub(crate) const LEADER_KEY: &str = "recovery_leader";
@@ -47,13 +53,21 @@ impl Write {
                 vec![format!("UPDATE system.scylla_local SET value = 'recovery' {STATE}{seen}")]
             }
             Self::ForgetGroup => {
-                let delete =
-                    |(table, key)| format!("DELETE FROM system.{table} WHERE key = '{key}'");
-                PARTITIONS.into_iter().map(delete).chain(facts.group.map(forget_id)).collect()
+                let exists = |it: &(&str, &str)| it.0 != "topology" || !facts.is_raft_optional();
+                PARTITIONS
+                    .into_iter()
+                    .filter(exists)
+                    .map(delete)
+                    .chain(facts.group.map(forget_id))
+                    .collect()
             }
-            Self::LeaveRecovery => {
-                vec![format!("DELETE value FROM system.scylla_local {STATE} IF value = 'recovery'")]
-            }
+            // A node that never had a group 0 has nothing to forget, except the lost hosts among the peers of its search.
+            Self::LeaveRecovery => facts
+                .has_raft_only_for_schema()
+                .then(|| delete(DISCOVERY))
+                .into_iter()
+                .chain([DELETE_STATE.into()])
+                .collect(),
             Self::ForgetMembership => vec!["TRUNCATE system.discovery".into(), forget_id(group)],
             Self::ClearLeader => {
                 let nil =
@@ -80,8 +94,11 @@ impl Write {
             return Some(format!("the node's group 0 is {other}, but the plan is for {group}"));
         }
         let is_in_recovery_mode = is_in_recovery_mode(facts);
+        let is_stalled = facts.is_schema_moving() && facts.members.iter().any(|it| !it.up);
         let objection = match self {
-            Self::OrderRecovery if facts.group.is_none() => "the node has no group 0",
+            Self::OrderRecovery if facts.group.is_none() && !is_stalled => {
+                "the node has no group 0"
+            }
             Self::OrderRecovery if facts.has(Behavior::StartConditions) => {
                 "a node of this release would never start again"
             }
@@ -103,7 +120,7 @@ impl Write {
 /// Whether the node runs in recovery mode. In this mode it does not start group 0, so it reports no
 /// voters.
 pub fn is_in_recovery_mode(facts: &Facts) -> bool {
-    facts.schema == Migration::Recovery && facts.voters.is_empty()
+    facts.schema == Migration::Recovery && facts.voters.is_empty() && !facts.awaits_restart
 }
 
 /// Returns the path of the REST request that removes a lost host from the cluster. `ignore` lists
@@ -111,6 +128,10 @@ pub fn is_in_recovery_mode(facts: &Facts) -> bool {
 pub fn removal_path(host: &Uuid, ignore: &[Uuid]) -> String {
     let others: Vec<_> = ignore.iter().map(ToString::to_string).collect();
     format!("/storage_service/remove_node?host_id={host}&ignore_nodes={}", others.join(","))
+}
+
+fn delete((table, key): (&str, &str)) -> String {
+    format!("DELETE FROM system.{table} WHERE key = '{key}'")
 }
 
 fn forget_id(group: Uuid) -> String {

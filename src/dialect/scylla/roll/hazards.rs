@@ -7,6 +7,7 @@ use super::{
 use crate::{
     dialect::scylla::{
         configuration::fits,
+        gossip_key::GossipKey,
         settings::values::{self, Keys, top, unquoted},
     },
     model::{
@@ -206,6 +207,12 @@ impl<'a> Change<'a> {
                 self.switches_on(GOSSIP_KEY),
                 "a node does not start with force_gossip_topology_changes once the cluster has \
                  run without it",
+            ),
+            (
+                self.changes(GossipKey::Schema.name())
+                    && value(&self.after, GossipKey::Schema.name()) == false,
+                "before 6.0, a node does not start with consistent_cluster_management: false once \
+                 all nodes have run with Raft",
             ),
             (
                 self.changes("cluster_name"),

@@ -102,6 +102,22 @@ impl<'a> Chooser<'a> {
         if objections.is_empty() { Ok(()) } else { Err(objections) }
     }
 
+    /// The move of the schema cannot end while two nodes disagree, and the last restart begins it.
+    fn demand_one_schema(&self, ruling: &mut Ruling) {
+        let (view, first) = (self.view, self.view.reference);
+        if let Some(other) = view.facts().find(|it| it.schema_version != first.schema_version) {
+            ruling.object(
+                Ground::Unhealthy,
+                format!(
+                    "{} and {} have different schema versions. Stop all schema changes, and wait \
+                     until `nodetool describecluster` shows one version.",
+                    view.name(first.host_id),
+                    view.name(other.host_id)
+                ),
+            );
+        }
+    }
+
     /// Asks the gate, after the roll's own rules.
     pub fn permit(&self, hosts: &BTreeSet<Uuid>) -> Result<(), Vec<Objection>> {
         let mut ruling = Ruling::default();
@@ -116,19 +132,24 @@ impl<'a> Chooser<'a> {
                 ruling.object(
                     Ground::Unhealthy,
                     format!(
-                        "{} belongs to the roll, and cannot be read{why}. Bring it back: a \
-                     roll starts no node that is down.",
+                        "{} belongs to the roll, and cannot be read{why}. Bring it back: a roll \
+                         starts no node that is down.",
                         turn.node
                     ),
                 );
             }
         }
-        if matches!(self.terms.goal, Goal::Release(_)) {
+        let enables_raft = self.terms.goal == Goal::WithRaftSchema;
+        if enables_raft {
+            self.demand_one_schema(&mut ruling);
+        }
+        if enables_raft || matches!(self.terms.goal, Goal::Release(_)) {
             for it in self
                 .findings
                 .iter()
                 .filter(|it| it.forbids_upgrade() && it.code != Code::MixedReleases)
                 .filter(|it| !self.terms.allowed.contains(&it.code))
+                .filter(|it| !enables_raft || it.code != Code::SchemaNotOnRaft)
             {
                 ruling.object(Ground::Unhealthy, it.described());
             }

@@ -2,9 +2,10 @@
 
 use crate::{
     dialect::scylla::{
-        cluster::{facts::Facts, release::Behavior, view::View},
+        cluster::{facts::Facts, view::View},
         findings::finding::ExplainedFinding,
         gate::{Gate, answer::Consistency},
+        gossip_key::GossipKey,
     },
     model::{
         finding::Code,
@@ -16,7 +17,7 @@ use std::collections::BTreeSet;
 use uuid::Uuid;
 
 /// The key of `scylla.yaml` that keeps the topology on gossip.
-pub(crate) const GOSSIP_KEY: &str = "force_gossip_topology_changes";
+pub(crate) const GOSSIP_KEY: &str = GossipKey::Topology.name();
 
 /// ScyllaDB's upgrade guide checks each node again after this time.
 const RELEASE_PAUSE: SignedDuration = SignedDuration::from_mins(2);
@@ -26,11 +27,12 @@ impl Goal {
     pub fn miss(self, facts: &Facts) -> Option<String> {
         match self {
             Self::Restart => None,
-            Self::WithoutForcedGossip => {
-                (facts.forces_gossip && !facts.has(Behavior::StartConditions)).then(|| {
+            Self::WithoutForcedGossip | Self::WithRaftSchema => {
+                GossipKey::of_goal(self).filter(|it| it.holds(facts)).map(|it| {
                     format!(
-                        "it still has {GOSSIP_KEY}. Look for that among the server's \
-                     arguments, and in tools that write scylla.yaml"
+                        "it still has {}. Look for that among the server's arguments, and in \
+                         tools that write scylla.yaml",
+                        it.setting()
                     )
                 })
             }

@@ -40,7 +40,7 @@ pub(crate) fn plan(
         })
     };
     let mut entries: Vec<_> = order.iter().filter_map(batch).collect();
-    if view.members.iter().all(|it| it.leader.is_none()) {
+    if view.members.iter().all(|it| it.leader.is_none()) && !view.reference.is_raft_optional() {
         entries.push(Entry::item(
             "The leader of group 0 will go last. Without --ssh it is not known.",
         ));
@@ -148,6 +148,10 @@ pub(crate) fn end_of_the_way_back(goal: Goal, view: &View<'_>, last: &Batch) -> 
     let loss = match goal {
         Goal::Restart => return None,
         Goal::WithoutForcedGossip => format!("no node can get {GOSSIP_KEY} again"),
+        Goal::WithRaftSchema => "the schema moves to Raft, and no node starts without \
+                                 consistent_cluster_management: true. That is the point of no \
+                                 return"
+            .into(),
         Goal::Release(_) => "only a backup brings the former release back".into(),
     };
     Some(format!(

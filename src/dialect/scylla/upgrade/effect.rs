@@ -4,7 +4,8 @@ use super::{crashes, rollback, step::Context, trial};
 use crate::{
     dialect::scylla::{
         cluster::view::View,
-        roll::{self, Effect, Fault, terms::GOSSIP_KEY},
+        gossip_key::GossipKey,
+        roll::{self, Effect, Fault},
     },
     model::{
         journal::{Job, Journal, Roll, Turn, TurnStage},
@@ -30,9 +31,9 @@ pub(super) fn wanted(context: Context<'_>, goal: Goal) -> Job {
             .unwrap_or_else(|| Job::new(goal, Changes::default(), context.new_start(goal)));
     }
     let request = context.run().map(|it| &it.request);
-    let changes = match request.filter(|_| goal != Goal::WithoutForcedGossip) {
-        Some(request) => request.changes.clone(),
-        None => Changes { settings: [(GOSSIP_KEY.into(), None)].into(), ..Changes::default() },
+    let changes = match GossipKey::of_goal(goal) {
+        Some(key) => Changes { settings: key.settings(), ..Changes::default() },
+        None => request.map(|it| it.changes.clone()).unwrap_or_default(),
     };
     let chosen = request.map(|it| it.chosen.clone()).unwrap_or_default();
     let stored = context.run().and_then(|it| it.job.as_ref()).filter(|it| it.undoes.is_none());
@@ -70,14 +71,16 @@ pub(super) fn continues(context: Context<'_>, job: &Job) -> bool {
         Goal::Restart => {
             !run.request.is_upgrade && wanted(context, job.goal).began_at == job.began_at
         }
-        Goal::WithoutForcedGossip => run.request.is_upgrade,
+        Goal::WithoutForcedGossip | Goal::WithRaftSchema => run.request.is_upgrade,
         Goal::Release(target) => run.request.target == Some(target),
     })
 }
 
 /// Whether this run answers for the nodes of that roll. The move has its own checks.
 pub(super) fn is_current(context: Context<'_>, job: &Job) -> bool {
-    continues(context, job) && !(job.goal == Goal::WithoutForcedGossip && context.has_begun())
+    continues(context, job)
+        && !(job.goal == Goal::WithoutForcedGossip && context.has_begun())
+        && !(job.goal == Goal::WithRaftSchema && context.has_schema_begun())
 }
 
 fn has_expired(context: Context<'_>, job: &Job) -> bool {
@@ -92,7 +95,7 @@ fn has_expired(context: Context<'_>, job: &Job) -> bool {
 pub(super) fn stored(context: Context<'_>) -> Option<Job> {
     context
         .run()
-        .map_or_else(|| Some(wanted(context, Goal::WithoutForcedGossip)), |it| it.job.clone())
+        .map_or_else(|| Some(wanted(context, context.gossip_key().goal())), |it| it.job.clone())
 }
 
 /// Whether the node is known to have a configuration without the change.

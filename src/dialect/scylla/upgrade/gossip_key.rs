@@ -1,4 +1,4 @@
-//! The step that removes `force_gossip_topology_changes` where only the file has it. The running node shows
+//! The step that corrects a key that keeps gossip, where only the file has it. The running node shows
 //! nothing of that, and would refuse its next start.
 
 use super::{
@@ -9,10 +9,9 @@ use crate::{
     dialect::scylla::{
         plan::answers::with_returned_gossip_key as endangered,
         procedure::runner::{self, Step, Task, Wait},
-        roll::terms::GOSSIP_KEY,
     },
     model::{
-        blocker::{Approval, Blocker},
+        blocker::Blocker,
         crd::Phase,
         finding::{Code, Finding, Outcome},
         guidance::Guidance,
@@ -36,10 +35,13 @@ impl RemoveGossipKey<'_> {
             return Wait::on([Blocker::ClusterNotReady { finding: finding.clone() }]);
         }
         let file = endangered(self.0.input).find_map(|it| self.0.hosting().inspection(it)?.file());
+        let key = self.0.gossip_key();
         let message = format!(
-            "The node runs without {GOSSIP_KEY}, but {} has that key, so its next start would \
-             fail. Remove the key there, and from Git or any tool that writes it. No restart is needed.",
-            file.map_or("its file", |it| &it.place)
+            "The node runs without {}, but {} has that key, so its next start would fail. First \
+             {}, and do the same in Git or any tool that writes it. No restart is needed.",
+            key.setting(),
+            file.map_or("its file", |it| &it.place),
+            key.change("that file")
         );
         let finding = Finding {
             code: Code::GossipForced,
@@ -64,12 +66,12 @@ impl Step for RemoveGossipKey<'_> {
                 return Err(self.by_hand());
             } else if input.spec.approved_run_id.as_ref() != Some(&run_id) {
                 return Err(Wait::on([Blocker::AwaitingApproval {
-                    of: Approval::Roll { run_id },
+                    of: self.0.approval_of_roll(),
                 }]));
             }
         }
         let node = endangered(self.0.input).next().ok_or_else(|| self.by_hand())?.clone();
-        Ok(runner::uncontested(input, Action::RemoveForcedGossip { node })?.into())
+        Ok(runner::uncontested(input, self.0.gossip_key().action(node))?.into())
     }
 }
 
@@ -80,7 +82,8 @@ impl UpgradeStep for RemoveGossipKey<'_> {
 
     fn describe(&self) -> Result<Vec<Section>, Wait> {
         let title = format!(
-            "Remove {GOSSIP_KEY} from scylla.yaml of {}. With it, the next start would fail.",
+            "First {} of {}. Otherwise the next start would fail.",
+            self.0.gossip_key().change("scylla.yaml"),
             listed(&self.names())
         );
         Ok(vec![Section::new(title, [])])

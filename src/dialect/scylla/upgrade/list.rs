@@ -1,7 +1,9 @@
 //! The one list of steps.
 
 use super::{
+    comparison::Compare,
     gossip_key::RemoveGossipKey,
+    group0::FollowSchema,
     logins::{self, RaiseLogins, RepairLogins},
     restarts::Restarts,
     schema::{SaveSchema, VersionSchema},
@@ -9,7 +11,7 @@ use super::{
     topology::{Follow, Move, Settle},
     verify::Verify,
 };
-use crate::model::request::Goal;
+use crate::{dialect::scylla::procedure::runner::Step as _, model::request::Goal};
 
 pub(super) type Steps<'a> = Vec<Box<dyn UpgradeStep + 'a>>;
 
@@ -19,12 +21,13 @@ pub(super) fn open(context: Context<'_>) -> Steps<'_> {
     let mut all = Steps::new();
     if request.is_some_and(|it| !it.is_upgrade) {
         add_roll(&mut all, context, Goal::Restart);
+    } else if context.only_moves_schema() {
+        all.push(Box::new(RemoveGossipKey(context)));
+        add_schema(&mut all, context, true);
     } else {
         all.push(Box::new(RemoveGossipKey(context)));
+        add_first_part(&mut all, context);
         let early = context.early_install();
-        if let Some(target) = early {
-            add_roll(&mut all, context, Goal::Release(target));
-        }
         if !context.postpones_move() {
             add_roll(&mut all, context, Goal::WithoutForcedGossip);
         }
@@ -32,6 +35,7 @@ pub(super) fn open(context: Context<'_>) -> Steps<'_> {
             all.push(Box::new(Move(context)));
             all.push(Box::new(Follow(context)));
         }
+        all.push(Box::new(Compare(context)));
         all.push(Box::new(VersionSchema(context)));
         all.push(Box::new(Settle(context)));
         if let Some(target) = request.and_then(|it| it.target).filter(|_| early.is_none()) {
@@ -41,6 +45,37 @@ pub(super) fn open(context: Context<'_>) -> Steps<'_> {
     all.push(Box::new(Verify(context)));
     all.retain(|it| !it.is_done());
     all
+}
+
+/// Adds the move of the schema, and an install that precedes the move of the topology. The schema moves before a
+/// new series, so that a stall does not also end the rollback of a release. It moves after a patch level.
+fn add_first_part<'a>(all: &mut Steps<'a>, context: Context<'a>) {
+    let rolls = !context.postpones_move();
+    let Some(target) = context.early_install() else {
+        if context.run().is_some() {
+            add_schema(all, context, rolls);
+        }
+        return;
+    };
+    let is_first = context.has_schema_begun()
+        || (rolls && context.releases().all(|it| it.series() != target.series));
+    if is_first {
+        add_schema(all, context, rolls);
+    }
+    add_roll(all, context, Goal::Release(target));
+    if !is_first {
+        add_schema(all, context, rolls && !target.release().has_move());
+    }
+}
+
+fn add_schema<'a>(all: &mut Steps<'a>, context: Context<'a>, rolls: bool) {
+    let at = all.len();
+    if rolls {
+        add_roll(all, context, Goal::WithRaftSchema);
+    }
+    // The move begins before the last node counts as back, and may keep it from that.
+    let at = if context.has_schema_begun() { at.min(all.len()) } else { all.len() };
+    all.insert(at, Box::new(FollowSchema { context, rolls }));
 }
 
 /// Adds a roll with the steps that it needs first, unless no node is left to restart.
@@ -55,8 +90,11 @@ fn add_roll<'a>(all: &mut Steps<'a>, context: Context<'a>, goal: Goal) {
     if logins::are_at_stake(context, goal) && !is_raised {
         let refusal = context.run().map_or_else(|| roll.foresee().err(), |_| None);
         let obstacles = refusal.map(|it| it.blockers).unwrap_or_default();
-        all.push(Box::new(RaiseLogins::before(context, goal, obstacles.clone())));
-        all.push(Box::new(RepairLogins { context, obstacles }));
+        let raise = RaiseLogins::before(context, goal, obstacles.clone());
+        if !raise.is_done() || all.iter().all(|it| it.name() != RaiseLogins::NAME) {
+            all.push(Box::new(raise));
+            all.push(Box::new(RepairLogins { context, obstacles }));
+        }
     }
     if let Goal::Release(_) = goal {
         all.push(Box::new(SaveSchema {

@@ -14,7 +14,7 @@ use crate::{
         procedure::runner::{self, Step, Task, Wait},
     },
     model::{
-        blocker::{Approval, Blocker},
+        blocker::Blocker,
         crd::Phase,
         guidance::Guidance,
         journal::{Action, Advance, Journal, MaintenanceTask},
@@ -30,7 +30,7 @@ use uuid::Uuid;
 pub(super) fn are_at_stake(context: Context<'_>, goal: Goal) -> bool {
     let is_before_move = match goal {
         Goal::Restart => false,
-        Goal::WithoutForcedGossip => true,
+        Goal::WithoutForcedGossip | Goal::WithRaftSchema => true,
         Goal::Release(_) => context.early_install().is_some(),
     };
     is_before_move
@@ -72,7 +72,7 @@ fn permit_in_pods(context: Context<'_>, obstacles: &[Blocker]) -> Result<(), Wai
     if !obstacles.is_empty() {
         return Err(Wait::on(obstacles));
     }
-    permission::permit(context, Approval::Roll { run_id: context.input.journal.run_id.clone() })
+    permission::permit(context, context.approval_of_roll())
 }
 
 /// Whether the operator has added replicas that may still be empty.

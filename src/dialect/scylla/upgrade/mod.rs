@@ -6,9 +6,11 @@
 //! A [`spec`] or a [`command`] gives the approval. They differ in how they ask and report, not in the steps.
 
 mod command;
+mod comparison;
 mod crashes;
 mod effect;
 mod gossip_key;
+mod group0;
 mod list;
 mod logins;
 mod permission;

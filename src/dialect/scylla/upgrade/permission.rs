@@ -89,7 +89,8 @@ pub(super) fn obstacles(context: Context<'_>) -> Vec<Blocker> {
 /// Fails if anything but the forced gossip prevents the move.
 pub(super) fn only_gossip_is_forced(context: Context<'_>) -> Result<(), Wait> {
     let mut all = obstacles(context);
-    all.retain(|it| !matches!(it, Blocker::ClusterNotReady { finding } if finding.code == Code::GossipForced));
+    let own = if context.only_moves_schema() { Code::SchemaNotOnRaft } else { Code::GossipForced };
+    all.retain(|it| !matches!(it, Blocker::ClusterNotReady { finding } if finding.code == own));
     if all.is_empty() { Ok(()) } else { Err(Wait::on(all)) }
 }
 

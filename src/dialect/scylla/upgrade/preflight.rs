@@ -7,7 +7,7 @@ use crate::{
         gate::room::gigabytes,
         plan::answers::with_returned_gossip_key,
         procedure::runner::Wait,
-        roll::{self, Batch, diff, hazards::Change, terms::GOSSIP_KEY},
+        roll::{self, Batch, diff, hazards::Change},
         settings::values::{self, Keys},
     },
     model::{
@@ -63,13 +63,19 @@ fn faults(context: Context<'_>, job: &Job, hosts: &Batch) -> Vec<Entry> {
         let Some((node, seen)) = context.node(host).zip(context.inspection(host)) else { continue };
         let machine = Machine { context, job, host, seen, request: &run.request };
         let returned_key = || {
+            let key = context.gossip_key();
+            let option = key.value().map_or_else(
+                || format!("--unset {}", key.name()),
+                |it| format!("--set {}={it}", key.name()),
+            );
             (job.goal == Goal::Restart
                 && endangered.contains(node)
-                && !job.changes.settings.contains_key(GOSSIP_KEY))
+                && !job.changes.settings.contains_key(key.name()))
             .then(|| {
                 format!(
-                    "the node runs without {GOSSIP_KEY}, but its scylla.yaml has that key, so it \
-                     may not start again. Add --unset {GOSSIP_KEY}"
+                    "the node runs without {}, but its scylla.yaml has that key, so it may not \
+                     start again. Add {option}",
+                    key.setting()
                 )
             })
         };

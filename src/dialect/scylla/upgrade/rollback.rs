@@ -4,7 +4,8 @@ use super::step::Context;
 use crate::{
     dialect::scylla::{
         cluster::{release::Release, view::View},
-        roll::{self, Batch, terms::GOSSIP_KEY},
+        gossip_key::GossipKey,
+        roll::{self, Batch},
     },
     model::{
         journal::{Job, Turn, TurnStage},
@@ -183,8 +184,12 @@ pub(super) fn refusal(context: Context<'_>, view: &View<'_>) -> Option<String> {
             })
         }
         _ => {
-            job.changes.settings.get(GOSSIP_KEY) != Some(&None)
-                || staying.any(|it| it.forces_gossip)
+            let key = context.gossip_key();
+            let lifts = match key {
+                GossipKey::Schema => job.changes.settings.contains_key(key.name()),
+                GossipKey::Topology => job.changes.settings.get(key.name()) == Some(&None),
+            };
+            !lifts || staying.any(|it| it.forces_gossip || it.disables_raft)
         }
     };
     if is_open {

@@ -29,7 +29,9 @@ pub(super) fn ended(input: &PlanInput<'_>, verdict: &Verdict) -> Option<Plan> {
 }
 
 pub(super) fn decide(context: Context<'_>) -> Plan {
-    let (input, has_begun, steps) = (context.input, context.has_begun(), list::open(context));
+    let (input, steps) = (context.input, list::open(context));
+    let has_begun =
+        context.has_begun() || (context.only_moves_schema() && context.has_schema_begun());
     let mut plan = match steps.first() {
         _ if logins::owes_repair(context) => {
             step::take(input, &RepairLogins { context, obstacles: Vec::new() })
@@ -61,7 +63,10 @@ pub(super) fn decide(context: Context<'_>) -> Plan {
 fn preconditions(input: &PlanInput<'_>) -> Vec<String> {
     let findings = judge(&nodes(input)).findings.into_iter();
     findings
-        .filter(|it| it.code != Code::GossipForced || input.spec.enabled_roll().is_none())
+        .filter(|it| {
+            !matches!(it.code, Code::GossipForced | Code::SchemaNotOnRaft)
+                || input.spec.enabled_roll().is_none()
+        })
         .map(|it| format!("{:?}: {}", it.code, it.message))
         .chain([format!("wait for approval: spec.approvedRunID must be {}", input.journal.run_id)])
         .collect()

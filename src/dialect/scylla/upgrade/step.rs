@@ -9,12 +9,14 @@ use crate::{
             view::View,
         },
         findings::releases,
+        gossip_key::GossipKey,
         node::{PlanInput, ScyllaNode},
         procedure::runner::{self, Step, Wait},
         readiness::verdict::Verdict,
         roll::terms::Terms,
     },
     model::{
+        blocker::Approval,
         crd::Phase,
         finding::Code,
         guidance::Guidance,
@@ -34,8 +36,8 @@ use uuid::Uuid;
 const REQUEST_EVERY: SignedDuration = SignedDuration::from_mins(1);
 
 /// The findings of every cluster before the move.
-pub(super) const ON_GOSSIP: [Code; 3] =
-    [Code::GossipForced, Code::TopologyNotOnRaft, Code::NoSchemaVersion];
+pub(super) const ON_GOSSIP: [Code; 4] =
+    [Code::SchemaNotOnRaft, Code::GossipForced, Code::TopologyNotOnRaft, Code::NoSchemaVersion];
 
 pub(super) trait UpgradeStep: Step {
     /// Its name in an approval and in JSON. It never changes.
@@ -183,6 +185,32 @@ impl<'a> Context<'a> {
         }
         let roll = self.input.spec.enabled_roll().filter(|_| !self.has_begun())?;
         Some(Terms { ignored: roll.ignore_keyspaces.clone(), ..Terms::new(goal) })
+    }
+
+    pub fn gossip_key(self) -> GossipKey {
+        GossipKey::of(self.facts())
+    }
+
+    pub fn approval_of_roll(self) -> Approval {
+        let run_id = self.input.journal.run_id.clone();
+        match self.gossip_key() {
+            GossipKey::Schema => Approval::Schema { run_id },
+            GossipKey::Topology => Approval::Roll { run_id },
+        }
+    }
+
+    /// Whether every node has started with Raft, so that the schema moves or has moved.
+    pub fn has_schema_begun(self) -> bool {
+        self.facts().any(|it| it.has_raft_feature)
+    }
+
+    /// Whether a spec asks for the schema's move, on a release that has no other.
+    pub fn only_moves_schema(self) -> bool {
+        let is_wanted =
+            self.input.spec.enabled_roll().is_some() && self.facts().any(|it| it.disables_raft);
+        self.run().is_none()
+            && self.gossip_key() == GossipKey::Schema
+            && (is_wanted || self.input.journal.roll.is_some())
     }
 
     pub fn rule(self) -> Option<Rule> {

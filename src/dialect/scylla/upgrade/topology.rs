@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
-        cluster::caveats,
+        cluster::{caveats, facts::Migration},
         node::PlanInput,
         procedure::runner::{self, Step, Task, Wait},
     },
@@ -15,7 +15,7 @@ use crate::{
         crd::Phase,
         finding::{Code, Outcome},
         guidance::Guidance,
-        journal::{Action, Advance, Journal},
+        journal::{Action, Advance, Comparison, Journal},
         observe::NodeFacts as _,
         outline::{Entry, Section},
         quorum::Quorum,
@@ -89,6 +89,9 @@ impl UpgradeStep for Move<'_> {
         }
         let Some(node) = action.and_then(Action::pod) else { return Ok(Phase::Preflight) };
         journal.nodes.entry(node.clone()).or_default().last_attempt_at = Some(now);
+        // After a recovery, the roles are on Raft already, and the former tables are outdated.
+        journal.comparison =
+            self.0.facts().all(|it| it.auth == Migration::NotYet).then_some(Comparison::Due);
         Ok(moving(journal, now))
     }
 }
@@ -123,7 +126,9 @@ impl UpgradeStep for Follow<'_> {
     fn describe(&self) -> Result<Vec<Section>, Wait> {
         Ok(vec![Section::new(
             "Wait until topology, logins and views are on Raft, and then one more minute.",
-            [],
+            [Entry::item(
+                "Compare roles, grants, service levels and built views with those before.",
+            )],
         )])
     }
 
@@ -180,9 +185,9 @@ impl UpgradeStep for Settle<'_> {
     }
 
     fn outlook(&self) -> Option<String> {
-        let text = "wait until every node has moved its topology to Raft, and then one more minute. \
-                    Do not add, remove or replace nodes from the start of the move until that minute \
-                    is over";
+        let text = "wait until every node has moved its topology to Raft, and then one more \
+                    minute. Do not add, remove or replace nodes from the start of the move until \
+                    that minute is over";
         Some(text.into())
     }
 

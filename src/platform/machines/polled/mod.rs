@@ -35,7 +35,7 @@ use crate::{
         act::{Event, Failure, Order, Stored},
         crd::{Group0Upgrade, Group0UpgradeStatus},
         guidance::Needs,
-        journal::{Action, DatabaseTask},
+        journal::{Action, DatabaseTask, MaintenanceTask},
         observe::{Home, HostId, Hosting, Part, PodName, Service},
         progress::Events,
     },
@@ -73,6 +73,7 @@ pub(crate) struct Machines {
     pub is_assumed_down: bool,
     /// The lost hosts that the user wants replaced.
     pub to_replace: BTreeSet<Uuid>,
+    pub metrics_port: Option<u16>,
     failed_hook: Option<String>,
     lock: Lock,
     inspections: Inspections,
@@ -114,6 +115,7 @@ impl Machines {
             ssh: None,
             is_assumed_down: false,
             to_replace: BTreeSet::new(),
+            metrics_port: None,
             failed_hook: None,
             commands: Commands::default(),
             witnesses: Witnesses::default(),
@@ -321,6 +323,18 @@ impl Site for Machines {
 }
 
 impl Replacements for Machines {
+    async fn copied(&self) -> Option<(usize, String)> {
+        let (port, access) = (self.metrics_port?, &self.shared.access);
+        // A replacement may have the address of a lost host, so these are asked, too.
+        let read = async |(name, it): (&PodName, &Machine)| {
+            Some((
+                timeout(Duration::from_secs(2), access.copied(&it.route, port)).await.ok()??,
+                name.to_string(),
+            ))
+        };
+        join_all(self.all.iter().map(read)).await.into_iter().flatten().min()
+    }
+
     fn failed_hook(&mut self) -> Option<String> {
         self.failed_hook.take()
     }
@@ -418,6 +432,10 @@ impl Platform for Machines {
             )
         {
             self.events.say(action.to_string());
+        }
+        if let Action::Maintain { task: MaintenanceTask::CompareMetadata, .. } = action {
+            let routes = self.all.values().map(|it| it.route.clone()).collect();
+            return self.job.compare_metadata(self.shared.access.clone(), routes, action).await;
         }
         let has_rest = answer.known().is_some_and(|node| node.api.mode.is_some());
         let task =

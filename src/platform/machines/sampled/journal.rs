@@ -4,7 +4,7 @@ use crate::{
     model::{
         crd::{Group0Upgrade, Group0UpgradeStatus},
         error::Error,
-        journal::{Job, Journal, Maintenance, Roll, TurnStage},
+        journal::{Comparison, Job, Journal, Maintenance, Roll, TurnStage},
         request::{Goal, Request},
         unique,
     },
@@ -29,6 +29,8 @@ pub(crate) struct RollJournal {
     run: Maintenance,
     pub members: Members,
     job: Option<StoredJob>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    comparison: Option<Comparison>,
 }
 
 #[derive(PartialEq, Serialize, Deserialize)]
@@ -70,8 +72,17 @@ impl RollJournal {
         // A former release has stored no tags.
         run.snapshot_tags.extend(job.iter().filter(|it| !it.snapshots.is_empty()).map(Job::tag));
         let maintenance = Some(Box::new(Maintenance { job, request, ..run }));
-        let journal =
-            Journal { roll, maintenance, ..Journal::begin(unique::id().to_string(), now) };
+        // The person may have corrected a difference.
+        let comparison = self
+            .comparison
+            .clone()
+            .map(|it| if let Comparison::Differs(_) = it { Comparison::Due } else { it });
+        let journal = Journal {
+            roll,
+            comparison,
+            maintenance,
+            ..Journal::begin(unique::id().to_string(), now)
+        };
         let status =
             Group0UpgradeStatus { journal: Some(journal.into()), ..Group0UpgradeStatus::default() };
         Group0Upgrade { status: Some(status), ..standin::new_object() }
@@ -95,7 +106,13 @@ impl RollJournal {
         } else {
             1
         };
-        Some(Self { group0_roll, run: run.clone(), members: members.clone(), job })
-            .filter(|it| it != self)
+        Some(Self {
+            group0_roll,
+            run: run.clone(),
+            members: members.clone(),
+            job,
+            comparison: journal.comparison.clone(),
+        })
+        .filter(|it| it != self)
     }
 }

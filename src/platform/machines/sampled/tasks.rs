@@ -2,7 +2,7 @@
 
 use super::{Channels, Sampled, reading::Reader};
 use crate::{
-    dialect::scylla::{client::route::Route, findings::ANY_CHANGE, roll::terms::GOSSIP_KEY},
+    dialect::scylla::{client::route::Route, findings::ANY_CHANGE, gossip_key::GossipKey},
     model::{
         act::Failure,
         journal::{Action, MaintenanceTask as Task, Preparation},
@@ -34,7 +34,10 @@ impl<R: Reader> Sampled<R> {
         match action {
             Action::UpgradeTopology { .. } => access.upgrade_topology(route).await,
             Action::RemoveForcedGossip { .. } => {
-                self.host(route).configure(&[(GOSSIP_KEY.into(), None)].into(), None).await
+                self.host(route).configure(&GossipKey::Topology.settings(), None).await
+            }
+            Action::EnableRaftSchema { .. } => {
+                self.host(route).configure(&GossipKey::Schema.settings(), None).await
             }
             Action::Maintain { task, .. } => self.maintain(route, task).await,
             other => Err(Failure::Refused(format!("a roll has no way to {other}"))),
@@ -62,6 +65,10 @@ impl<R: Reader> Sampled<R> {
         if work.snapshot {
             self.channels.access.snapshot(route, &work.tag, &work.keyspaces).await?;
         }
+        if !work.hinted.is_empty() {
+            self.channels.events.say(format!("wait until {route} has delivered its hints"));
+            self.channels.access.deliver_hints(route, &work.hinted).await?;
+        }
         Ok(())
     }
 
@@ -80,6 +87,11 @@ impl<R: Reader> Sampled<R> {
                         ))
                     })?;
                 }
+            }
+            Task::CompareMetadata => {
+                access
+                    .compare_metadata(&self.reading.routes.values().cloned().collect::<Vec<_>>())
+                    .await?
             }
             Task::VersionSchema => access.change_schema(route, ANY_CHANGE).await?,
             Task::SaveSchema { file } if Path::new(file).exists() => {}

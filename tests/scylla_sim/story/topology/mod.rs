@@ -16,7 +16,7 @@ use group0_operator::{
     model::{
         act::{Failure, Stored},
         crd::{Group0UpgradeStatus, Phase},
-        journal::Action,
+        journal::{Action, MaintenanceTask},
         observe::{HostId, Pod, Reach, RemoteNode},
     },
 };
@@ -241,6 +241,9 @@ impl Story for Move {
     }
 
     fn act(world: &mut World<Self>, action: &Action) -> Option<Result<(), Failure>> {
+        if let Action::Maintain { task: MaintenanceTask::CompareMetadata, .. } = action {
+            return Some(Ok(()));
+        }
         let Action::UpgradeTopology { node } = action else { return None };
         Some(world.ask_for_topology(node.ordinal as usize))
     }

@@ -49,6 +49,12 @@ impl World<Upgrade> {
         );
         placement.tokens =
             cluster.members().zip(0..).map(|((_, it), token)| (it.id, vec![token])).collect();
+        // A group 0 that has never worked has no history.
+        if cluster.has_raft_feature.is_some() && cluster.new_groups.is_empty() {
+            placement.history = None;
+            let details = node.details.as_mut().unwrap();
+            (details.history, details.has_tablets) = (None, false);
+        }
         known(node)
     }
 }

@@ -6,7 +6,7 @@ use crate::{
     server::{
         Family, Host, Millis, SECOND, Topology,
         leader::KEY,
-        machine::{self, GOSSIP_KEY},
+        machine::{self, GOSSIP_KEY, RAFT_KEY},
     },
     world::World,
 };
@@ -112,7 +112,13 @@ impl simulation::World for World<Upgrade> {
         let of = action.pod().unwrap().ordinal as usize;
         match action {
             Action::RemoveForcedGossip { .. } => self.configure(of, GOSSIP_KEY, None),
+            Action::EnableRaftSchema { .. } => self.configure(of, RAFT_KEY, Some(&"true".into())),
             Action::UpgradeTopology { .. } => self.move_topology(of),
+            Action::Maintain { task: MaintenanceTask::CompareMetadata, .. }
+                if self.story.loses_role =>
+            {
+                return Err(Failure::Refused("role app is missing".into()));
+            }
             Action::Maintain { task, .. } => self.maintain(of, task),
             Action::RecoverDatabase { task, .. } => self.recover(of, task),
             other => self.cluster.harm.push(format!("no machine can {other}")),
@@ -159,13 +165,22 @@ impl World<Upgrade> {
                 );
                 (self.cluster.auth_copies, self.cluster.has_empty_auth) = (3, true);
             }
+            MaintenanceTask::CompareMetadata => {}
             MaintenanceTask::RepairLogins => self.cluster.has_empty_auth = false,
             MaintenanceTask::VersionSchema => self.cluster.lacks_schema_version = false,
-            MaintenanceTask::SaveSchema { .. } => self.story.has_saved_schema = true,
+            MaintenanceTask::SaveSchema { .. } => {
+                // The install gives each node a new turn.
+                if !std::mem::replace(&mut self.story.has_saved_schema, true)
+                    && self.cluster.has_raft_feature.is_some()
+                {
+                    self.story.stopped.clear();
+                }
+            }
             MaintenanceTask::Prepare(work) => {
                 for (key, value) in &work.settings {
                     self.configure(of, key, value.as_ref());
                 }
+                self.story.without_hints.extend(work.hinted.first().map(|_| of));
                 self.story.snapshots.extend(work.snapshot.then_some(of));
             }
             MaintenanceTask::Restart { nodes, install, .. } => {
@@ -179,7 +194,8 @@ impl World<Upgrade> {
     }
 
     fn recover(&mut self, of: usize, task: &DatabaseTask) {
-        let lacks_key = !self.cluster.hosts[of].machine.file.contains_key(KEY);
+        let lacks_key = self.cluster.has_raft_feature.is_none()
+            && !self.cluster.hosts[of].machine.file.contains_key(KEY);
         match task {
             DatabaseTask::Configure { key, value } => self.configure(of, key, value.as_ref()),
             DatabaseTask::RestartPod { .. } => {
@@ -199,6 +215,9 @@ impl World<Upgrade> {
                     self.cluster.execute(of, &statement);
                 }
                 self.has_written();
+            }
+            DatabaseTask::RemoveHost { host, .. } => {
+                let _ = self.cluster.remove(of, host.0, &[], SECOND, self.now);
             }
             DatabaseTask::Exclude { hosts } => {
                 self.cluster.excluded.extend(hosts.iter().map(|it| it.0));

@@ -11,6 +11,7 @@ mod pods;
 mod released;
 mod rollbacks;
 mod routes;
+mod schema;
 mod stops;
 
 use super::{Story, assert_harmless};
@@ -97,6 +98,9 @@ pub struct Upgrade {
     stopped: Vec<usize>,
     snapshots: BTreeSet<usize>,
     has_saved_schema: bool,
+    /// The nodes that have delivered their hints.
+    without_hints: BTreeSet<usize>,
+    loses_role: bool,
     journal: Value,
     /// The writes after which the program was killed, if it is killed after each.
     killed_after: Option<BTreeSet<String>>,

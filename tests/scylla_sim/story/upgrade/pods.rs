@@ -5,7 +5,7 @@ use crate::{
     kubernetes::pod_name,
     server::{
         SECOND,
-        machine::{GOSSIP_KEY, inspection},
+        machine::{GOSSIP_KEY, RAFT_KEY, inspection},
     },
     world::World,
 };
@@ -44,6 +44,7 @@ impl World<Upgrade> {
         );
         match action {
             Action::RemoveForcedGossip { .. } => self.configure(of, GOSSIP_KEY, None),
+            Action::EnableRaftSchema { .. } => self.configure(of, RAFT_KEY, Some(&"true".into())),
             Action::UpgradeTopology { .. } => self.move_topology(of),
             Action::Maintain { task, .. } => self.maintain(of, task),
             Action::Recreate { .. } if self.dice.chance(200_000) => {

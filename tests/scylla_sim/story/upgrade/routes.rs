@@ -7,7 +7,7 @@ use crate::{
 };
 use std::collections::BTreeSet;
 
-fn on_gossip(from: Family, to: Family) -> World<Upgrade> {
+pub(super) fn on_gossip(from: Family, to: Family) -> World<Upgrade> {
     let mut world = calm_world(0, (3, 1));
     (world.cluster.family, world.cluster.lacks_schema_version) = (to, false);
     for it in world.cluster.hosts.iter_mut().map(|it| &mut it.machine) {
@@ -50,4 +50,17 @@ fn an_install_that_began_on_gossip_ends_before_the_move() {
     let line = INSTALL.replace("2026.2", "2026.1");
     expect(&mut world, &format!("{line} --postpone-move --stop-after 1"), 0, "--rollback");
     expect(&mut world, &line, 0, "Ready for 2026.2");
+}
+
+#[test]
+fn a_role_that_the_move_loses_holds_the_install_back() {
+    for (is_lost, option) in [(false, ""), (true, " --accept changed-roles")] {
+        let mut world = on_gossip(Family::V2026_1, Family::V2026_1);
+        world.story.loses_role = true;
+        expect(&mut world, INSTALL, 2, "role app is missing");
+        expect(&mut world, INSTALL, 2, "role app is missing");
+        assert!(world.story.stopped.is_empty());
+        world.story.loses_role = is_lost;
+        expect(&mut world, &[INSTALL, option].concat(), 0, "is complete");
+    }
 }

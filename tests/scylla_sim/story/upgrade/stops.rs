@@ -110,6 +110,8 @@ impl World<Upgrade> {
             .iter()
             .all(|it| !self.armed.contains_key(it));
         let is_last = story.stopped.len() + batch.len() >= cluster.members().count();
+        // The approved order holds, although the first roll of the run has changed the leader.
+        let is_second_roll = installs.is_some() && cluster.has_raft_feature == Some(true);
         let harm = [
             (is_early, "the last node is not back"),
             (
@@ -144,7 +146,11 @@ impl World<Upgrade> {
                 "it has had its turn",
             ),
             (
-                is_orderly && is_new && !is_last && batch.contains_key(&story.leader),
+                is_orderly
+                    && is_new
+                    && !is_last
+                    && !is_second_roll
+                    && batch.contains_key(&story.leader),
                 "the leader must go last",
             ),
         ];

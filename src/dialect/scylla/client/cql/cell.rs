@@ -1,6 +1,7 @@
 //! Reads single values of a row that is visited once and not kept.
 
 use k8s_openapi::jiff::Timestamp;
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 use uuid::Uuid;
 
 /// A value whose type the caller knows. A null, and a value of another type, read as `None`.
@@ -26,6 +27,11 @@ impl<'a> Cell<'a> {
 
     pub fn time(self) -> Option<Timestamp> {
         Timestamp::from_millisecond(self.bigint().filter(|millis| *millis > 0)?).ok()
+    }
+
+    /// Returns a number that stands for the value within this process.
+    pub fn digest(self) -> Option<u64> {
+        Some(BuildHasherDefault::<DefaultHasher>::new().hash_one(self.0?))
     }
 
     pub fn is_true(self) -> bool {

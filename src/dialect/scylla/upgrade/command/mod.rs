@@ -5,7 +5,7 @@ mod obstacles;
 mod stops;
 
 use super::{
-    effect,
+    effect, group0,
     list::{self, Steps},
     logins::RepairLogins,
     preflight, rollback,
@@ -21,7 +21,7 @@ use crate::{
     model::{
         crd::Phase,
         guidance::Notice,
-        journal::{Action, FailedAction, Maintenance, MaintenanceTask},
+        journal::{Action, Comparison, FailedAction, Maintenance, MaintenanceTask},
         observe::Part,
         outline::{Entry, Section},
         plan::Plan,
@@ -33,12 +33,23 @@ use obstacles::refused;
 
 const MEANWHILE: &str = "Until the end, nobody may change the schema, repair, or add, remove or \
                          restart nodes. Suspend ScyllaDB Manager, and tools that write \
-                         scylla.yaml. If force_gossip_topology_changes returns to a file, it is \
-                         removed again.";
+                         scylla.yaml. If a key that keeps gossip returns to a file, it is \
+                         corrected again.";
 
 pub(super) fn decide(context: Context<'_>, run: &Maintenance) -> Plan {
-    next(context, run)
-        .unwrap_or_else(|wait| runner::plan(context.input, Phase::Preflight, Err(wait)))
+    let mut plan = next(context, run)
+        .unwrap_or_else(|wait| runner::plan(context.input, Phase::Preflight, Err(wait)));
+    plan.report.guidance.news = group0::states(context);
+    plan.report.guidance.news.extend(
+        context
+            .input
+            .journal
+            .comparison
+            .as_ref()
+            .filter(|_| run.approved.is_some())
+            .and_then(Comparison::text),
+    );
+    plan
 }
 
 fn next(context: Context<'_>, run: &Maintenance) -> Result<Plan, Wait> {

@@ -2,7 +2,7 @@
 
 use crate::{
     dialect::scylla::{
-        cluster::{facts::Migration, release::Release, route, view::View},
+        cluster::{release::Release, route, view::View},
         findings::STUCK_AFTER,
         gate::advice,
         plan::due,
@@ -24,7 +24,9 @@ use crate::{
 use std::collections::BTreeSet;
 
 /// The findings that a step ends.
-const OWN: [Code; 6] = [
+const OWN: [Code; 8] = [
+    Code::SchemaNotOnRaft,
+    Code::SchemaMoving,
     Code::GossipForced,
     Code::TopologyNotOnRaft,
     Code::TopologyMoving,
@@ -117,7 +119,7 @@ fn refusal(view: &View<'_>, target: Target) -> Option<String> {
 fn stall(view: &View<'_>) -> Option<Notice> {
     let effect = if view.is_quorum_lost() {
         "Group 0 has no majority"
-    } else if view.facts().any(|it| matches!(it.stored_topology, Migration::Moving(_))) {
+    } else if view.is_moving() {
         "The move to Raft cannot end"
     } else {
         return None;

@@ -3,6 +3,7 @@
 use super::Restarts;
 use crate::{
     dialect::scylla::{
+        cluster::caveats,
         procedure::runner::{self, Wait},
         roll::{self, Batch, text},
         upgrade::{effect, preflight, rollback},
@@ -93,6 +94,21 @@ impl Restarts<'_> {
             .collect()
     }
 
+    /// Returns the peers of this host, if its next release may not read its hints for them.
+    fn hinted(&self, host: Uuid) -> Vec<std::net::IpAddr> {
+        let jump =
+            roll::release(self.view, host).zip(self.release().and_then(|it| it.parse().ok()));
+        let is_needed = jump.is_some_and(|(from, to)| caveats::changes_hints(from, to))
+            && !self.terms.stranded.contains(&host);
+        self.view
+            .reference
+            .members
+            .iter()
+            .filter(|it| is_needed && it.up && it.host_id != Some(host))
+            .map(|it| it.peer)
+            .collect()
+    }
+
     pub(super) fn preparation(&self, node: PodName, host: Uuid) -> Result<Action, Wait> {
         // The journal needs the path of the file, and its present values.
         runner::reread(self.context.input, [node.clone()].into())?;
@@ -111,6 +127,7 @@ impl Restarts<'_> {
             snapshot: matches!(goal, Goal::Release(_)) && !snapshots.contains(&host),
             keyspaces: self.keyspaces(),
             command: changes.prepare.clone(),
+            hinted: self.hinted(host),
         };
         Ok(Action::Maintain { node, task: MaintenanceTask::Prepare(work.into()) })
     }
@@ -216,6 +233,7 @@ impl Restarts<'_> {
             return Guidance {
                 needs: Needs { machines: awaited.clone(), awaited, ..Needs::default() },
                 notice: end.map(Notice::Remark),
+                news: Vec::new(),
             };
         };
         let machines = effect::watched(context, &self.job, &self.record, &[host].into());
@@ -225,6 +243,6 @@ impl Restarts<'_> {
                 self.view.name(host)
             ))
         });
-        Guidance { needs: Needs { machines, ..Needs::default() }, notice }
+        Guidance { needs: Needs { machines, ..Needs::default() }, notice, news: Vec::new() }
     }
 }

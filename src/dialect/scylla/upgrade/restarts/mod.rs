@@ -16,11 +16,7 @@ use crate::{
         gate::answer::Objection,
         placement::{AUTH, Placement},
         procedure::runner::{self, Step, Task, Wait},
-        roll::{
-            self, Batch, Next,
-            terms::{GOSSIP_KEY, Terms},
-            text,
-        },
+        roll::{self, Batch, Next, terms::Terms, text},
     },
     model::{
         blocker::Blocker,
@@ -105,7 +101,7 @@ impl<'a> Restarts<'a> {
         let node = self.node(host)?.clone();
         let action = match self.context.run().and(host) {
             Some(host) => self.preparation(node, *host)?,
-            None => Action::RemoveForcedGossip { node },
+            None => self.context.gossip_key().action(node),
         };
         // A person may have made a contested change since.
         if host.is_some_and(|it| effect::is_reverted(self.context, &self.job, *it))
@@ -176,6 +172,7 @@ impl UpgradeStep for Restarts<'_> {
             Goal::Restart if self.job.undoes.is_some() => "rollBack",
             Goal::Restart => "restart",
             Goal::WithoutForcedGossip => "restartWithoutForcedGossip",
+            Goal::WithRaftSchema => "restartWithRaftSchema",
             Goal::Release(_) => "install",
         }
     }
@@ -231,8 +228,8 @@ impl UpgradeStep for Restarts<'_> {
             .map(|it| &it.node)
             .collect();
         Some(format!(
-            "remove {GOSSIP_KEY} from the ConfigMap if it is there, and evict these pods one at a \
-             time, the leader last: {}",
+            "{} unless that is done, and evict these pods one at a time, the leader last: {}",
+            self.context.gossip_key().change("the ConfigMap"),
             listed(&open)
         ))
     }

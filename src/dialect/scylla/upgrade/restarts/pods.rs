@@ -10,7 +10,7 @@ use crate::{
         upgrade::permission,
     },
     model::{
-        blocker::{Approval, Blocker},
+        blocker::Blocker,
         journal::{Action, TurnStage},
         observe::PodState,
     },
@@ -59,6 +59,10 @@ impl Restarts<'_> {
     pub fn foresee(&self) -> Result<(), Wait> {
         if let Some(why) = self.context.hosting().homes.values().find_map(|it| it.fixed_settings) {
             return Err(Wait::on([Blocker::StopNeedsChange { why: why.into() }]));
+        } else if self.context.only_moves_schema() && self.context.input.journal.logins.is_none() {
+            let why = "the run was approved under a former release, whose plan did not move the \
+                       schema. Remove spec.approvedRunID, and approve the plan again";
+            return Err(Wait::on([Blocker::StopNeedsChange { why: why.into() }]));
         } else if self.is_stored {
             return Ok(());
         }
@@ -73,8 +77,11 @@ impl Restarts<'_> {
     fn unsynced(&self) -> Result<(), Wait> {
         let context = self.context;
         let reverted = self.record.turns.iter().find_map(|turn| {
-            let action = Action::RemoveForcedGossip { node: context.node(turn.host)?.clone() };
-            let file = context.inspection(turn.host)?.file().filter(|it| it.forces_gossip())?;
+            let action = context.gossip_key().action(context.node(turn.host)?.clone());
+            let file = context
+                .inspection(turn.host)?
+                .file()
+                .filter(|it| context.gossip_key().is_in(it, self.view.reference))?;
             let is_synced = !file.shared.as_ref()?.is_suspended();
             (is_synced && context.input.journal.times_made(&action) > 0).then_some(action)
         });
@@ -104,7 +111,7 @@ impl Restarts<'_> {
             return Err(refused(format!("the pod {pod} stops or starts")));
         }
         self.foresee()?;
-        permission::permit(context, Approval::Roll { run_id: input.journal.run_id.clone() })
+        permission::permit(context, context.approval_of_roll())
     }
 
     pub(super) fn eviction(&self, batch: &Batch) -> Result<Action, Wait> {

@@ -1,0 +1,69 @@
+//! Checks the move of the topology by its result.
+
+use super::{
+    step::{Consent, Context, UpgradeStep},
+    topology,
+};
+use crate::{
+    dialect::scylla::procedure::runner::{Step, Task, Wait},
+    model::{
+        crd::Phase,
+        guidance::{Guidance, Notice},
+        journal::{Action, Advance, Comparison, Journal, MaintenanceTask},
+        outline::{Entry, Section},
+        request::Risk,
+    },
+};
+
+pub(super) struct Compare<'a>(pub Context<'a>);
+
+impl Step for Compare<'_> {
+    /// A difference holds only a command back, which may install a release next. A spec reports it.
+    fn is_done(&self) -> bool {
+        let run = self.0.run();
+        match self.0.input.journal.comparison {
+            _ if self.0.postpones_move() || run.is_some_and(|it| it.request.is_dry_run) => true,
+            Some(Comparison::Due) => false,
+            Some(Comparison::Differs(_)) => run.is_none() || self.0.accepts(Risk::ChangedRoles),
+            _ => true,
+        }
+    }
+
+    fn gate(&self, _: Option<&Advance>) -> Result<Task, Wait> {
+        if let Some(text) = self.0.input.journal.comparison.as_ref().and_then(Comparison::text) {
+            let way = format!(
+                "Restore what you need in cqlsh. To go on with a difference, add --accept {}.",
+                Risk::ChangedRoles.name()
+            );
+            return Err(Wait::telling(Notice::Refused(vec![Entry::Item(text), Entry::Item(way)])));
+        }
+        let is_whole =
+            self.0.view.is_some_and(|it| it.members.iter().all(|it| it.failure.is_none()));
+        // It must stay the same action while it runs.
+        let node = self
+            .0
+            .all_nodes()
+            .pop_first()
+            .filter(|_| is_whole)
+            .ok_or_else(|| topology::following(self.0))?;
+        Ok(Action::Maintain { node, task: MaintenanceTask::CompareMetadata }.into())
+    }
+}
+
+impl UpgradeStep for Compare<'_> {
+    fn name(&self) -> &'static str {
+        "compareMetadata"
+    }
+
+    fn describe(&self) -> Result<Vec<Section>, Wait> {
+        Ok(Vec::new())
+    }
+
+    fn consent(&self) -> Consent {
+        Consent::Needless
+    }
+
+    fn record(&self, _: Option<&Action>, _: &mut Journal, _: &mut Guidance) -> Result<Phase, Wait> {
+        Ok(Phase::Synchronizing)
+    }
+}

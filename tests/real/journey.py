@@ -1,0 +1,135 @@
+"""A cluster that was founded without Raft goes from release to release, by the commands that are printed."""
+import re
+import shlex
+import subprocess
+
+import settings
+from cluster import until
+from driver import Application
+from health import healthy
+from packages import publish_deb, set_apt_up
+from upgrade import installing, run
+
+PROGRAM = "var/opt/scylla-server"
+ROLES = 200
+
+
+def found(user, count, has_login=True):
+    cluster = user.cluster
+    if has_login:
+        cluster.secure()
+    cluster.settings |= settings.WITHOUT_RAFT
+    for _ in range(count):
+        cluster.add(rack="r1").start(user.programs.old)
+    first = cluster.nodes[0]
+    first.cql("CREATE KEYSPACE shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 3}")
+    first.cql("CREATE TABLE shop.rows (id int PRIMARY KEY, item text)")
+    user.expect(1, "SchemaNotOnRaft")
+    healthy(user)
+    return first
+
+
+def fill(node, session):
+    for statement in ["TABLE shop.stock (shelf int, id int, PRIMARY KEY (shelf, id))", "TABLE shop.hits (id int PRIMARY KEY, n counter)",
+                      "TABLE shop.orders (id int PRIMARY KEY, item text) WITH cdc = {'enabled': true}", "INDEX ON shop.orders (item)",
+                      "MATERIALIZED VIEW shop.by_item AS SELECT * FROM shop.orders WHERE item IS NOT NULL AND id IS NOT NULL PRIMARY KEY (item, id)",
+                      "SERVICE LEVEL reports WITH timeout = 20s"]:
+        node.cql("CREATE " + statement)
+    for number in range(ROLES):
+        session.execute(f"CREATE ROLE r{number} WITH PASSWORD = 'p{number}' AND LOGIN = true", timeout=120)
+        session.execute(f"GRANT {('SELECT', 'MODIFY')[number % 2]} ON shop.orders TO r{number}", timeout=120)
+    for statement in ["GRANT r1 TO r2", "ATTACH SERVICE LEVEL reports TO r2", "UPDATE shop.hits SET n = n + 7 WHERE id = 1",
+                      "INSERT INTO shop.orders (id, item) VALUES (1, 'tea')"]:
+        node.cql(statement, "ALL")
+    from cassandra.query import BatchStatement, BatchType
+    insert = session.prepare("INSERT INTO stock (shelf, id) VALUES (?, ?)")
+    for shelf in range(500):
+        batch = BatchStatement(BatchType.UNLOGGED)
+        batch.add_all([insert] * 200, [(shelf, it) for it in range(200)])
+        session.execute(batch, timeout=120)
+
+
+def contents(session):
+    statements = ["SELECT count(*) FROM stock USING TIMEOUT 5m", "LIST ROLES", "LIST ALL PERMISSIONS", "LIST ALL ATTACHED SERVICE LEVELS", "SELECT * FROM hits",
+                  "SELECT * FROM by_item", "SELECT id FROM orders WHERE item = 'tea'", "SELECT id FROM orders_scylla_cdc_log"]
+    return [sorted(str(tuple(row)) for row in session.execute(it, timeout=600)) for it in statements]
+
+
+def publish(user, programs):
+    root, releases = user.cluster.folder / "apt", []
+    for program in programs:
+        releases.append(subprocess.check_output([program, "--version"], text=True).partition("-")[0])
+        publish_deb(root, releases[-1], settings.shipped(program).read_text(), {PROGRAM: f'#!/bin/sh\nexec {program} "$@"\n'})
+    for node in user.cluster.nodes:
+        node.run(f"{set_apt_up(root, releases[0])}; {installing('/' + PROGRAM)}")
+    return releases[1:]
+
+
+def journey(user):
+    """Makes one jump to each release of --via, and to --new."""
+    user.cluster.settings |= {"num_tokens": 256}
+    first, application = found(user, 3), Application(user.cluster)
+    fill(first, application.session)
+    before = contents(application.session)
+    assert before[0] == ["(100000,)"] and len(before[1]) > ROLES, before
+    for release in publish(user, [user.programs.old, *user.programs.via, user.programs.new]):
+        application.verify(user)
+        application = Application(user.cluster)
+        printed = shlex.split(until("a route", lambda: user.check()["routeCommand"]))
+        series = printed[printed.index("--to") + 1]
+        assert release.startswith(series), f"the route leads to {series}, so give that release"
+        user.say(subprocess.check_output(printed, cwd=user.cluster.folder, text=True))
+        code, events = run(user, "--to", series, "--install", "apt", "--pause", "2s")
+        assert code == 0 and "Not covered: whether the move" not in str(events)
+        healthy(user)
+        user.expect(0)
+        assert contents(application.session) == before
+        user.record("founded-without-raft", "Founded without Raft, and taken to this release by upgrade.")
+    application.verify(user)
+
+
+def recover(user, printed):
+    user.say(printed)
+    assert subprocess.run(shlex.split(printed), input="yes\n", cwd=user.cluster.folder, text=True, timeout=3600, check=False).returncode == 0
+    assert run(user)[0] == 0
+    healthy(user)
+    user.expect(0)
+
+
+def losses(user):
+    """The roll is undone once. Then a node is lost during the last restart, and later a majority."""
+    first, cluster = found(user, 4, has_login=False), user.cluster
+    first.cql("BEGIN UNLOGGED BATCH " + "".join(f"INSERT INTO shop.rows (id) VALUES ({it});" for it in range(100)) + "APPLY BATCH", "ALL")
+    user.record("without-raft", "Founded with consistent_cluster_management: false.")
+    assert user.run("ok-to-stop", first.address).returncode == 0
+    assert "of free space" in " ".join(user.run("ok-to-remove", first.address).stdout.split())
+    assert run(user, "--stop-after", "1")[0] == 0 and run(user, "--rollback")[0] == 0
+    assert re.search("^consistent_cluster_management: false", (first.folder / "scylla.yaml").read_text(), re.MULTILINE)
+    lost = cluster.nodes[1]
+    code, events = run(user, on_event=lambda it: (it.get("state"), it.get("done")) == ("restarting", 3) and lost.switch_off())
+    assert code == 2 and lost.address in events[-1]["text"]
+    until("the last node", lambda: cluster.nodes[3].cql("SELECT key FROM system.local"))
+    user.record("lost-in-schema-move", "The second node was lost while the last one restarted with Raft.")
+    assert run(user, "--rollback")[0] == 1
+    recover(user, events[-1]["commands"][0])
+    for node in cluster.nodes[2:]:
+        node.switch_off()
+    user.expect(1, "NoAnswer", "QuorumLost")
+    user.record("majority-lost", "Two of three voters are lost.")
+    recover(user, run(user)[1][-1]["commands"][0])
+    first.cql("CREATE TABLE shop.later (id int PRIMARY KEY)")
+    assert len(first.cql("SELECT id FROM shop.rows")) == 100
+
+
+def changed_roles(user):
+    """A role vanishes as the topology moves. The run names it, and goes on only when the user accepts that."""
+    cluster = user.cluster
+    cluster.secure()
+    cluster.found(user.programs.old, ["dc1"] * 3, settings.ON_GOSSIP)
+    for statement in ["CREATE ROLE gone", "CREATE ROLE kept", "GRANT SELECT ON shop.orders TO kept", "CREATE SERVICE LEVEL reports WITH timeout = 20s"]:
+        cluster.nodes[0].cql(statement)
+    run(user, on_event=lambda it: "compare roles" in it.get("text", ""))
+    cluster.nodes[0].cql("DROP ROLE gone")
+    code, events = run(user)
+    assert code and "changed this: role gone is missing." in " ".join(events[-1]["text"].split())
+    assert run(user, "--accept", "changed-roles")[0] == 0
