@@ -7,6 +7,8 @@
 FROM rust:1.95-slim-bookworm AS build
 WORKDIR /source
 COPY . .
+# For --version: --build-arg GROUP0_COMMIT=$(git rev-parse --short=8 HEAD)
+ARG GROUP0_COMMIT
 RUN cargo build --profile dist --locked --workspace --bins \
  && for program in group0-node group0-operator; do images/root target/dist/$program /images/$program; done
 

@@ -25,6 +25,24 @@ help: ## list the common targets
 build: ## build both programs and the demo
 	$(CARGO) build --profile $(PROFILE) --workspace --bins --examples
 
+PREFIX ?= $(HOME)/.local
+PROGRAMS = group0-operator $(if $(filter no 0 false,$(NODE)),,group0-node)
+# Some shells leave the tilde of PREFIX=~/… as it is.
+INTO = $(DESTDIR)$(patsubst ~/%,$(HOME)/%,$(PREFIX))
+# `make build` has the features of the tests, so that the profile dev needs no second build.
+COMPILE = $(CARGO) build --profile $(PROFILE) --locked --workspace $(if $(filter dev,$(PROFILE)),--bins --examples,$(addprefix --bin ,$(PROGRAMS)))
+.PHONY: install uninstall
+install: PROFILE = release
+install: ## install under PREFIX=~/.local; NODE=no leaves group0-node out
+	@mkdir -p "$(INTO)/bin" && [ -w "$(INTO)/bin" ] || { echo "You cannot write to $(INTO)/bin. Choose another PREFIX." >&2; exit 1; }
+	$(COMPILE)
+	@packaging/lay-out "$(INTO)" "$(BUILT)" $(PROGRAMS)
+	@echo "Installed in $(INTO)/bin: $(strip $(PROGRAMS)) kubectl-group0"
+	@[[ -n "$(DESTDIR)" || :$$PATH: = *":$(INTO)/bin:"* ]] || echo "Add that folder to your PATH: export PATH=\"$(INTO)/bin:\$$PATH\""
+uninstall: ## remove what install has written under PREFIX
+	cd "$(INTO)" && rm -f bin/{group0-operator,group0-node,kubectl-group0,kubectl_complete-group0} share/man/man1/group0-node.1 \
+	share/{man/man1/,bash-completion/completions/,zsh/site-functions/_,fish/vendor_completions.d/}{group0-operator,kubectl-group0}{,.1,-*.1,.fish}
+
 .PHONY: demo
 demo: build ## upgrade three nodes under a client; VERBOSE=1 shows more
 	$(BUILT)/examples/demo $(if $(VERBOSE),--verbose)
@@ -42,13 +60,9 @@ bench: ## measure the node beside etcd
 
 # The suites that `make test` runs in full. recovery_plan upgrades and recovers real node processes.
 FIRST = plan scenes recovery_plan
-# Its seeds follow those that `make test-all` runs. That also has the core's tests of whole nodes, which need optimisation.
 .PHONY: test
 test: needs ## unit tests, planner, scenes, some seeds, an upgrade and a recovery
-	$(CARGO) test --workspace --no-run --lib --bins $(addprefix --test ,$(FIRST) sim scylla_sim)
-	$(CARGO) test --quiet --workspace --no-fail-fast --lib --bins $(addprefix --test ,$(FIRST)) -- --skip node::tests::
-	GROUP0_SCYLLA_FIRST_SEED=300 GROUP0_SCYLLA_SEEDS=10 $(CARGO) test --quiet --workspace --test scylla_sim -- without_harm
-	for seed in 1001 1002 1003; do SEED=$$seed $(CARGO) test --quiet --workspace --test sim 2>&1 | grep -vE '^ +[0-9]+ '; done
+	@CARGO='$(CARGO)' tests/first $(FIRST)
 
 .PHONY: test-all
 test-all: needs verify ## all else that this machine can check; names the rest
@@ -167,15 +181,15 @@ mutants:
 coverage:
 	SEEDS=$(or $(SEEDS),20) MISSED='$(MISSED)' tests/coverage
 
-# dist: what tests run on a cluster is what users get. PROFILE=dev makes images sooner.
+# The images share the build of `make install`. PROFILE=dev makes images sooner.
 IMAGES = $(or $(CARGO_TARGET_DIR),target)/images
 VERSION = $(shell sed -n '/^version/{s/.*"\(.*\)"/\1/p;q}' Cargo.toml)
 .PHONY: images
-images: PROFILE = dist
-# Both images as archives, as the Dockerfile makes them, without Docker.
-images: build
+images: PROFILE = release
+images: ## write the images as archives, without Docker; takes NODE=no
+	$(COMPILE)
 	@mkdir -p $(IMAGES)
-	@for program in group0-node group0-operator; do \
+	@for program in $(PROGRAMS); do \
 	images/archive $(BUILT)/$$program $$program:$(VERSION) $(IMAGES)/$$program.tar; done
 
 PACKAGES = $(abspath $(or $(CARGO_TARGET_DIR),target)/packages)
@@ -205,7 +219,7 @@ e2e-all: e2e
 
 .PHONY: e2e-scylla
 # Real ScyllaDB pods in kind are moved, drained and recovered. OPTIONS names the images: see tests/e2e/scylla/run --help.
-e2e-scylla: PROFILE = dist
+e2e-scylla: PROFILE = release
 e2e-scylla: images
 	tests/cluster/tools gitops
 	tests/cluster/up $(IMAGES)/group0-operator.tar $(ARCHIVES)

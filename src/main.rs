@@ -1,17 +1,17 @@
 //! `group0-operator`: reads the arguments and runs the subcommand.
 
-use clap::{CommandFactory as _, Parser as _};
+use clap::CommandFactory as _;
 use clap_complete::CompleteEnv;
 use group0_operator::{
     cli::{
         args::{Arguments, Command, CrdArguments},
-        check, health,
+        check, generated, health,
         kubectl::{
             self, CalledAs,
             args::Plugin,
             complete::{VARIABLE, with_candidates},
         },
-        local,
+        line, local,
         local::args::{LocalCommand, LocalOther},
         machines, roll,
     },
@@ -44,12 +44,16 @@ fn main() -> ExitCode {
         }
     }
     let done = |()| ExitCode::SUCCESS;
-    let Arguments { docs_url, command } = Arguments::parse();
+    let Arguments { docs_url, command } = match line::parse() {
+        Ok(it) => it,
+        Err(error) => return end("group0-operator", Err(error)),
+    };
     docs_url.into_iter().for_each(manual::publish_at);
     let result = match command {
         Command::Check(arguments) => wait_for(check::run(&arguments)).map(ExitCode::from),
         Command::Crd(arguments) => write_crd(&arguments).map(done),
         Command::Explain(arguments) => kubectl::explain(&arguments).map(ExitCode::from),
+        Command::Generate { share } => generated::write(&share).map(done),
         Command::Health(arguments) => wait_for(health::run(&arguments)).map(ExitCode::from),
         Command::OkToRemove(arguments) => {
             wait_for(health::ok_to_remove(&arguments)).map(ExitCode::from)

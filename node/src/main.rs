@@ -28,12 +28,15 @@ const WORKDIR: &str = "GROUP0_WORKDIR";
 
 /// A node of a cluster that keeps its schema in group 0.
 #[derive(Debug, Parser)]
-#[command(version)]
+#[command(version = env!("FULL_VERSION"))]
 struct Arguments {
     /// Path of the configuration file. The default is conf/scylla.yaml in the work directory or, if
     /// that file does not exist, /etc/group0/node.yaml. Both are optional
     #[arg(long)]
     config: Option<PathBuf>,
+    /// Print the man page.
+    #[arg(long, hide = true)]
+    man: bool,
 }
 
 /// How the process ends. A supervisor can distinguish a wrong configuration (exit code 2) from a
@@ -57,6 +60,12 @@ impl From<Exit> for ExitCode {
 fn main() -> ExitCode {
     let program = Program::present();
     let arguments = Arguments::parse();
+    if arguments.man {
+        let page = clap_mangen::Man::new(<Arguments as clap::CommandFactory>::command());
+        return page
+            .render(&mut std::io::stdout())
+            .map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS);
+    }
     telemetry::start();
     report_damage();
     descriptors::raise();

@@ -3,11 +3,12 @@
 use super::{
     check::args::{CheckArguments, RecoveryPlanArguments},
     health::args::{HealthArguments, RemoveArguments, StopArguments},
+    help,
     kubectl::args::{ExplainArguments, Plugin},
     local::args::LocalCommand,
     machines::args::{MoveArguments, RecoverArguments},
     roll::args::{RollArguments, UpgradeArguments},
-    terminal::{WIDTH, wrapped},
+    terminal::{WIDTH, text_width, wrapped},
 };
 use crate::{model::manual, platform::kubernetes::RunArguments};
 use clap::{Args, Parser, Subcommand};
@@ -17,7 +18,7 @@ use std::path::PathBuf;
 const GROUPS: [(&str, &[&str]); 5] = [
     ("See the health of group 0", &["health", "ok-to-stop", "ok-to-remove", "explain"]),
     ("Move to Raft, and to the next release", &["upgrade", "check", "roll", "move-topology"]),
-    ("Recover a lost majority", &["recovery-plan", "recover"]),
+    ("Recover a lost majority", &["recover", "recovery-plan"]),
     ("In Kubernetes", &["kubectl", "run", "crd"]),
     ("With group0-node", &["local"]),
 ];
@@ -30,8 +31,12 @@ fn overview() -> String {
         text.extend(["\n", heading, ":\n"]);
         for command in names.iter().filter_map(|name| all.find_subcommand(name)) {
             let about = command.get_about().map(ToString::to_string).unwrap_or_default();
-            text +=
-                &wrapped(&about, &format!("  {:15}", command.get_name()), &" ".repeat(17), WIDTH);
+            text += &wrapped(
+                &about,
+                &format!("  {:15}", command.get_name()),
+                &" ".repeat(17),
+                text_width(),
+            );
         }
     }
     text + "\nOptions:\n{options}\n\nExit codes: group0-operator explain operator/exit-codes\n"
@@ -40,7 +45,8 @@ fn overview() -> String {
 /// Moves a live ScyllaDB cluster from gossip to Raft ("group 0"). Says whether group 0 is healthy, and
 /// which node may stop. Recovers a cluster that has permanently lost its majority.
 #[derive(Parser, Debug)]
-#[command(name = "group0-operator", version, help_template = overview(), verbatim_doc_comment)]
+#[command(name = "group0-operator", version = env!("FULL_VERSION"), help_template = overview(), max_term_width = WIDTH)]
+#[command(mut_subcommands = help::of_operator)]
 pub struct Arguments {
     /// A URL template for the pages of the manual, in which {page} stands for a page's path. If it
     /// is set, status messages link to these pages instead of only naming them.
@@ -58,7 +64,7 @@ pub enum Command {
     Check(CheckArguments),
     /// Print the CustomResourceDefinition, or write it into a folder.
     Crd(CrdArguments),
-    /// Explain a finding with the pages of the manual.
+    /// Show the manual on a finding, a command or a page.
     Explain(ExplainArguments),
     /// Show whether group 0 is healthy, and what blocks it. Changes nothing.
     Health(HealthArguments),
@@ -83,6 +89,12 @@ pub enum Command {
     Run(RunArguments),
     /// Take a ScyllaDB cluster on machines from gossip to Raft, and on to its next release.
     Upgrade(UpgradeArguments),
+    /// Write the man pages and the completions, for `make install`.
+    #[command(hide = true)]
+    Generate {
+        /// The folder `share` of a prefix.
+        share: PathBuf,
+    },
 }
 
 /// Arguments of `crd`.
@@ -103,7 +115,7 @@ mod tests {
     #[test]
     fn the_help_lists_each_command() {
         let (all, help) = (Command::augment_subcommands(clap::Command::new("")), overview());
-        for command in all.get_subcommands() {
+        for command in all.get_subcommands().filter(|it| !it.is_hide_set()) {
             assert!(help.contains(&format!("\n  {} ", command.get_name())), "{command}");
         }
     }

@@ -2,12 +2,17 @@
 
 pub mod args;
 pub mod check;
+mod contexts;
 mod driver;
+pub mod generated;
 pub mod health;
+mod help;
 pub mod kubectl;
+pub mod line;
 pub mod local;
 pub mod machines;
 pub mod roll;
 #[cfg(feature = "simulation")]
 pub mod simulation;
 pub mod terminal;
+mod words;

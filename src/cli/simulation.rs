@@ -89,7 +89,12 @@ pub async fn run(
     output: Sender<Value>,
 ) -> Result<u8, Error> {
     let events = Events(Arc::new(move |it| drop(output.send(json!(it)))));
-    let console = Console { events, is_confirmed: line.contains(&"--yes"), has_input: false };
+    let console = Console {
+        events,
+        is_confirmed: line.contains(&"--yes"),
+        has_input: false,
+        cluster: String::new(),
+    };
     let (inspections, needs) = Default::default();
     let mut site =
         Simulated { world, object: standin::new_object(), roll: None, inspections, needs };

@@ -117,6 +117,21 @@ codes! {
 }
 
 impl Code {
+    /// Whether a step of `upgrade` ends the finding.
+    pub(crate) const fn is_ended_by_upgrade(self) -> bool {
+        matches!(
+            self,
+            Self::SchemaNotOnRaft
+                | Self::SchemaMoving
+                | Self::GossipForced
+                | Self::TopologyNotOnRaft
+                | Self::TopologyMoving
+                | Self::AuthNotOnRaft
+                | Self::ViewsNotOnRaft
+                | Self::NoSchemaVersion
+        )
+    }
+
     /// Whether the finding usually ends without a person.
     pub(crate) const fn is_transient(self) -> bool {
         matches!(self, Self::SchemaNotOnRaft | Self::NotNormal | Self::TopologyMoving)

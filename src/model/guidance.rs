@@ -15,6 +15,8 @@ pub struct Guidance {
     pub(crate) notice: Option<Notice>,
     /// Facts that the person sees once each.
     pub(crate) news: Vec<String>,
+    /// The plan of a recovery that awaits its approval, without the commands.
+    pub(crate) brief: Vec<String>,
 }
 
 /// The facts that the next observation must have. Each of them puts load on the servers.

@@ -73,8 +73,8 @@ fn check(page: &str, name: &str, expected: &str) {
     } else {
         assert!(
             present == expected,
-            "{page}: the table {name} differs from the source: run UPDATE=1 cargo test --workspace \
-             --test plan"
+            "{page}: the table {name} differs from the source: run UPDATE=1 cargo test \
+             --workspace --test plan"
         );
     }
 }
@@ -82,6 +82,11 @@ fn check(page: &str, name: &str, expected: &str) {
 #[test]
 fn the_manual_has_every_reason() {
     check("operator/reasons.md", "reasons", &reasons());
+}
+
+#[test]
+fn the_manual_has_every_command() {
+    check("operator/commands.md", "commands", &group0_operator::cli::generated::reference());
 }
 
 #[test]

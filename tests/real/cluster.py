@@ -205,10 +205,10 @@ class Cluster(Network):
         setting = "UPDATE system.config SET value = '{}' WHERE name = 'abort_on_internal_error'"
         serving = [node for node in self.nodes if node.runs() and node.has_served]
         for node in serving:
-            node.cql(setting.format("false"))
+            node.cql(setting.format("0"))
             node.forward(10000)
         subprocess.run([sys.executable, SCENES / "record.py", scene, *nodes, "--note", note, "--gap", "3", *self.access], check=True)
         for node in serving:
-            node.cql(setting.format(json.dumps("abort_on_internal_error" in self.settings)))
+            node.cql(setting.format(int("abort_on_internal_error" in self.settings)))
             if not self.offers_rest:
                 node.reset_firewall()

@@ -4,6 +4,8 @@
 #![expect(clippy::unwrap_used, reason = "a panic reports the failure of a test")]
 
 mod advice;
+mod commands;
+mod contexts;
 mod facts;
 mod gate;
 mod health;

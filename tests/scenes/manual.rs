@@ -72,7 +72,10 @@ fn an_upgrade_runs_on_one_machine_as_its_page_says() {
 #[test]
 fn the_runbook_shows_the_loss_of_its_recording() {
     let page = include_str!("../../docs/scylladb/recover.md");
-    let call = calls(page).into_iter().rfind(|call| call.contains(&"--from".into())).unwrap();
+    let call = calls(include_str!("../../docs/scylladb/recover-reference.md"))
+        .into_iter()
+        .rfind(|call| call.contains(&"--from".into()))
+        .unwrap();
     let output = Command::new(PROGRAM).args(&call[1..]).current_dir(ROOT).output().unwrap();
     let loss = "shop.rows: 12.5 % of the tokens are certainly lost";
     assert!(

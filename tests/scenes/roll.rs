@@ -12,7 +12,7 @@ fn a_dry_run_has_the_order_or_what_forbids_it() {
     healthy.expect(
         "upgrade --dry-run --to 2026.2",
         '0',
-        &["1. Save the schema", "2. Install", "The way back ends", "!Move"],
+        &["1. Save the schema", "2. Install", "Rollback ends with", "!Move"],
     );
     let dead = Scene::load("2026.2.5/one-dead").serve();
     dead.expect("roll --dry-run", '1', &["cannot be read"]);

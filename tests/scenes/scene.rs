@@ -150,8 +150,12 @@ impl Scene {
             .arg(file.path())
             .arg(first.rsplit_once('.').unwrap().0)
             .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
             .spawn()
             .expect("python3 runs");
+        // The test harness shows these lines only after a failure.
+        let errors = BufReader::new(process.stderr.take().unwrap());
+        thread::spawn(|| errors.lines().map_while(Result::ok).for_each(|it| eprintln!("{it}")));
         let mut lines =
             BufReader::new(process.stdout.take().unwrap()).lines().map_while(Result::ok);
         assert_eq!(lines.next().as_deref(), Some("ready"));

@@ -13,14 +13,16 @@ pub(crate) const GAP: Duration = Duration::from_secs(5);
 
 /// Arguments of `check`.
 #[derive(Args, Debug)]
-#[command(group = ArgGroup::new("cluster").required(true).args(["hosts", "namespace", "from"]))]
+#[command(group = ArgGroup::new("cluster").args(["hosts", "namespace", "from"]))]
 #[command(group = ArgGroup::new("trust").multiple(true).args(["ca", "cqlshrc"]))]
-#[command(
-    after_help = "Exit code: 0 if nothing is left to do on the cluster's current ScyllaDB release, \
-                  1 if work remains on that release, 2 if the check failed or readiness is \
-                  unknown."
-)]
+#[command(after_help = "Exit code: 0 if nothing is left to do on the cluster's current ScyllaDB \
+                        release, 1 if work remains on that release, 2 if the check failed or \
+                        readiness is unknown.")]
 pub struct CheckArguments {
+    /// A connection that ~/.config/group0/contexts.yaml names. Options win. With --namespace, it is a context of
+    /// the kubeconfig.
+    #[arg(long, value_name = "NAME")]
+    pub context: Option<String>,
     /// The address of one node, through which the others are found. Several addresses, separated by
     /// commas, are all asked: give every node that is reached by another address or port than the
     /// one that it announces.
@@ -40,9 +42,6 @@ pub struct CheckArguments {
     /// port-forwards.
     #[arg(short, long, value_name = "NAME")]
     pub namespace: Option<String>,
-    /// The context of the kubeconfig, as for kubectl.
-    #[arg(long, value_name = "NAME", requires = "namespace")]
-    pub context: Option<String>,
     /// The kubeconfig. The default is KUBECONFIG, or else ~/.kube/config.
     #[arg(long, value_name = "FILE", requires = "namespace")]
     pub kubeconfig: Option<PathBuf>,
@@ -109,6 +108,9 @@ pub struct CheckArguments {
     /// The format of the output.
     #[arg(short, long, value_enum, default_value_t = Output::Text)]
     pub output: Output,
+    /// Log each request and each remote command to standard error, without passwords and values.
+    #[arg(short, long)]
+    pub verbose: bool,
 }
 
 /// Arguments of `recovery-plan`.

@@ -7,7 +7,7 @@ use std::{fs::File, io::Read as _, path::Path};
 /// The most bytes of a file with certificates, a key, a password or settings.
 const FILE_BYTES_MAX: u64 = 4 << 20;
 
-pub(super) fn unreadable(path: &Path, why: &str) -> Error {
+pub(in crate::cli) fn unreadable(path: &Path, why: &str) -> Error {
     Error::mistake(format!("{}: {why}", path.display()))
 }
 
@@ -22,7 +22,7 @@ pub(super) fn read(path: &Path) -> Result<Vec<u8>, Error> {
 }
 
 /// Reads a text file, with every kind of line end as a line feed.
-pub(super) fn read_text(path: &Path) -> Result<String, Error> {
+pub(in crate::cli) fn read_text(path: &Path) -> Result<String, Error> {
     let (text, _) = decode(&read(path)?).map_err(|why| unreadable(path, why))?;
     Ok(text.replace("\r\n", "\n").replace('\r', "\n"))
 }

@@ -9,7 +9,7 @@ pub mod args;
 pub(crate) mod chosen;
 pub(crate) mod commands;
 mod cqlshrc;
-mod files;
+pub(super) mod files;
 pub mod find;
 pub mod pods;
 pub mod recovery;
@@ -40,7 +40,7 @@ use std::io::{self, Write as _};
 pub async fn run(arguments: &CheckArguments) -> Result<u8, Error> {
     let mut reports = reports(Source::of(arguments).await?).await?;
     if !arguments.hosts.is_empty() {
-        reports.iter_mut().for_each(CheckReport::add_route_command);
+        reports.iter_mut().for_each(CheckReport::add_commands);
     }
     print_all(&reports, arguments.output)
 }

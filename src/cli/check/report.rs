@@ -2,7 +2,7 @@
 
 use super::shell::Shell;
 use crate::{
-    cli::driver::commands::plan_of_upgrade,
+    cli::driver::commands::{self, plan_of_upgrade},
     dialect::scylla::{
         cluster::{
             answer::{Node, ReadFailure},
@@ -34,7 +34,9 @@ pub struct CheckReport {
     nodes: Vec<Line>,
     findings: Vec<Finding>,
     notes: Vec<Finding>,
-    /// The exact command to run next, if there is one.
+    /// Our command that ends all findings, or that shows how to.
+    command: Option<String>,
+    /// The request that moves the topology by hand, if nothing prevents it.
     next: Option<String>,
     /// The jumps that lead to 2026.2.
     route: Vec<Leg>,
@@ -77,7 +79,11 @@ impl CheckReport {
         });
         let gossip = Gossip::of(nodes.iter().filter_map(|node| node.answer.as_ref().ok()));
         // A cluster with other troubles must not change its release.
-        let may_go_on = verdict.outcome == Outcome::Ready || next.is_some();
+        let is_curable = verdict.outcome == Outcome::Todo
+            && verdict.findings.iter().all(|it| it.code.is_ended_by_upgrade())
+            && nodes.iter().flat_map(|it| &it.answer).all(|it| !it.is_group0_node());
+        let may_go_on = verdict.outcome == Outcome::Ready || is_curable;
+        let page = if matches!(shell, Shell::Machine) { "upgrade" } else { "upgrade-kubernetes" };
         let answers = nodes.iter().filter_map(|it| it.answer.as_ref().ok()).filter(|_| may_go_on);
         Self {
             cluster: nodes.iter().find_map(|node| Some(node.answer.as_ref().ok()?.cluster.clone())),
@@ -90,11 +96,13 @@ impl CheckReport {
             next,
             route: route::of(answers, USUAL_END),
             route_command: None,
+            command: is_curable.then(|| format!("group0-operator explain scylladb/{page}")),
         }
     }
 
     /// For a cluster on machines, which `upgrade` reaches with the options of this command.
-    pub(super) fn add_route_command(&mut self) {
+    pub(super) fn add_commands(&mut self) {
+        self.command = self.command.as_ref().map(|_| commands::upgrade());
         self.route_command = self.route.first().map(|it| plan_of_upgrade(it.to));
     }
 
@@ -132,12 +140,19 @@ impl CheckReport {
                 self.route_command.iter().map(|it| format!("The plan of the first jump: {it}\n")),
             );
         }
+        if let Some(command) = &self.command {
+            let _ = writeln!(
+                text,
+                "\nNext, let group0 do what is left. It shows its plan, and asks first:\n\n  {}",
+                printable(command)
+            );
+        }
         if let Some(command) = &self.next {
             let _ = writeln!(
                 text,
-                "\nNext, on one node, once:\n\n  {command}\n\nBefore you run this command, make \
-                 sure that nobody changes the schema, that no repair runs, and that `nodetool \
-                 status` shows no node that leaves. Do not add, replace, \
+                "\nOr by hand, without its checks, on one node, once:\n\n  {command}\n\nBefore \
+                 you run this command, make sure that nobody changes the schema, that no repair \
+                 runs, and that `nodetool status` shows no node that leaves. Do not add, replace, \
                  remove or start a node in the 2 minutes before the command, or while it runs. A \
                  node that is still starting would be left out of the cluster permanently."
             );

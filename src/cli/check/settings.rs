@@ -42,7 +42,10 @@ impl Settings {
     pub fn new(arguments: &CheckArguments, cqlshrc: Option<&Path>) -> Result<Self, Error> {
         let has_hosts = arguments.namespace.is_none() && arguments.from.is_none();
         if has_hosts && arguments.hosts.iter().all(|it| it.name.is_empty()) {
-            return Err(Error::mistake("--hosts is empty: give the address of a node"));
+            return Err(Error::mistake(
+                "give the address of a node with --hosts, a --context that has hosts, a \
+                 --namespace, or saved facts with --from",
+            ));
         }
         let file = cqlshrc.map(Cqlshrc::read).transpose()?.unwrap_or_default();
         let password = arguments.password_file.as_deref().map(read_secret).transpose()?;

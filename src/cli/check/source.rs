@@ -17,6 +17,7 @@ use crate::{
             sample::{Depth, Sampler},
             sessions::Sessions,
             ssh::Ssh,
+            wire,
         },
         cluster::{
             answer::{Node, ReadFailure},
@@ -84,6 +85,9 @@ pub(crate) struct Source {
 impl Source {
     /// Reads the files and the Secret that the options name.
     pub async fn of(arguments: &CheckArguments) -> Result<Self, Error> {
+        if arguments.verbose {
+            wire::log_to_stderr();
+        }
         let mut settings = Settings::new(arguments, arguments.cqlshrc.as_deref())?;
         let place = match (&arguments.from, &arguments.namespace) {
             (Some(path), _) => Place::File(path.clone()),
@@ -153,6 +157,10 @@ impl Source {
     /// Asks these addresses from now on.
     pub fn ask_at(&mut self, hosts: Vec<Host>) {
         self.place = Place::Hosts(hosts);
+    }
+
+    pub const fn is_on_machines(&self) -> bool {
+        matches!(self.place, Place::Hosts(_))
     }
 
     /// Whether another reading can have another result.

@@ -4,6 +4,7 @@ use crate::{
     cli::{
         check::args::CheckArguments,
         roll::args::{RollArguments, UpgradeArguments},
+        words,
     },
     model::{
         request::{Origin, Target},
@@ -14,18 +15,17 @@ use crate::{
 use clap::{Args as _, Command};
 use uuid::Uuid;
 
-pub(super) fn recovery(survivors: &[String], dead: &[Uuid], has_hooks: bool) -> String {
+pub(in crate::cli) fn recovery(survivors: &[String], dead: &[Uuid], has_hooks: bool) -> String {
     let lost: Vec<_> = dead.iter().map(Uuid::to_string).collect();
-    let ssh = (!has_hooks || std::env::args_os().any(|it| it == "--ssh")).then(|| "--ssh".into());
-    let mut words = std::env::args_os().map(|it| it.to_string_lossy().into_owned());
-    let own =
-        [words.next().unwrap_or_default(), "recover".into(), "--hosts".into(), survivors.join(",")];
-    let line = own
-        .into_iter()
-        .chain(ssh)
-        .chain(connection(words, &[]))
-        .chain(["--lost".into(), lost.join(",")]);
-    line.map(|it| shell_word(&it)).collect::<Vec<_>>().join(" ")
+    let ssh = (!has_hooks || words::given().any(|it| it == "--ssh")).then_some("--ssh");
+    let hosts = survivors.join(",");
+    let own: Vec<_> = ["recover", "--hosts", &hosts].into_iter().chain(ssh).collect();
+    format!("{} --lost {}", again(&own, &[]), lost.join(","))
+}
+
+/// Returns the command that does all that is left on the present release.
+pub(in crate::cli) fn upgrade() -> String {
+    again(&["upgrade", "--ssh"], &["hosts"])
 }
 
 pub(super) fn rollback(origin: Origin) -> String {
@@ -42,7 +42,7 @@ pub(in crate::cli) fn plan_of_upgrade(to: Target) -> String {
 
 /// Returns a command of this program with these words, the user's connection, and `also` these of the user's options.
 fn again(own: &[&str], also: &[&str]) -> String {
-    let mut words = std::env::args_os().map(|it| it.to_string_lossy().into_owned());
+    let mut words = words::given();
     let line = words
         .next()
         .into_iter()
@@ -53,7 +53,7 @@ fn again(own: &[&str], also: &[&str]) -> String {
 
 /// Returns those words of a command line that say how to reach a node and its machine, and `also` these options.
 fn connection(mut words: impl Iterator<Item = String>, also: &[&str]) -> Vec<String> {
-    const OTHERS: [&str; 5] = ["hosts", "ssh", "save", "from", "output"];
+    const OTHERS: [&str; 6] = ["verbose", "hosts", "ssh", "save", "from", "output"];
     let shared = Hooks::augment_args(CheckArguments::augment_args(Command::new("")));
     let all = [
         RollArguments::augment_args(Command::new("")),
@@ -69,13 +69,13 @@ fn connection(mut words: impl Iterator<Item = String>, also: &[&str]) -> Vec<Str
         else {
             continue;
         };
-        let value = (option.get_action().takes_values() && !word.contains('='))
-            .then(|| words.next())
-            .flatten();
         if also.contains(&name)
             || (!OTHERS.contains(&name)
                 && shared.get_arguments().any(|it| it.get_long() == Some(name)))
         {
+            let value = (option.get_action().takes_values() && !word.contains('='))
+                .then(|| words.next())
+                .flatten();
             kept.extend([word].into_iter().chain(value));
         }
     }

@@ -20,16 +20,27 @@ pub(crate) struct Console {
     pub is_confirmed: bool,
     /// Whether standard input may have an answer.
     pub has_input: bool,
+    /// The name of the cluster.
+    pub cluster: String,
 }
 
 impl Console {
-    pub fn new(output: Output, is_confirmed: bool) -> Self {
+    pub fn new(output: Output, is_confirmed: bool, cluster: Option<&str>) -> Self {
         let render = if output == Output::Json { as_json } else { as_text };
         Self {
             events: Events(Arc::new(move |it| terminal::write(&render(&it)))),
             is_confirmed,
             has_input: true,
+            cluster: cluster.unwrap_or_default().into(),
         }
+    }
+
+    /// Shows a plan under the name of the cluster that it would change.
+    pub fn show_plan(&self, mut sections: Vec<Section>) {
+        // The shipped scylla.yaml gives a cluster no name.
+        let name = if self.cluster.is_empty() { "without a name" } else { &self.cluster };
+        sections.insert(0, Section::new(format!("Plan for the cluster {name}"), []));
+        self.events.show(sections);
     }
 
     /// Asks the person, and returns whether the answer is yes.

@@ -22,14 +22,22 @@ pub(crate) const ARE_OFF: &str = "Is every lost node off, so that it can never s
 #[derive(Default)]
 pub(crate) struct Recovery {
     remarks: Vec<String>,
+    is_brief: bool,
     watch: Watch,
     waits: Waits,
 }
 
 impl Recovery {
     /// `remarks` are further lines for the plan.
-    pub fn with(remarks: Vec<String>) -> Self {
-        Self { remarks, ..Self::default() }
+    pub fn with(remarks: Vec<String>, is_brief: bool) -> Self {
+        Self { remarks, is_brief, ..Self::default() }
+    }
+
+    pub fn show_plan(&self, console: &Console, whole: &[String], brief: &[String]) {
+        let lines = if self.is_brief { brief } else { whole };
+        // The last line repeats the loss, so it stands right before the question.
+        let (steps, summary) = lines.split_at(lines.len().saturating_sub(1));
+        console.show_plan(Section::read(&[steps, &self.remarks, summary].concat()));
     }
 }
 
@@ -60,9 +68,7 @@ impl<S: Site + Replacements> Procedure<S> for Recovery {
         let mut gives_up = || self.waits.show(events, plan, site.now()) >= GIVE_UP_AFTER;
         Ok(match plan.report.blockers.first() {
             Some(Blocker::AwaitingApproval { of: Approval::DatabaseRecovery { hash, .. } }) => {
-                // The last line repeats the loss, so it stands right before the question.
-                let (steps, summary) = lines.split_at(lines.len().saturating_sub(1));
-                events.show(Section::read(&[steps, &self.remarks, summary].concat()));
+                self.show_plan(console, lines, &plan.report.guidance.brief);
                 if !console.confirms(ARE_OFF).await {
                     return Ok(Some(NOT_CONFIRMED));
                 }

@@ -155,7 +155,7 @@ impl Rolling {
                 self.held = None;
                 self.waits.say_once(
                     &console.events,
-                    "Topology, logins and views are on Raft. The cluster now rests for a minute."
+                    "Topology, roles and views are on Raft. The cluster now rests for a minute."
                         .into(),
                 );
                 None
@@ -241,7 +241,7 @@ impl<S: Site> Procedure<S> for Rolling {
         };
         match notice {
             Notice::Ask(scope, sections) => {
-                events.show(sections);
+                console.show_plan(sections);
                 let question = if run.request.is_upgrade {
                     "Carry this plan out?"
                 } else {

@@ -149,6 +149,6 @@ impl Watch {
 
 /// Returns this command with a further option.
 fn again(option: &str) -> String {
-    let words: Vec<_> = std::env::args_os().map(|it| shell_word(&it.to_string_lossy())).collect();
+    let words: Vec<_> = crate::cli::words::given().map(|it| shell_word(&it)).collect();
     format!("{} {option}", words.join(" "))
 }

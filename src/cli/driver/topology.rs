@@ -46,7 +46,7 @@ impl<S: Site> Procedure<S> for Move {
         } else if let Some(Blocker::AwaitingApproval { of: Approval::Topology { run_id } }) =
             plan.report.blockers.first()
         {
-            events.show(vec![Section::new(profile(Dialect::ScyllaDb).after_approval, [])]);
+            console.show_plan(vec![Section::new(profile(Dialect::ScyllaDb).after_approval, [])]);
             if !console.confirms("Move the topology now?").await {
                 return Ok(Some(NOT_CONFIRMED));
             }

@@ -2,7 +2,7 @@
 
 use super::args::HealthOptions;
 use crate::{
-    cli::check::source::Cluster,
+    cli::{check::source::Cluster, driver::commands},
     dialect::scylla::{
         findings::finding::ExplainedFinding,
         health::{Health, Status, assess},
@@ -37,6 +37,25 @@ impl<'a> Judged<'a> {
     /// No option makes a cluster healthy of which nothing is known.
     pub fn status(&self) -> Status {
         if self.health.members.is_empty() { Status::Unknown } else { Status::of(self.counted()) }
+    }
+
+    /// Returns our command that leads on, after the sentence that says when to run it. It needs `--hosts` or a context.
+    pub fn next(&self) -> Option<(&'static str, String)> {
+        let view = self.cluster.view().filter(|it| !it.reference.is_group0_node())?;
+        let dead: Vec<_> =
+            view.those(|it| it.state.is_dead()).iter().map(|it| it.host_id).collect();
+        if !dead.is_empty() && (view.is_quorum_lost() || view.is_moving()) {
+            let survivors: Vec<_> =
+                view.those(|it| it.failure.is_none()).iter().map(|it| it.node.clone()).collect();
+            let text = "First try to start the nodes that are down. If they are permanently lost, \
+                        this shows the recovery and its loss, and changes nothing:";
+            return Some((text, commands::recovery(&survivors, &dead, false) + " --dry-run"));
+        }
+        let is_due = self.status() == Status::Healthy
+            && self.counted().any(|it| it.code.is_ended_by_upgrade());
+        is_due.then(|| {
+            ("This shows the plan of the move to Raft, and asks first:", commands::upgrade())
+        })
     }
 
     /// Returns each command of a finding's remedy, after the node on which it runs.

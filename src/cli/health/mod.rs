@@ -57,7 +57,9 @@ pub(crate) async fn show(
         let judged: Vec<_> = judged.collect();
         let text = match output {
             Output::Text => {
-                let each = judged.iter().map(|it| screen::text(it, Layout::of_stdout()));
+                let each = judged
+                    .iter()
+                    .map(|it| screen::text(it, source.is_on_machines(), Layout::of_stdout()));
                 each.collect::<Vec<_>>().join("\n")
             }
             Output::Json => export::json(&judged, options.watch),

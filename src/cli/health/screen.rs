@@ -27,7 +27,7 @@ const COMMANDS_MAX: usize = 10;
 /// The width of the labels, in columns.
 const LABEL: usize = 9;
 
-pub(super) fn text(judged: &Judged<'_>, layout: Layout) -> String {
+pub(super) fn text(judged: &Judged<'_>, is_on_machines: bool, layout: Layout) -> String {
     let (health, at) = (&judged.health, judged.cluster.survey.at);
     let field = |label: &str, text: &str| {
         wrapped(text, &format!("{label:LABEL$}"), &" ".repeat(LABEL), layout.width)
@@ -44,6 +44,10 @@ pub(super) fn text(judged: &Judged<'_>, layout: Layout) -> String {
         }
     }
     text.extend(health.findings.iter().map(|finding| self::finding(judged, finding, layout)));
+    if let Some((when, command)) = is_on_machines.then(|| judged.next()).flatten() {
+        let _ =
+            writeln!(text, "\n{}  {}", wrapped(when, "", "", layout.width), printable(&command));
+    }
     if let Some(first) = judged.counted().find(|finding| finding.severity > Severity::Note) {
         let _ = writeln!(text, "\nMore: group0-operator explain {}", first.code.name());
     }

@@ -4,7 +4,8 @@ use super::explain::DIALECTS;
 use crate::{
     cli::{
         health::args::{GATE_EXIT_CODES, HEALTH_EXIT_CODES, HealthOptions, Remove, Stop, formats},
-        terminal::Output,
+        help,
+        terminal::{Output, WIDTH},
     },
     model::crd::Dialect,
 };
@@ -27,7 +28,8 @@ const EXIT_CODES: &str = "Exit code:
 
 /// Follow and steer the upgrades of group0 in a Kubernetes cluster.
 #[derive(Parser, Debug)]
-#[command(name = "kubectl-group0", version, after_help = EXIT_CODES)]
+#[command(name = "kubectl-group0", version = env!("FULL_VERSION"), after_help = EXIT_CODES, max_term_width = WIDTH)]
+#[command(mut_subcommands = help::of_plugin, mut_args = |it| it.help_heading("Kubernetes"))]
 pub struct Plugin {
     /// Where the upgrade is.
     #[command(flatten)]
@@ -228,10 +230,8 @@ pub struct OverrideArguments {
 
 /// Arguments of `check`.
 #[derive(Args, Debug)]
-#[command(
-    after_help = "Exit code: 0 if nothing is left to do, 1 if something must be done first, 2 if \
-                  the check failed or readiness is unknown."
-)]
+#[command(after_help = "Exit code: 0 if nothing is left to do, 1 if something must be done \
+                        first, 2 if the check failed or readiness is unknown.")]
 pub struct CheckTarget {
     /// The upgrade. Without any in the namespace, its ScyllaDB clusters are checked.
     #[command(flatten)]
@@ -291,7 +291,7 @@ pub(super) struct GateTarget {
 /// Arguments of `explain`.
 #[derive(Args, Debug)]
 pub struct ExplainArguments {
-    /// A reason, a guard, a stall class, a recovery step or a page of the manual. If omitted, all
+    /// A command, a finding, a reason, a guard, a stall class, a recovery step or a page of the manual. If omitted, all
     /// topics are listed.
     pub topic: Option<String>,
     /// The software of the nodes, for a topic that means different things for each.

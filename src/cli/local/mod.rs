@@ -114,7 +114,7 @@ async fn reconcile_until_over(
     let mut is_summary_printed = false;
     loop {
         platform.restart_ended()?;
-        let plan = match operator.reconcile(platform, &run_id()).await {
+        let plan = match Box::pin(operator.reconcile(platform, &run_id())).await {
             Ok(Reconciled::Planned(plan, status)) => {
                 progress.show(&status);
                 plan

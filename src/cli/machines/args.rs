@@ -10,15 +10,21 @@ use uuid::Uuid;
 
 /// Arguments of `recover`.
 #[derive(Args, Debug)]
-#[command(mut_group("cluster", |it| it.required(false)), override_usage = "group0-operator recover [OPTIONS] --hosts <HOST>")]
+#[command(override_usage = "group0-operator recover [OPTIONS] --hosts <HOST>")]
 #[command(about = None, long_about = None, mut_args = on_machines, after_help = "After a kill, run the same command again.\n\n\
-    Exit code: 0 if the cluster is recovered, 1 if no recovery is needed, 2 if a safety check refuses \
+    Exit code: 0 if the cluster is recovered, or with --dry-run has a plan, 1 if no recovery is needed, 2 if a safety check refuses \
     it or a step has failed, 3 if the plan was not confirmed.")]
 pub struct RecoverArguments {
     /// The host ids of the permanently lost nodes, separated by commas. Without this option, the
     /// command lists the members that do not answer.
     #[arg(long, visible_alias = "confirm-dead", value_name = "HOST_ID")]
     pub(in crate::cli) lost: Vec<Lost>,
+    /// Only show the plan and the loss, or what forbids the recovery.
+    #[arg(long)]
+    pub(super) dry_run: bool,
+    /// Show the commands for each node in the plan.
+    #[arg(long)]
+    pub(super) show_commands: bool,
     /// The file that keeps the approved plan, the loss and the progress.
     #[arg(long, value_name = "FILE", default_value = "group0-recovery.json")]
     pub(super) journal: PathBuf,
@@ -67,7 +73,7 @@ pub struct RecoverArguments {
 
 /// Arguments of `move-topology`.
 #[derive(Args, Debug)]
-#[command(mut_group("cluster", |it| it.required(false)), override_usage = "group0-operator move-topology [OPTIONS] --hosts <HOST>")]
+#[command(override_usage = "group0-operator move-topology [OPTIONS] --hosts <HOST>")]
 #[command(about = None, long_about = None, mut_args = on_machines, after_help = "After a kill, run the same command again.\n\n\
     Exit code: 0 if the topology is on Raft, 1 if something must be done first, 2 if the command has \
     failed, 3 if the move was not confirmed.")]
@@ -87,14 +93,6 @@ pub struct MoveArguments {
 
 /// Hides the options of `check` that mean nothing for a live cluster on machines.
 pub(crate) fn on_machines(option: Arg) -> Arg {
-    let others = [
-        "namespace",
-        "context",
-        "kubeconfig",
-        "as_user",
-        "as_groups",
-        "credentials_secret",
-        "from",
-    ];
+    let others = ["namespace", "kubeconfig", "as_user", "as_groups", "credentials_secret", "from"];
     if others.contains(&option.get_id().as_str()) { option.hide(true) } else { option }
 }

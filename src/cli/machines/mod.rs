@@ -20,7 +20,7 @@ use super::{
     terminal::Output,
 };
 use crate::{
-    dialect::scylla::recovery::{self, RecoveryInput},
+    dialect::scylla::recovery::{self, RecoveryInput, text},
     model::{
         crd::{ConfirmedDead, Group0Upgrade},
         error::Error,
@@ -43,15 +43,20 @@ use uuid::Uuid;
 
 /// Recovers a cluster. Returns the exit code.
 pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
-    let (file, stored) = open(&arguments.cluster, &arguments.journal)?;
+    demand_hosts(&arguments.cluster)?;
+    let is_needed = !arguments.dry_run || arguments.journal.exists();
+    let (file, stored) = is_needed
+        .then(|| JournalFile::open::<Group0Upgrade>(&arguments.journal))
+        .transpose()?
+        .unzip();
+    let stored = stored.flatten();
     let journal = stored.as_ref().and_then(|it| it.status.as_ref()?.journal.as_deref());
     let begun = journal.and_then(|journal| journal.active_database_recovery());
     // Only the facts from before the first write show what was lost.
-    let facts = begun
-        .is_none()
+    let facts = (begun.is_none() && !arguments.dry_run)
         .then(|| beside(&arguments.journal, &format!("facts-{}", Timestamp::now().as_second())));
     let (source, mut cluster) = read(&arguments.cluster, stored.as_ref(), facts.as_deref()).await?;
-    let mut console = Console::new(arguments.cluster.output, arguments.yes);
+    let mut console = Console::new(arguments.cluster.output, arguments.yes, cluster.name());
     let (access, events) = (&source.settings.access, console.events.clone());
     let hooks = &Hooks {
         replace: arguments.replace.clone(),
@@ -75,38 +80,26 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
     situation.begun = begun.cloned();
     situation.skips_repair = arguments.skip_repair;
     situation.to_replace = to_replace(arguments, &situation)?;
-    let mut remarks = match recovery::plan(&situation) {
-        Ok(plan) => match routes::of_recovery(
-            &source,
-            hooks,
-            &mut cluster,
-            &plan,
-            arguments.accept.is_some(),
-        )
-        .await
-        {
-            Ok(ways) => ways,
-            Err(lines) => {
-                drop(facts.map(std::fs::remove_file));
-                events.show(Section::read(&lines));
-                return Ok(STOPPED);
-            }
-        },
+    let outcome = recovery::plan(&situation);
+    let ways = match &outcome {
+        Ok(plan) => {
+            routes::of_recovery(&source, hooks, &mut cluster, plan, arguments.accept.is_some())
+                .await
+                .map_err(|lines| {
+                    events.show(Section::read(&lines));
+                    STOPPED
+                })
+        }
         // A survivor may be restarting.
-        Err(_) if begun.is_some() => Vec::new(),
+        Err(_) if begun.is_some() && !arguments.dry_run => Ok(Vec::new()),
         Err(refusals) => {
+            Err(refuse(&events, refused(refusals, &source.commands(&cluster)), stored.as_ref()))
+        }
+    };
+    let mut remarks = match ways {
+        Ok(it) => it,
+        Err(code) => {
             drop(facts.map(std::fs::remove_file));
-            let (code, text) = refused(&refusals, &source.commands(&cluster));
-            events.emit(Event::Refused { text });
-            let ended = journal.and_then(|it| it.database_recovery.as_ref()).filter(|_| code == 1);
-            if let Some((ended, led)) = ended.and_then(|it| Some((it, it.led.as_ref()?))) {
-                events.say("The last recovery is complete. It left this to do:");
-                events.show(Section::read(&recovery::leader::afterwards(
-                    ended.loss.as_deref(),
-                    led,
-                    stored.as_ref().is_some_and(|it| it.spec.recovery.skip_repair),
-                )));
-            }
             return Ok(code);
         }
     };
@@ -116,6 +109,21 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
             "no host is lost; `group0-operator recovery-plan --lost none` says what to do",
         ));
     }
+    remarks.extend(facts.map(|path| format!("All facts are saved in {}.", path.display())));
+    let procedure = Recovery::with(
+        remarks,
+        !arguments.show_commands && arguments.cluster.output == Output::Text,
+    );
+    let Some(file) = file.filter(|_| !arguments.dry_run) else {
+        if let Ok(plan) = &outcome {
+            procedure.show_plan(
+                &console,
+                &text::status_lines(plan, &source.commands(&cluster)),
+                &text::brief(plan),
+            );
+        }
+        return Ok(0);
+    };
     let (object, was_contradicted) =
         recovery_object(arguments, stored.clone().filter(|_| begun.is_some()), &lost);
     let mut site = machines((file, object), &source, cluster, hooks.clone(), events);
@@ -124,8 +132,24 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
     if was_contradicted && !console.confirms(ARE_OFF).await {
         return Ok(NOT_CONFIRMED);
     }
-    remarks.extend(facts.map(|path| format!("All facts are saved in {}.", path.display())));
-    drive(&mut site, Recovery::with(remarks), console, source.warnings).await
+    drive(&mut site, procedure, console, source.warnings).await
+}
+
+/// Prints a refusal, and returns its exit code. If no recovery is needed, also prints what the last one has left to do.
+fn refuse(events: &Events, (code, text): (u8, String), stored: Option<&Group0Upgrade>) -> u8 {
+    events.emit(Event::Refused { text });
+    let ended = stored
+        .and_then(|it| it.status.as_ref()?.journal.as_ref()?.database_recovery.as_ref())
+        .filter(|_| code == 1);
+    if let Some((ended, led)) = ended.and_then(|it| Some((it, it.led.as_ref()?))) {
+        events.say("The last recovery is complete. It left this to do:");
+        events.show(Section::read(&recovery::leader::afterwards(
+            ended.loss.as_deref(),
+            led,
+            stored.is_some_and(|it| it.spec.recovery.skip_repair),
+        )));
+    }
+    code
 }
 
 /// Returns the object for these options, and whether ScyllaDB has called a lost host alive before.
@@ -174,15 +198,18 @@ fn to_replace(
 
 /// Moves the topology of a cluster to Raft. Returns the exit code.
 pub async fn move_topology(arguments: &MoveArguments) -> Result<u8, Error> {
-    let (file, stored) = open(&arguments.cluster, &arguments.journal)?;
+    demand_hosts(&arguments.cluster)?;
+    let (file, stored) = JournalFile::open(&arguments.journal)?;
     let (source, cluster) = read(&arguments.cluster, stored.as_ref(), None).await?;
     let is_open = |it: &Group0Upgrade| {
         it.status
             .as_ref()
             .is_some_and(|it| it.point_of_no_return_at.is_some() && it.completed_at.is_none())
     };
-    let (stored, console) =
-        (stored.filter(is_open), Console::new(arguments.cluster.output, arguments.yes));
+    let (stored, console) = (
+        stored.filter(is_open),
+        Console::new(arguments.cluster.output, arguments.yes, cluster.name()),
+    );
     if let Some(why) =
         routes::against_move(&cluster, source.ssh.is_some()).filter(|_| stored.is_none())
     {
@@ -220,16 +247,14 @@ fn machines(
     site
 }
 
-fn open(
-    arguments: &CheckArguments,
-    journal: &Path,
-) -> Result<(JournalFile, Option<Group0Upgrade>), Error> {
+fn demand_hosts(arguments: &CheckArguments) -> Result<(), Error> {
     if arguments.hosts.is_empty() {
         return Err(Error::mistake(
-            "give the address of a node with --hosts; in Kubernetes, a Group0Upgrade does this",
+            "give the address of a node with --hosts or --context; in Kubernetes, a Group0Upgrade \
+             does this",
         ));
     }
-    JournalFile::open(journal)
+    Ok(())
 }
 
 /// Finds the cluster, and makes sure that a stored journal is its own.

@@ -25,7 +25,7 @@ const AFTER_HELP: &str = "After a kill, run the same command again.\n\nExit code
 
 /// Arguments of `roll`.
 #[derive(Args, Debug)]
-#[command(mut_group("cluster", |it| it.required(false)), override_usage = "group0-operator roll [OPTIONS] [NODE]... --hosts <HOST> --ssh")]
+#[command(override_usage = "group0-operator roll [OPTIONS] [NODE]... --hosts <HOST> --ssh")]
 #[command(about = None, long_about = None, mut_args = adapted, after_help = AFTER_HELP)]
 pub struct RollArguments {
     /// Addresses, names or host ids. The default is every node.
@@ -52,7 +52,7 @@ pub struct RollArguments {
 
 /// Arguments of `upgrade`.
 #[derive(Args, Debug)]
-#[command(mut_group("cluster", |it| it.required(false)), override_usage = "group0-operator upgrade [OPTIONS] --hosts <HOST> --ssh")]
+#[command(override_usage = "group0-operator upgrade [OPTIONS] --hosts <HOST> --ssh")]
 #[command(about = None, long_about = None, mut_args = adapted, after_help = AFTER_HELP)]
 pub struct UpgradeArguments {
     /// Go on to this release, such as 2026.2 or 2026.2.5.
@@ -140,8 +140,8 @@ impl Options {
         let mistakes = [
             (
                 cluster.hosts.is_empty() && cluster.from.is_none(),
-                "give the address of a node with --hosts; in Kubernetes, a Group0Upgrade with \
-                 spec.roll does this",
+                "give the address of a node with --hosts or --context; in Kubernetes, a \
+                 Group0Upgrade with spec.roll does this",
             ),
             (
                 !means.can_restart && !dry_run,

@@ -15,7 +15,9 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
-        client::sessions::Sessions, client::tls::Tls, cluster::view::View, settings::values::top,
+        client::{sessions::Sessions, tls::Tls},
+        cluster::view::View,
+        settings::values::top,
     },
     model::{
         error::Error,
@@ -69,7 +71,7 @@ async fn start(
         request.chosen = chosen(arguments, &reader.source, &view).await?;
         check_keys(arguments, &reader.source, &cluster, &view).await?;
     }
-    let console = Console::new(options.cluster.output, options.yes);
+    let console = Console::new(options.cluster.output, options.yes, cluster.name());
     let hooks = Hooks {
         keeps_output_clean: options.cluster.output == Output::Json,
         ..options.hooks.clone()
@@ -127,7 +129,7 @@ async fn check_keys(
             let hint = printable(&meant(key, known.iter().cloned()));
             Err(Error::mistake(format!(
                 "--set: system.config has no key {key}.{hint} To write it all the same, use \
-             --prepare"
+                 --prepare"
             )))
         },
     )

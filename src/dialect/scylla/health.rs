@@ -89,7 +89,7 @@ fn shown(mut finding: ExplainedFinding) -> Option<ExplainedFinding> {
     }
     if finding.code == Code::TopologyNotOnRaft {
         finding.message = "The topology is on gossip, which works up to release 2026.1. \
-                           `group0-operator check` shows how to move it to Raft."
+                           `group0-operator upgrade` or a Group0Upgrade moves it to Raft."
             .into();
     }
     (policy(finding.code).shown != Shown::Check

@@ -86,7 +86,7 @@ impl Cluster {
                 }
             }
             (Some("UPDATE"), [value, key]) if value == "recovery" && node.group().is_none() => {
-                drop(node.local.insert(key.clone(), value.clone()))
+                drop(node.local.insert(key.clone(), value.clone()));
             }
             (Some("DELETE"), [key, seen]) => {
                 if node.local.get(key) == Some(seen) {

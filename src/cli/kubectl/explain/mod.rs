@@ -23,6 +23,8 @@ use crate::{
 use pages::{PAGES, page};
 use std::{collections::BTreeSet, fmt::Write as _};
 
+const OPERATOR: &str = "group0-operator";
+
 /// The kinds of topics, in the order in which they are listed.
 const KINDS: [&str; 6] =
     ["Reasons", "Guards", "Stalls", "Steps of a recovery", "Findings on ScyllaDB", "Pages"];
@@ -47,7 +49,8 @@ pub fn topics() -> BTreeSet<String> {
 
 /// Lists all topics.
 pub fn list(layout: Layout) -> String {
-    let mut text = format!("To read about one of these: {NAME} explain TOPIC\n");
+    let mut text =
+        format!("To read about a command, or about one of these: {NAME} explain TOPIC\n");
     for (kind, names) in by_kind() {
         let _ = write!(text, "\n## {kind}\n\n{}\n", names.join(", "));
     }
@@ -92,7 +95,8 @@ pub(super) fn explain_for(
     let named = topics().into_iter().find(|name| name.eq_ignore_ascii_case(topic));
     let section =
         || Some(pages::moved(topic).unwrap_or(topic).to_owned()).filter(|it| page(it).is_some());
-    let Some(name) = named.or_else(section) else {
+    let of_command = [NAME, OPERATOR].into_iter().find_map(|it| pages::of_command(it, topic));
+    let Some(name) = of_command.or(named).or_else(section) else {
         return Err(format!(
             "the manual has no topic {topic}.{} To list all topics, run: {NAME} explain",
             change::meant(topic, topics())
@@ -101,7 +105,8 @@ pub(super) fn explain_for(
     if let Some(text) = page(&name) {
         if dialect == Some(Dialect::ScyllaDb) && is_node_runbook(&name) {
             return Err(format!(
-                "{name} is a runbook for group0-node. For ScyllaDB, run: {NAME} explain {SCYLLA_FINDINGS}"
+                "{name} is a runbook for group0-node. For ScyllaDB, run: {NAME} explain \
+                 {SCYLLA_FINDINGS}"
             ));
         }
         return Ok(shown(&name, text, layout));
@@ -116,8 +121,8 @@ pub(super) fn explain_for(
     };
     let about = match meant {
         None => {
-            text += "\nWhat to do depends on the software of the nodes. The steps for one would harm \
-                     the other.\n\n```\n";
+            text += "\nWhat to do depends on the software of the nodes. The steps for one would \
+                     harm the other.\n\n```\n";
             let commands: Vec<_> = having.iter().map(|it| command(&name, *it)).collect();
             let width = commands.iter().map(String::len).max().unwrap_or_default();
             for (command, dialect) in commands.iter().zip(having) {
@@ -159,6 +164,8 @@ pub(super) fn for_machines(
     const OWN: &str = "group0-operator explain";
     let renamed = |text: String| text.replace(&format!("{NAME} explain"), OWN);
     let Some(topic) = topic else { return Ok(renamed(list(layout))) };
+    let own = pages::of_command(OPERATOR, topic);
+    let topic = own.as_deref().unwrap_or(topic);
     let code = scylla::codes()
         .find(|it| it.0.eq_ignore_ascii_case(topic) && dialect != Some(Dialect::Group0));
     let Some((name, ..)) = code else {

@@ -45,6 +45,28 @@ pages! {
     "scylladb/safety-checks",
     "scylladb/ssh",
     "scylladb/upgrade",
+    "scylladb/recover-kubernetes",
+    "scylladb/recover-reference",
+    "scylladb/rollback-kubernetes",
+    "scylladb/route",
+    "scylladb/upgrade-kubernetes",
+    "scylladb/upgrade-reference",
+    // The search for a topic prefers the runbooks above.
+    "README",
+    "contributing/releasing",
+    "contributing/testing",
+    "moved",
+    "node/clients",
+    "node/configuration",
+    "node/cql",
+    "node/performance",
+    "node/protocol",
+    "node/tour",
+    "operator/commands",
+    "operator/group0upgrade",
+    "operator/install",
+    "operator/metrics",
+    "operator/upgrade",
 }
 
 /// The table of the former names of pages.
@@ -65,6 +87,13 @@ pub fn page(name: &str) -> Option<&'static str> {
     }
     let mut sections = sections(text);
     Some(sections.find(|(anchor, _)| anchor == section).map_or(text, |(_, part)| part))
+}
+
+/// Returns the section of the command reference about a command of this program.
+pub(super) fn of_command(program: &str, name: &str) -> Option<String> {
+    const REFERENCE: &str = "operator/commands";
+    let wanted = format!("{program} {name}").replace(' ', "-");
+    sections(page(REFERENCE)?).any(|it| it.0 == wanted).then(|| format!("{REFERENCE}#{wanted}"))
 }
 
 /// Returns the parts of a page under its headings of the second level, each with its anchor.
@@ -117,6 +146,13 @@ mod tests {
         }
         let fence = moved("troubleshooting/fence").and_then(page).unwrap();
         assert!(fence.starts_with("## Fence\n") && !fence.contains("## EnterRecovery"), "{fence}");
+    }
+
+    #[test]
+    fn every_page_of_the_manual_is_here() {
+        for link in include_str!("../../../../docs/SUMMARY.md").split("](").skip(1) {
+            assert!(page(link.split_once(".md").unwrap().0).is_some(), "{link}");
+        }
     }
 
     #[test]

@@ -13,23 +13,24 @@ const REASONS: [(&str, &str); 13] = [
     ("NodeNeeded", OVERVIEW),
     ("NodesReplaced", OVERVIEW),
     ("NoProofOfLife", OVERVIEW),
-    ("RecoveryByHand", SCYLLA_RECOVERY),
-    ("RecoveryNeedsCommand", SCYLLA_RECOVERY),
-    ("RecoveryRefused", SCYLLA_RECOVERY),
-    ("RecoveryStepFailed", SCYLLA_RECOVERY),
-    ("RecoveryStepRunning", SCYLLA_RECOVERY),
+    ("RecoveryByHand", IN_PODS),
+    ("RecoveryNeedsCommand", IN_PODS),
+    ("RecoveryRefused", IN_PODS),
+    ("RecoveryStepFailed", IN_PODS),
+    ("RecoveryStepRunning", IN_PODS),
     ("RollUnderWay", OVERVIEW),
     ("TopologyRequested", OVERVIEW),
     ("TopologySettling", OVERVIEW),
     ("WorkUnderWay", OVERVIEW),
 ];
 /// The page for every other topic.
-const OVERVIEW: &str = "scylladb/upgrade";
+const OVERVIEW: &str = "scylladb/upgrade-kubernetes";
+const IN_PODS: &str = "scylladb/recover-kubernetes";
 
 /// Returns the codes of `check` and `recovery-plan`, each with its meaning and its page. They are
 /// the first cells of the tables whose first heading is `code`.
 pub fn codes() -> impl Iterator<Item = (&'static str, &'static str, &'static str)> {
-    [SCYLLA_FINDINGS, SCYLLA_RECOVERY].into_iter().flat_map(|path| {
+    [SCYLLA_FINDINGS, "scylladb/recover-reference"].into_iter().flat_map(|path| {
         let tables = page(path).unwrap_or_default().split("\n| code |").skip(1);
         let rows = tables.flat_map(|table| table.lines().skip(2).take_while(|it| !it.is_empty()));
         rows.filter_map(|row| row.trim_matches(['|', ' ']).split_once(" | ")).flat_map(
@@ -77,7 +78,7 @@ mod tests {
 
     #[test]
     fn the_manual_has_each_code_and_no_other() {
-        for (name, path) in [(" Code {", SCYLLA_FINDINGS), (" RefusalCode {", SCYLLA_RECOVERY)] {
+        for (name, path) in [(" Code {", SCYLLA_FINDINGS), (" RefusalCode {", IN_PODS)] {
             let source = include_str!("../../../model/finding.rs");
             let (_, variants) = source.split_once(name).unwrap();
             let variants = variants.split_once('}').unwrap().0.split(',').map(str::trim);

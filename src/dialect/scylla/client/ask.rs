@@ -91,8 +91,9 @@ impl Access {
 
     /// Connects and logs in.
     pub async fn open(&self, route: &Route) -> Result<Session, ReadFailure> {
-        let (cql, (mut rest, mut is_rest_local)) =
+        let (mut cql, (mut rest, mut is_rest_local)) =
             tokio::try_join!(self.open_cql(route), async { Ok(self.open_rest(route).await) })?;
+        cql.peer = route.to_string();
         // A server opens its REST API before CQL.
         if rest.is_err() && route.ssh().is_some_and(|it| it.expect_open(self.api_port)) {
             (rest, is_rest_local) = Box::pin(self.open_rest(route)).await;
@@ -165,7 +166,8 @@ impl Access {
     /// Reads a text from the REST API on this machine.
     async fn read_on(&self, machine: &SshMachine, path: &str) -> Option<String> {
         let (stream, _) = machine.open(self.api_port).await.ok()?;
-        let mut rest = rest::Connection::start(stream, self.limit).await.ok()?;
+        let mut rest =
+            rest::Connection::start(stream, self.limit).await.ok()?.named(machine.host());
         rest.read(path).await.ok()?.as_str().map(str::to_owned)
     }
 
@@ -182,7 +184,10 @@ impl Access {
     /// Connects to the REST API. Also returns whether it was found at 127.0.0.1 of the node's machine.
     pub(super) async fn open_rest(&self, route: &Route) -> (Result<rest::Connection, Error>, bool) {
         match route.open_api(self.api_port, self.limit).await {
-            Ok((stream, is_local)) => (rest::Connection::start(stream, self.limit).await, is_local),
+            Ok((stream, is_local)) => (
+                rest::Connection::start(stream, self.limit).await.map(|it| it.named(route)),
+                is_local,
+            ),
             Err(why) => (Err(why), false),
         }
     }

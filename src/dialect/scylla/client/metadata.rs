@@ -92,7 +92,7 @@ impl Session {
         let name = |parts: [Cell<'_>; 2]| parts.map(|it| it.text().unwrap_or_default()).join(".");
         self.cql
             .scan("system.scylla_local", ["key", "value"], 0, |it| {
-                has_moved |= name(it) == "view_builder_version.20"
+                has_moved |= name(it) == "view_builder_version.20";
             })
             .await?;
         if has_moved {
@@ -100,7 +100,7 @@ impl Session {
             missing_is_empty(
                 self.cql
                     .scan("system.built_views", ["keyspace_name", "view_name"], 0, |it| {
-                        built.extend([name(it)])
+                        built.extend([name(it)]);
                     })
                     .await,
             )?;

@@ -67,8 +67,10 @@ fn copied(text: &str) -> Option<usize> {
 impl Access {
     /// Returns the percentage of vnodes that this node has received, while it receives some.
     pub(crate) async fn copied(&self, route: &Route, port: u16) -> Option<usize> {
-        let mut link =
-            Connection::start(route.open(port, self.limit).await.ok()?, self.limit).await.ok()?;
+        let mut link = Connection::start(route.open(port, self.limit).await.ok()?, self.limit)
+            .await
+            .ok()?
+            .named(route);
         let mut text = String::new();
         for family in ["node_ops", "streaming"] {
             text += &link
@@ -87,8 +89,12 @@ impl Access {
         time: Duration,
     ) -> Result<Traffic, Error> {
         let read = async || {
-            totals(&mut Connection::start(route.open(port, self.limit).await?, self.limit).await?)
-                .await
+            totals(
+                &mut Connection::start(route.open(port, self.limit).await?, self.limit)
+                    .await?
+                    .named(route),
+            )
+            .await
         };
         let (before, began) = (read().await?, Instant::now());
         sleep(time).await;

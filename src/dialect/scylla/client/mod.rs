@@ -28,3 +28,4 @@ pub mod tls;
 pub mod topology;
 mod vitals;
 mod volume;
+pub(crate) mod wire;

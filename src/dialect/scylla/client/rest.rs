@@ -5,6 +5,7 @@ use super::{
     error::Error,
     json::{Malformed, Splitter},
     route::Stream,
+    wire,
 };
 use bytes::Bytes;
 use http_body_util::{BodyExt as _, Empty, Limited};
@@ -35,6 +36,7 @@ type AnyError = Box<dyn std::error::Error + Send + Sync>;
 pub struct Connection {
     sender: SendRequest<Empty<Bytes>>,
     task: JoinHandle<()>,
+    peer: String,
     limit: Duration,
 }
 
@@ -54,7 +56,13 @@ impl Connection {
             .map_err(|error| Error::Handshake(error.to_string()))?;
         // If the connection fails, the next request returns an error.
         let task = tokio::spawn(async move { drop(connection.await) });
-        Ok(Self { sender, task, limit })
+        Ok(Self { sender, task, limit, peer: String::new() })
+    }
+
+    /// Names its node in the log.
+    pub(super) fn named(mut self, peer: &(impl ToString + ?Sized)) -> Self {
+        self.peer = peer.to_string();
+        self
     }
 
     /// Whether it can carry a request now.
@@ -126,6 +134,7 @@ impl Connection {
     }
 
     async fn send(&mut self, method: Method, path: &str) -> Result<Response<Incoming>, AnyError> {
+        wire::log(&self.peer, format!("{method} {path}"));
         self.sender.ready().await?;
         let request = Request::builder().method(method).uri(path).header(header::HOST, "localhost");
         Ok(self.sender.send_request(request.body(Empty::new())?).await?)

@@ -22,6 +22,7 @@ impl Access {
             &[("FOLDER", folders[0].as_str()?.as_bytes())],
             r#"df -Pk -- "$FOLDER""#,
         );
+        super::wire::log(route, "ssh: df");
         let table = tokio::time::timeout(self.limit, machine.run(User::Own, &script))
             .await
             .ok()?

@@ -273,7 +273,7 @@ impl Facts {
                     self.forces_gossip |= value == "true";
                 }
                 Some("consistent_cluster_management") => {
-                    self.disables_raft = value == "false" && self.is_raft_optional()
+                    self.disables_raft = value == "false" && self.is_raft_optional();
                 }
                 Some("authenticator") => {
                     self.needs_login = Some(!value.ends_with("AllowAllAuthenticator"));

@@ -150,7 +150,7 @@ impl Cluster<'_> {
         } else if self.is_quorum_lost() {
             "see QuorumLost: without a majority, no other node can take its place."
         } else if self.is_moving() {
-            "only a recovery ends the move to Raft: see `group0-operator recovery-plan`."
+            "only a recovery ends the move to Raft: see `group0-operator recover`."
         } else {
             "replace it, or ask `group0-operator ok-to-remove HOST`. After either it can never \
              return."

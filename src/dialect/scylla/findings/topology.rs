@@ -29,8 +29,8 @@ impl Cluster<'_> {
             // The parts that move with the topology are no findings of their own yet: ScyllaDB
             // moves them only after the request.
             let mut findings = self.before_the_move();
-            let message = "The topology is not on Raft yet. You must request the move, after you \
-                           have resolved all other findings.";
+            let message = "The topology is not on Raft yet. `group0-operator upgrade` or a \
+                           Group0Upgrade moves it.";
             findings.push(named(Code::TopologyNotOnRaft, not_yet, message));
             return findings;
         }
@@ -61,8 +61,9 @@ impl Cluster<'_> {
     }
 
     fn moving(&self, nodes: Vec<String>) -> Option<ExplainedFinding> {
-        let message = "The topology is moving to Raft. The move takes seconds, unless another finding holds \
-                       it up, and needs every node. Do not remove any node. Check again in a minute.";
+        let message = "The topology is moving to Raft. The move takes seconds, unless another \
+                       finding holds it up, and needs every node. Do not remove any node. Check \
+                       again in a minute.";
         let finding = if_named(named(Code::TopologyMoving, nodes, message))?;
         let hangs = !self.ghosts().is_empty()
             || !self.replicas().is_empty()
@@ -96,8 +97,8 @@ impl Cluster<'_> {
     /// Returns a finding about the members that at least one node does not see as `NORMAL` and up.
     fn not_seen_by_all(&self) -> Option<ExplainedFinding> {
         if !self.gossip.is_known() {
-            let message = "No node says which members it sees up. Add --ssh, which reaches the REST \
-                           API of each node, or correct --api-port.";
+            let message = "No node says which members it sees up. Add --ssh, which reaches the \
+                           REST API of each node, or correct --api-port.";
             return Some(doubt(Code::NoGossip, message));
         }
         let hosts: BTreeSet<_> = self
@@ -120,9 +121,9 @@ impl Cluster<'_> {
     pub(super) fn gossip_forced(&self) -> Option<ExplainedFinding> {
         let message = "force_gossip_topology_changes is set. With this setting, a node refuses to \
                        start once the topology is on Raft. Remove the setting from scylla.yaml on \
-                       every node, and then restart each node once `group0-operator ok-to-stop NODE \
-                       --allow GossipForced` says yes. `group0-operator upgrade` does both, and so does \
-                       spec.roll of a Group0Upgrade.";
+                       every node, and then restart each node once `group0-operator ok-to-stop \
+                       NODE --allow GossipForced` says yes. `group0-operator upgrade` does both, \
+                       and so does spec.roll of a Group0Upgrade.";
         let forces = |node: &Facts| node.forces_gossip && !node.has(Behavior::StartConditions);
         let has_moved = self
             .facts()
@@ -144,8 +145,8 @@ impl Cluster<'_> {
             return Vec::new();
         }
         let alone = "No other node sees this node as up. Check again in a minute. If nothing has \
-                     changed by then, check the network between the nodes. Also check whether this \
-                     node was removed from the cluster.";
+                     changed by then, check the network between the nodes. Also check whether \
+                     this node was removed from the cluster.";
         let is_alone = |node: &Facts| {
             let is_settled = self
                 .listed

@@ -126,6 +126,6 @@ fn recovery_guide(facts: &Facts) -> &'static str {
     if facts.is_group0_node() {
         "`group0-operator explain QuorumLost --dialect group0`"
     } else {
-        "`group0-operator recovery-plan`, or for pods `kubectl group0 recover`"
+        "`group0-operator recover`, or for pods `kubectl group0 recover`"
     }
 }

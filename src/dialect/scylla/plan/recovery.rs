@@ -400,7 +400,9 @@ fn follow(
     } else {
         let approved = spec.approved_plan_hash.clone();
         let of = Approval::DatabaseRecovery { hash, approved };
-        input.wait(Phase::Recovering, vec![Blocker::AwaitingApproval { of }])
+        let mut asks = input.wait(Phase::Recovering, vec![Blocker::AwaitingApproval { of }]);
+        asks.report.guidance.brief = text::brief(plan);
+        asks
     };
     planned.report.database_recovery = Some(report);
     Outcome::Recover(planned)

@@ -166,7 +166,7 @@ pub(super) fn lines(all: &[TableLoss]) -> Vec<String> {
     ));
     lines.push(
         "Outside of what is certainly lost, every write that was acknowledged at ALL is on a \
-         survivor."
+         survivor. Another write is missing only if it never reached a surviving replica."
             .into(),
     );
     lines

@@ -163,6 +163,13 @@ pub(super) fn procedure(
     match procedure {
         Ok(procedure) if refusals.is_empty() => Ok(procedure),
         Ok(_) => Err(refusals),
+        // With wrong host ids, the survivors seem to be in a new group already.
+        Err(it)
+            if it.code == RefusalCode::TopologyDiffers
+                && refusals.iter().any(|it| it.code == RefusalCode::NotDeclaredLost) =>
+        {
+            Err(refusals)
+        }
         Err(refusal) => {
             refusals.push(refusal);
             Err(refusals)

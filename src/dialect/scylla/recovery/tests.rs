@@ -1,11 +1,16 @@
 //! Tests the plans on recorded states of real clusters that were recovered in this way.
 
 use super::{losses::Replication, steps::Request, *};
-use crate::dialect::scylla::cluster::{
-    facts::{Facts, Migration},
-    recorded::recorded,
+use crate::{
+    dialect::scylla::{
+        cluster::{
+            facts::{Facts, Migration},
+            recorded::recorded,
+        },
+        procedure::commands::Commands,
+    },
+    model::crd::ClusterRef,
 };
-use crate::{dialect::scylla::procedure::commands::Commands, model::crd::ClusterRef};
 
 /// The hosts that were lost in the recorded recoveries. A survivor forgets the ids of removed
 /// hosts.
@@ -125,7 +130,7 @@ fn what_makes_a_recovery_dangerous_refuses_it() {
         (joining, RefusalCode::SurvivorUnstable),
         (stranger, RefusalCode::UnknownHost),
         (pending, RefusalCode::TemplatePending),
-        (with(lost(), |facts| facts.version = "5.4.9".into()), RefusalCode::UnknownRelease),
+        (with(lost(), |facts| facts.version = "5.1.9".into()), RefusalCode::UnknownRelease),
         // The survivors had not noticed each other yet when this state was recorded.
         (self::situation("five-1-majority-lost"), RefusalCode::SurvivorsApart),
     ] {

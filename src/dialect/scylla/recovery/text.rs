@@ -40,6 +40,43 @@ pub(crate) fn lines(
              normal mode."
         }
     })];
+    lines.extend(lost(plan));
+    let former = plan.group.filter(|group| !group.is_nil());
+    lines.extend(
+        former.map(|group| format!("This plan is valid only for the former group 0 {group}.")),
+    );
+    lines.extend(plan.led.as_ref().map(|led| format!("The leader is host {}.", led.leader)));
+    if plan.led.is_some() && plan.steps.iter().all(|step| step.kind != StepKind::ExcludeHosts) {
+        lines.push(heading("This plan is advice: it has never run on a release before 2026.1."));
+    }
+    lines.push(heading(
+        "Save this plan, because the first replacement or removal erases the evidence of the \
+         loss. Read it anew after each step: it marks the completed steps, and detects changes in \
+         the cluster.",
+    ));
+    let no_return = plan.steps.iter().position(|step| !step.reversible);
+    for (index, step) in plan.steps.iter().enumerate() {
+        if Some(index) == no_return {
+            let text =
+                "--- From here on there is no way back: the lost nodes can never return. ---";
+            lines.push(heading(text));
+        }
+        let done = if step.is_done() { "  [done]" } else { "" };
+        lines.push(format!("{}. {}{done}", index + 1, step.title));
+        if !step.is_done() {
+            lines.extend((!step.note.is_empty()).then(|| item(&step.note)));
+            lines.extend(step.orders.iter().flat_map(&order));
+        }
+    }
+    lines.push(heading("Afterwards:"));
+    lines.extend(plan.afterwards.iter().map(item));
+    lines.extend(no_return.map(|_| summary(plan)));
+    lines
+}
+
+/// Describes the lost hosts, and their data.
+fn lost(plan: &RecoveryPlan) -> Vec<String> {
+    let (mut lines, heading) = (Vec::new(), str::to_owned);
     if !plan.lost.is_empty() {
         lines.push(heading("These hosts are declared lost, and must never return:"));
         let fate =
@@ -76,44 +113,39 @@ pub(crate) fn lines(
             }
         }
     }
-    let former = plan.group.filter(|group| !group.is_nil());
-    lines.extend(
-        former.map(|group| format!("This plan is valid only for the former group 0 {group}.")),
-    );
-    lines.extend(plan.led.as_ref().map(|led| format!("The leader is host {}.", led.leader)));
-    if plan.led.is_some() && plan.steps.iter().all(|step| step.kind != StepKind::ExcludeHosts) {
-        lines.push(heading("This plan is advice: it has never run on a release before 2026.1."));
-    }
-    lines.push(heading(
-        "Save this plan, because the first replacement or removal erases the evidence of the \
-         loss. Read it anew after each step: it marks the completed steps, and detects changes in \
-         the cluster.",
+    lines
+}
+
+fn summary(plan: &RecoveryPlan) -> String {
+    let loss = plan
+        .data
+        .as_deref()
+        .map_or_else(|| "Rows that only the lost nodes had are lost.".into(), exposure::summary);
+    format!("In short: {loss} The lost nodes can never return, and that cannot be undone.")
+}
+
+/// Returns the plan for a person who lets the program run its commands. Only the first step is that person's.
+pub(crate) fn brief(plan: &RecoveryPlan) -> Vec<String> {
+    let (mut lines, no_return) = (lost(plan), plan.steps.iter().position(|step| !step.reversible));
+    let leader = plan
+        .led
+        .as_ref()
+        .map(|it| format!(" The leader is host {}.", it.leader))
+        .unwrap_or_default();
+    lines.push(format!(
+        "The survivors form a new group 0 in these steps.{leader} --show-commands lists the \
+         commands for each node."
     ));
-    let no_return = plan.steps.iter().position(|step| !step.reversible);
     for (index, step) in plan.steps.iter().enumerate() {
-        if Some(index) == no_return {
-            let text =
-                "--- From here on there is no way back: the lost nodes can never return. ---";
-            lines.push(heading(text));
-        }
-        let done = if step.is_done() { "  [done]" } else { "" };
-        lines.push(format!("{}. {}{done}", index + 1, step.title));
-        if !step.is_done() {
-            lines.extend((!step.note.is_empty()).then(|| item(&step.note)));
-            lines.extend(step.orders.iter().flat_map(&order));
-        }
+        let remark = match step.kind {
+            _ if step.is_done() => " [done]".into(),
+            StepKind::Isolate => format!(". This step is yours. {}", step.note),
+            _ if Some(index) == no_return => " (the point of no return)".into(),
+            _ => String::new(),
+        };
+        lines.push(item(format!("{}. {}{remark}", index + 1, step.title)));
     }
-    lines.push(heading("Afterwards:"));
-    lines.extend(plan.afterwards.iter().map(item));
-    if no_return.is_some() {
-        let loss = plan.data.as_deref().map_or_else(
-            || "Rows that only the lost nodes had are lost.".into(),
-            exposure::summary,
-        );
-        lines.push(format!(
-            "In short: {loss} The lost nodes can never return, and that cannot be undone."
-        ));
-    }
+    lines.push(summary(plan));
     lines
 }
 

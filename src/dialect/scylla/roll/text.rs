@@ -136,7 +136,7 @@ pub(crate) fn promise(view: &View<'_>, terms: &Terms, order: &[Batch]) -> Sectio
     let levels: Vec<_> = terms.levels.iter().map(|it| it.name()).collect();
     let caveats = order.iter().take(1).flat_map(|it| terms.gate(view, &[]).stop(it).caveats);
     let title = format!(
-        "The gate keeps the majority of group 0, and {} for clients.",
+        "Each stop keeps the majority of group 0, and {} for clients.",
         levels.join(" and ")
     );
     Section::new(title, caveats.map(|it| Entry::Item(it.message)))
@@ -155,7 +155,7 @@ pub(crate) fn end_of_the_way_back(goal: Goal, view: &View<'_>, last: &Batch) -> 
         Goal::Release(_) => "only a backup brings the former release back".into(),
     };
     Some(format!(
-        "The way back ends before the last restart, that of {}. After it, {loss}.",
+        "Rollback ends with the last restart, that of {}. After it, {loss}.",
         listed(&last.iter().map(|it| view.name(*it)).collect::<Vec<_>>())
     ))
 }

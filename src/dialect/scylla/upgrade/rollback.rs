@@ -174,23 +174,20 @@ pub(super) fn refusal(context: Context<'_>, view: &View<'_>) -> Option<String> {
         })
     });
     let silent = view.those(|it| it.failure.is_some());
-    let is_open = match job.undoes {
-        Some(Goal::Release(_)) => {
-            staying.any(|it| {
-                roll::release(view, it.host_id).map(|it| it.to_string()) == job.former_release
-            }) || silent.iter().any(|it| {
-                has_former_packages(context, &job, it.host_id) == Some(true)
-                    && context.inspection(it.host_id).is_some_and(|it| it.claim.is_some())
-            })
-        }
-        _ => {
-            let key = context.gossip_key();
-            let lifts = match key {
-                GossipKey::Schema => job.changes.settings.contains_key(key.name()),
-                GossipKey::Topology => job.changes.settings.get(key.name()) == Some(&None),
-            };
-            !lifts || staying.any(|it| it.forces_gossip || it.disables_raft)
-        }
+    let is_open = if let Some(Goal::Release(_)) = job.undoes {
+        staying.any(|it| {
+            roll::release(view, it.host_id).map(|it| it.to_string()) == job.former_release
+        }) || silent.iter().any(|it| {
+            has_former_packages(context, &job, it.host_id) == Some(true)
+                && context.inspection(it.host_id).is_some_and(|it| it.claim.is_some())
+        })
+    } else {
+        let key = context.gossip_key();
+        let lifts = match key {
+            GossipKey::Schema => job.changes.settings.contains_key(key.name()),
+            GossipKey::Topology => job.changes.settings.get(key.name()) == Some(&None),
+        };
+        !lifts || staying.any(|it| it.forces_gossip || it.disables_raft)
     };
     if is_open {
         let is_unknown =

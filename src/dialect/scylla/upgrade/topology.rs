@@ -125,7 +125,7 @@ impl UpgradeStep for Follow<'_> {
 
     fn describe(&self) -> Result<Vec<Section>, Wait> {
         Ok(vec![Section::new(
-            "Wait until topology, logins and views are on Raft, and then one more minute.",
+            "Wait until topology, roles and views are on Raft, and then one more minute.",
             [Entry::item(
                 "Compare roles, grants, service levels and built views with those before.",
             )],

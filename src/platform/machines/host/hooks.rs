@@ -6,6 +6,7 @@ use crate::{
         client::{
             route::Route,
             ssh::{error::last_line, shell::Output},
+            wire,
         },
         procedure::commands::UNIT,
     },
@@ -89,7 +90,8 @@ impl Hooks {
             (!can_restart, "The machines were not checked. Add --ssh."),
             (
                 !keeps_copy && self.show_config.is_none(),
-                "The scylla.yaml of the next start, so a revert can stay unseen. Add --show-config.",
+                "The scylla.yaml of the next start, so a revert can stay unseen. Add \
+                 --show-config.",
             ),
             (
                 lacks(&self.is_running),
@@ -101,7 +103,8 @@ impl Hooks {
             (lacks(&self.show_free_space), "The free disk space. Add --show-free-space."),
             (
                 has_hooks,
-                "Your commands that a killed run has left running. Let them end before the next run.",
+                "Your commands that a killed run has left running. Let them end before the next \
+                 run.",
             ),
             (
                 has_hooks && !has_ssh,
@@ -132,6 +135,9 @@ impl Hooks {
 }
 
 pub(super) fn shell(command: &str, route: &Route) -> Command {
+    // Arguments and variables may have passwords.
+    let program = command.split_whitespace().next().filter(|it| !it.contains('='));
+    wire::log(route, format!("your command, on this computer: {} …", program.unwrap_or_default()));
     let mut shell = Command::new("sh");
     shell.args(["-c", command]).env("NODE", route.to_string()).stdin(Stdio::null());
     shell

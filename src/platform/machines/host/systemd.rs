@@ -10,6 +10,7 @@ use crate::{
             error::{Cause, last_line},
             shell::{Output, User, with_variables},
         },
+        wire,
     },
     model::{
         act::Failure,
@@ -70,7 +71,15 @@ fn mishap(line: &str, asked_at: Timestamp) -> Option<Mishap> {
 }
 
 impl Systemd<'_> {
-    async fn run(self, variables: &[(&str, &[u8])], script: &str) -> Result<Output, Failure> {
+    /// `purpose` stands for the script in the log, because its text and its values may have passwords.
+    async fn run(
+        self,
+        purpose: &str,
+        variables: &[(&str, &[u8])],
+        script: &str,
+    ) -> Result<Output, Failure> {
+        let user = if matches!(self.user, User::Root) { " as root" } else { "" };
+        wire::log(self.machine.host(), format!("ssh{user}: {purpose}"));
         self.machine.run(self.user, &with_variables(variables, script)).await.map_err(|why| {
             match why.cause {
                 Cause::Broken(_) => Failure::Unknown(why.to_string()),
@@ -83,7 +92,8 @@ impl Systemd<'_> {
         let own = [("task", task), ("unit", self.unit)];
         let all: Vec<_> =
             own.iter().chain(variables).map(|(name, value)| (*name, value.as_bytes())).collect();
-        self.run(&all, include_str!("systemd.sh")).await
+        self.run(&format!("systemd.sh {task} {}", self.unit), &all, include_str!("systemd.sh"))
+            .await
     }
 
     async fn task(self, task: &str, variables: &[(&str, &str)]) -> Result<Output, Failure> {
@@ -150,7 +160,15 @@ impl Systemd<'_> {
     }
 
     pub async fn check(self, script: &str) -> Result<(), Failure> {
-        succeeded(self.run(&[], script).await?).map(drop)
+        succeeded(
+            self.run(
+                "check that the script of the install or the preparation can run",
+                &[],
+                script,
+            )
+            .await?,
+        )
+        .map(drop)
     }
 
     /// Changes `scylla.yaml`. With a tag, one copy has the file from before all changes with that tag.
@@ -178,7 +196,10 @@ impl Systemd<'_> {
             ("text", &after),
             ("kept", copy.as_bytes()),
         ];
-        succeeded(self.run(&variables, include_str!("replace-file.sh")).await?).map(drop)
+        succeeded(
+            self.run("replace scylla.yaml", &variables, include_str!("replace-file.sh")).await?,
+        )
+        .map(drop)
     }
 
     pub async fn prepare(self, command: &str) -> Result<(), Failure> {

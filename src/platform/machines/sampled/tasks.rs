@@ -91,7 +91,7 @@ impl<R: Reader> Sampled<R> {
             Task::CompareMetadata => {
                 access
                     .compare_metadata(&self.reading.routes.values().cloned().collect::<Vec<_>>())
-                    .await?
+                    .await?;
             }
             Task::VersionSchema => access.change_schema(route, ANY_CHANGE).await?,
             Task::SaveSchema { file } if Path::new(file).exists() => {}

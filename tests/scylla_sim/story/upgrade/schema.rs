@@ -71,11 +71,11 @@ fn a_node_that_is_lost_in_the_move_is_named_and_recovered_from() {
     for kills in [None, Some(BTreeSet::new())] {
         let mut world = without_raft();
         expect(&mut world, "upgrade --yes --stop-before-last", 0, "--rollback");
-        let (lost, last) =
+        let (lost, remaining) =
             (world.story.stopped[0], (0..3).find(|it| !world.story.stopped.contains(it)).unwrap());
         world.lose(lost, world.now);
-        world.configure(last, RAFT_KEY, Some(&"true".into()));
-        world.cycle(last, true);
+        world.configure(remaining, RAFT_KEY, Some(&"true".into()));
+        world.cycle(remaining, true);
         world.pass(200 * SECOND);
         let option = format!("--lost {}", world.cluster.hosts[lost].id);
         expect(&mut world, "upgrade --yes", 1, &option);

@@ -7,7 +7,7 @@ mod decode;
 mod tests;
 
 pub use super::error::CqlFailure;
-use super::{route::Stream, tls};
+use super::{route::Stream, tls, wire};
 use crate::dialect::scylla::cluster::facts::Row;
 use cassandra_protocol::{
     authenticators::{SaslAuthenticatorProvider as _, StaticPasswordAuthenticatorProvider},
@@ -67,6 +67,8 @@ pub struct Login {
 /// A connection that is ready for statements.
 pub struct Connection {
     stream: BufReader<Stream>,
+    /// Names the node in the log.
+    pub(super) peer: String,
     limit: Duration,
     /// The stream id of the last request. An answer that comes after its time limit has an id for
     /// which nobody waits, and is skipped.
@@ -124,6 +126,7 @@ impl Connection {
         let mut connection = Self {
             stream: BufReader::new(stream),
             limit,
+            peer: String::new(),
             last_id: 0,
             broken: None,
             bytes_max: BYTES_MAX,
@@ -138,9 +141,9 @@ impl Connection {
     async fn log_in(mut self, login: Option<&Login>) -> Result<Self, CqlFailure> {
         let Login { user, password } = login.ok_or_else(|| {
             CqlFailure::Login(
-                "the server asks for a login: give --user and --password-file to \
-                 group0-operator. The operator and kubectl group0 take \
-                 spec.clusterRef.scylla.credentialsSecretRef of the Group0Upgrade"
+                "the server asks for a login: give --user and --password-file to group0-operator. \
+                 The operator and kubectl group0 take spec.clusterRef.scylla.credentialsSecretRef \
+                 of the Group0Upgrade"
                     .into(),
             )
         })?;
@@ -183,6 +186,7 @@ impl Connection {
         statement: &str,
         consistency: Consistency,
     ) -> Result<(), CqlFailure> {
+        wire::log(&self.peer, statement);
         let query_params = QueryParams { consistency, ..QueryParams::default() };
         let query = BodyReqQuery { query: statement.to_owned(), query_params };
         match self.call(Envelope::new_query(query, Flags::empty(), Version::V4)).await? {
@@ -202,6 +206,7 @@ impl Connection {
             let pages = due.drain(..).map(|(number, state)| {
                 let id = self.next_id();
                 open.insert(id, number);
+                wire::log(&self.peer, statements[number]);
                 Envelope { stream_id: id, ..page_request(statements[number], state) }
             });
             let requests: Vec<_> = pages.collect();
@@ -263,6 +268,7 @@ impl Connection {
         statement: &str,
         visit: &mut impl FnMut([Cell<'_>; N]),
     ) -> Result<(), CqlFailure> {
+        wire::log(&self.peer, statement);
         let mut state = None;
         for _ in 0..PAGES_MAX {
             self.bytes_max = SCANNED_BYTES_MAX;

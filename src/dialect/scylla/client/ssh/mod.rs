@@ -82,6 +82,7 @@ impl Ssh {
         let (options, turns, name) = (self.options.clone(), self.turns.clone(), host.to_owned());
         let task = tokio::spawn(async move {
             let _turn = turns.acquire().await;
+            super::wire::log(&name, format!("log in: {}", options.command_line(&name)));
             let master = Master::connect(&options, &name).await;
             master.map(Arc::new).map_err(|cause| (cause, Instant::now()))
         });
@@ -169,7 +170,7 @@ impl SshMachine {
         };
         match &opened {
             Ok((_, address)) => {
-                drop(master.ports.known().insert(port, Port::Open(address.clone())))
+                drop(master.ports.known().insert(port, Port::Open(address.clone())));
             }
             Err(SshError { cause: Cause::Port(_), .. }) => master.ports.close(port).await,
             Err(_) => drop(master.ports.known().remove(&port)),

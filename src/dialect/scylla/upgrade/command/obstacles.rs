@@ -23,18 +23,6 @@ use crate::{
 };
 use std::collections::BTreeSet;
 
-/// The findings that a step ends.
-const OWN: [Code; 8] = [
-    Code::SchemaNotOnRaft,
-    Code::SchemaMoving,
-    Code::GossipForced,
-    Code::TopologyNotOnRaft,
-    Code::TopologyMoving,
-    Code::AuthNotOnRaft,
-    Code::ViewsNotOnRaft,
-    Code::NoSchemaVersion,
-];
-
 pub(super) fn refused(why: impl Into<String>) -> Wait {
     Wait::telling(Notice::Refused(vec![Entry::item(why)]))
 }
@@ -57,8 +45,8 @@ pub(super) fn check(
     let has_work = steps.iter().any(|it| it.consent() != Consent::Needless);
     let only_installs = (!context.is_behind() || context.early_install().is_some())
         && run.request.target.is_some_and(|it| !Goal::Release(it).missed_by(view).is_empty());
-    let is_own = |code| {
-        (has_work && OWN.contains(&code))
+    let is_own = |code: Code| {
+        (has_work && code.is_ended_by_upgrade())
             || (code == Code::MixedReleases && only_installs)
             || (context.postpones_move() && ON_GOSSIP.contains(&code))
     };

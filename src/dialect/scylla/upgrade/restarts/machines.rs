@@ -233,7 +233,7 @@ impl Restarts<'_> {
             return Guidance {
                 needs: Needs { machines: awaited.clone(), awaited, ..Needs::default() },
                 notice: end.map(Notice::Remark),
-                news: Vec::new(),
+                ..Guidance::default()
             };
         };
         let machines = effect::watched(context, &self.job, &self.record, &[host].into());
@@ -243,6 +243,6 @@ impl Restarts<'_> {
                 self.view.name(host)
             ))
         });
-        Guidance { needs: Needs { machines, ..Needs::default() }, notice, news: Vec::new() }
+        Guidance { needs: Needs { machines, ..Needs::default() }, notice, ..Guidance::default() }
     }
 }

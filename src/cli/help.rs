@@ -1,0 +1,96 @@
+//! Gives each command its examples, its page of the manual, and headings for its options. `--help`, the man pages
+//! and the command reference all show the result.
+
+use clap::{Arg, Command};
+
+/// The name of a command, its page, and its examples without the name.
+type Entry = (&'static str, &'static str, &'static [&'static str]);
+
+#[rustfmt::skip]
+const OPERATOR: [Entry; 14] = [
+    ("health", "scylladb/health", &["--hosts 10.0.0.1 --ssh", "--context prod --watch", "--context prod --save facts.json"]),
+    ("ok-to-stop", "scylladb/health", &["10.0.0.2 --hosts 10.0.0.1 --ssh", "--rack r1 --context prod --wait 10m"]),
+    ("ok-to-remove", "scylladb/health", &["10.0.0.3 --hosts 10.0.0.1 --ssh"]),
+    ("explain", "README", &["QuorumLost", "upgrade", "scylladb/rollback"]),
+    ("upgrade", "scylladb/upgrade", &["--hosts 10.0.0.1 --ssh --dry-run", "--context prod --to 2026.2 --install apt", "--context prod --rollback"]),
+    ("check", "scylladb/upgrade", &["--hosts 10.0.0.1 --ssh", "--namespace scylla --credentials-secret login"]),
+    ("roll", "scylladb/roll", &["--hosts 10.0.0.1 --ssh", "--context prod --set compaction_static_shares=100", "--context prod --rollback"]),
+    ("move-topology", "scylladb/upgrade-reference", &["--hosts 10.0.0.1 --ssh"]),
+    ("recover", "scylladb/recover", &["--hosts 10.0.0.1 --ssh", "--context prod --lost HOST_ID,HOST_ID --dry-run"]),
+    ("recovery-plan", "scylladb/recover-reference", &["--hosts 10.0.0.1 --ssh --lost HOST_ID"]),
+    ("kubectl", "operator/plugin", &["status -n scylla"]),
+    ("run", "operator/reference", &["--namespace scylla"]),
+    ("crd", "operator/group0upgrade", &["--dir crds"]),
+    ("local", "node/run-locally", &["-f examples/upgrade.yaml --dir demo"]),
+];
+
+#[rustfmt::skip]
+const PLUGIN: [Entry; 18] = [
+    ("status", "operator/plugin", &["-n scylla --watch"]),
+    ("plan", "operator/plugin", &["-n scylla"]),
+    ("approve", "operator/steer", &["-n scylla"]),
+    ("pause", "operator/steer", &["db"]),
+    ("resume", "operator/steer", &["db"]),
+    ("cancel", "operator/steer", &["db --dry-run"]),
+    ("retry", "operator/steer", &["db"]),
+    ("recover", "scylladb/recover-kubernetes", &["-n scylla --credentials-secret login"]),
+    ("confirm-dead", "operator/plugin", &["db-2 --reason 'its disk is broken'"]),
+    ("confirm-alive", "operator/plugin", &["db-2"]),
+    ("override", "operator/guards", &["ClockOff --for 30m --reason 'NTP is repaired'"]),
+    ("check", "scylladb/upgrade-kubernetes", &["-n scylla"]),
+    ("health", "scylladb/health", &["-n scylla"]),
+    ("ok-to-stop", "scylladb/health", &["db-0 -n scylla"]),
+    ("ok-to-remove", "scylladb/health", &["db-2 -n scylla"]),
+    ("explain", "README", &["AwaitingApproval"]),
+    ("report", "operator/plugin", &["db --dry-run"]),
+    ("completion", "operator/plugin", &["bash"]),
+];
+
+/// Each heading with the long names of its options. All others stand first, under "Options".
+#[rustfmt::skip]
+const HEADINGS: [(&str, &[&str]); 9] = [
+    ("Pace", &["stop-after", "stop-before-last", "parallel", "pause", "return-within", "wait"]),
+    ("Safety checks", &["check", "accept", "watch", "allow", "consistency", "ignore-keyspace", "assume-down", "allow-newer-release"]),
+    ("Lost nodes", &["lost", "replace", "replace-host", "remove-host", "retry"]),
+    ("Connection", &["context", "hosts", "ssh", "ssh-user", "ssh-config", "cql-port", "api-port", "metrics-port", "timeout", "gap"]),
+    ("Kubernetes", &["namespace", "kubeconfig", "as", "as-group", "credentials-secret"]),
+    ("Login", &["cqlshrc", "user", "password-file"]),
+    ("TLS", &["ca", "cert", "key", "key-password-file", "skip-name-check", "server-name"]),
+    ("Saved facts", &["save", "from"]),
+    ("Output", &["output", "verbose", "show-commands"]),
+];
+
+/// Begins the last line of a command's help.
+pub(super) const MANUAL: &str = "Manual: ";
+
+pub(super) fn of_operator(command: Command) -> Command {
+    let reads_cluster = command.get_arguments().any(|it| it.get_id() == "hosts");
+    completed(
+        if reads_cluster { command.mut_args(headed) } else { command },
+        "group0-operator",
+        &OPERATOR,
+    )
+}
+
+pub(super) fn of_plugin(command: Command) -> Command {
+    completed(command, "kubectl group0", &PLUGIN)
+}
+
+fn headed(option: Arg) -> Arg {
+    match HEADINGS.iter().find(|it| option.get_long().is_some_and(|name| it.1.contains(&name))) {
+        Some((heading, _)) => option.help_heading(*heading),
+        None => option,
+    }
+}
+
+fn completed(command: Command, program: &str, all: &[Entry]) -> Command {
+    let Some((name, page, examples)) = all.iter().find(|it| it.0 == command.get_name()) else {
+        return command;
+    };
+    let examples: Vec<_> = examples.iter().map(|it| format!("  {program} {name} {it}")).collect();
+    let own = command.get_after_help().map(|it| format!("{it}\n\n")).unwrap_or_default();
+    command.after_help(format!(
+        "Examples:\n{}\n\n{own}{MANUAL}{program} explain {page}",
+        examples.join("\n")
+    ))
+}
