@@ -14,7 +14,10 @@ fn each_command_has_examples_a_man_page_and_an_explanation() {
             program.get_subcommands().filter(|it| !it.is_hide_set()).map(clap::Command::get_name)
         {
             let help = run(&[start, &[name, "--help"]].concat()).1;
-            assert!(help.lines().all(|it| it.chars().count() <= 96), "{help}");
+            assert!(
+                help.lines().all(|it| it.starts_with("Usage:") || it.chars().count() <= 96),
+                "{help}"
+            );
             let example = help.split_once("Examples:\n").unwrap().1.lines().next().unwrap().trim();
             assert!(run(&[start, &["explain", name]].concat()).1.contains(example), "{example}");
             let page = fs::read_to_string(

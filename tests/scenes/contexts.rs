@@ -33,7 +33,7 @@ fn a_context_connects_and_options_win() {
     let replay = Scene::load(ON_GOSSIP).serve();
     let (file, host) = (file(&replay.address(1)), replay.address(1));
     for (line, code, words) in [
-        ("check", 1, "upgrade --ssh --context=prod\n"),
+        ("check", 1, "upgrade --ssh --context prod\n"),
         ("check --user other -v", 1, &*format!("{host}: SELECT version FROM system.versions")),
         ("check --context closed", 2, "port 1"),
         (

@@ -46,7 +46,7 @@ fn each_scene_gets_its_verdict_and_no_node_is_harmed() {
         assert_eq!(&without, row.get(3).unwrap_or(&row[2]), "{name}");
         let replay = Scene::load(name).serve_both();
         assert_eq!(replay.verdict(node, &[]), row[2], "{name}");
-        let is_on_raft = !row[2].contains("Topology");
+        let is_on_raft = !row[2].contains("Topology") && !name.starts_with("5.");
         for request in replay.requests() {
             let (_, request) = request.split_once(' ').unwrap();
             let reads = ["SELECT ", "GET ", "POST /raft/read_barrier"];

@@ -16,6 +16,14 @@ fn the_manual_shows_the_screen_of_the_example() {
     assert_eq!(run(&["kubectl", "health", "--from", EXAMPLE]).1, screen);
 }
 
+/// Saved facts have no connection, so they lead to no command.
+fn without_command(screen: &str) -> String {
+    let kept = screen
+        .split("\n\n")
+        .filter(|it| !it.starts_with("First try to start") && !it.contains("--dry-run"));
+    kept.collect::<Vec<_>>().join("\n\n")
+}
+
 #[test]
 fn a_file_of_one_command_serves_the_others_and_has_no_password() {
     let folder = tempfile::tempdir().unwrap();
@@ -25,7 +33,7 @@ fn a_file_of_one_command_serves_the_others_and_has_no_password() {
     let replay = Scene::load("2026.2.5/majority-lost").serve();
     let login = ["--user", "ops", "--password-file", &password, "--save", &file];
     let (code, screen) = replay.run("health", 1, &login);
-    assert_eq!(run(&["health", "--from", &file]), (code, screen, String::new()));
+    assert_eq!(run(&["health", "--from", &file]), (code, without_command(&screen), String::new()));
     assert!(!fs::read_to_string(&file).unwrap().contains("a secret"));
 
     let (_, report) = replay.report("check", 1, &["--save", &file]);
@@ -33,7 +41,8 @@ fn a_file_of_one_command_serves_the_others_and_has_no_password() {
     let lost = lost.map(|node| node["hostId"].as_str().unwrap()).collect::<Vec<_>>().join(",");
     for line in [&["check"][..], &["recovery-plan", "--lost", &lost]] {
         let (code, text, _) = run(&[line, &["--from", &file]].concat());
-        assert_eq!((code, text), replay.run(line[0], 1, &line[1..]));
+        let live = replay.run(line[0], 1, &line[1..]);
+        assert_eq!((code, text.trim_end()), (live.0, without_command(&live.1).trim_end()));
     }
 }
 

@@ -56,6 +56,14 @@ impl Cluster {
         })
     }
 
+    /// Returns the words after "the cluster". The shipped scylla.yaml gives a cluster no name.
+    pub(crate) fn title(&self) -> String {
+        let node = self.survey.nodes.first().map_or("?", |it| &it.name);
+        self.name()
+            .filter(|it| !it.is_empty())
+            .map_or_else(|| format!("of {node}, which has no name"), Into::into)
+    }
+
     /// Returns its name, if a node has answered.
     pub fn name(&self) -> Option<&str> {
         self.survey.nodes.iter().find_map(|node| Some(&*node.answer.as_ref().ok()?.cluster))

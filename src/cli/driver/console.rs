@@ -25,21 +25,19 @@ pub(crate) struct Console {
 }
 
 impl Console {
-    pub fn new(output: Output, is_confirmed: bool, cluster: Option<&str>) -> Self {
+    pub fn new(output: Output, is_confirmed: bool, cluster: String) -> Self {
         let render = if output == Output::Json { as_json } else { as_text };
         Self {
             events: Events(Arc::new(move |it| terminal::write(&render(&it)))),
             is_confirmed,
             has_input: true,
-            cluster: cluster.unwrap_or_default().into(),
+            cluster,
         }
     }
 
     /// Shows a plan under the name of the cluster that it would change.
     pub fn show_plan(&self, mut sections: Vec<Section>) {
-        // The shipped scylla.yaml gives a cluster no name.
-        let name = if self.cluster.is_empty() { "without a name" } else { &self.cluster };
-        sections.insert(0, Section::new(format!("Plan for the cluster {name}"), []));
+        sections.insert(0, Section::new(format!("Plan for the cluster {}", self.cluster), []));
         self.events.show(sections);
     }
 

@@ -56,7 +56,7 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
     let facts = (begun.is_none() && !arguments.dry_run)
         .then(|| beside(&arguments.journal, &format!("facts-{}", Timestamp::now().as_second())));
     let (source, mut cluster) = read(&arguments.cluster, stored.as_ref(), facts.as_deref()).await?;
-    let mut console = Console::new(arguments.cluster.output, arguments.yes, cluster.name());
+    let mut console = Console::new(arguments.cluster.output, arguments.yes, cluster.title());
     let (access, events) = (&source.settings.access, console.events.clone());
     let hooks = &Hooks {
         replace: arguments.replace.clone(),
@@ -208,7 +208,7 @@ pub async fn move_topology(arguments: &MoveArguments) -> Result<u8, Error> {
     };
     let (stored, console) = (
         stored.filter(is_open),
-        Console::new(arguments.cluster.output, arguments.yes, cluster.name()),
+        Console::new(arguments.cluster.output, arguments.yes, cluster.title()),
     );
     if let Some(why) =
         routes::against_move(&cluster, source.ssh.is_some()).filter(|_| stored.is_none())

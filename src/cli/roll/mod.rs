@@ -71,7 +71,7 @@ async fn start(
         request.chosen = chosen(arguments, &reader.source, &view).await?;
         check_keys(arguments, &reader.source, &cluster, &view).await?;
     }
-    let console = Console::new(options.cluster.output, options.yes, cluster.name());
+    let console = Console::new(options.cluster.output, options.yes, cluster.title());
     let hooks = Hooks {
         keeps_output_clean: options.cluster.output == Output::Json,
         ..options.hooks.clone()

@@ -309,9 +309,12 @@ impl Site for Machines {
     fn failing_routes(&self) -> Vec<&Route> {
         let lost = self.lost();
         let survivors = self.survivors();
+        let known: BTreeSet<_> = self.all.values().filter_map(|it| it.host).collect();
+        let has_new_member =
+            survivors.iter().any(|it| it.facts.member_ids().any(|id| !known.contains(&id)));
         let is_lost = move |host| {
             lost.contains(&host)
-                && (survivors.is_empty()
+                && (!has_new_member
                     || survivors.iter().any(|it| it.facts.member_ids().any(|id| id == host)))
         };
         let machines = self.all.values().filter(move |it| !it.host.is_some_and(&is_lost));
