@@ -119,7 +119,7 @@ async fn recover_says_what_to_do_and_continues_after_a_kill() {
     let asked =
         until_exit(3, &mut on_machines(&cluster, folder.path(), &["recover", "--lost", &lost]))
             .await;
-    assert!(asked.contains("no way back") && asked.contains("Not confirmed"), "{asked}");
+    assert!(asked.contains("point of no return") && asked.contains("Not confirmed"), "{asked}");
 
     let (mut arguments, mut restarts) = (vec!["recover", "--yes", "--lost", &lost], 0);
     let ended = 'runs: loop {

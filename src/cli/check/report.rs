@@ -176,7 +176,10 @@ impl CheckReport {
 
 /// Returns the first lines of a text about the cluster with this name.
 pub(super) fn title(cluster: Option<&str>) -> String {
-    cluster.map(|name| format!("cluster {}\n\n", printable(name))).unwrap_or_default()
+    cluster
+        .filter(|it| !it.is_empty())
+        .map(|name| format!("cluster {}\n\n", printable(name)))
+        .unwrap_or_default()
 }
 
 impl Line {

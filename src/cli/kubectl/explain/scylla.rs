@@ -78,7 +78,9 @@ mod tests {
 
     #[test]
     fn the_manual_has_each_code_and_no_other() {
-        for (name, path) in [(" Code {", SCYLLA_FINDINGS), (" RefusalCode {", IN_PODS)] {
+        for (name, path) in
+            [(" Code {", SCYLLA_FINDINGS), (" RefusalCode {", "scylladb/recover-reference")]
+        {
             let source = include_str!("../../../model/finding.rs");
             let (_, variants) = source.split_once(name).unwrap();
             let variants = variants.split_once('}').unwrap().0.split(',').map(str::trim);

@@ -295,7 +295,8 @@ impl Gate<'_> {
             ruling.except(
                 Gap::Voters,
                 format!(
-                    "No read barrier proves that Raft runs on {}. That needs the REST API (--ssh).",
+                    "No read barrier proves that Raft runs on {}. That needs the REST API (--ssh) \
+                     of a release that offers one.",
                     names(&untried)
                 ),
             );

@@ -183,7 +183,7 @@ impl Gate<'_> {
         if !unmeasured.is_empty() {
             ruling.except(
                 Gap::Disks,
-                format!("The free disk space of {} is unknown.", names(&unmeasured)),
+                format!("ScyllaDB does not report the free disk space of {}.", names(&unmeasured)),
             );
         }
         let stopped: BTreeSet<_> = view

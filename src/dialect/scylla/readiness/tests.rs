@@ -129,7 +129,7 @@ fn each_release_has_its_own_demands() {
     assert_eq!(on("2025.1.0", "e-done").outcome, Outcome::Ready);
     assert_eq!(codes(&on("2026.1.0", "e-done")), [Code::ViewsNotOnRaft, Code::NoSchemaVersion]);
     assert_eq!(codes(&on("2026.2.0", "e-done")), [Code::MarkerMissing, Code::NoSchemaVersion]);
-    assert_eq!(codes(&on("5.2.0", "e-done")), [Code::UnknownRelease]);
+    assert_eq!(codes(&on("5.1.0", "e-done")), [Code::UnknownRelease]);
     assert_eq!(on("0.1.0", "e-done").outcome, Outcome::Ready, "this is group0-node");
 }
 
@@ -153,16 +153,20 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
         quorum: 3 of 3 voters of group 0 take part
 
         Not ready: something is left to do on this release.
-        - all nodes: The topology is not on Raft yet. You must request the move, after you have resolved all other findings.
+        - all nodes: The topology is not on Raft yet. `group0-operator upgrade` or a Group0Upgrade moves it.
 
         The route to 2026.2:
         1. To 6.1. The topology moves to Raft before the install. The move is known to be faulty on this release. A node can miss the new CDC generation (commit 4f5550d7f2 in ScyllaDB's repository). No patch level of this series mends it; --postpone-move leaves the move to a later release.
-        2. To 6.2. The new release may not read the hints of the former one, and such a file blocks later hints. `upgrade` does not wait for their delivery, so give it a --pause that is long enough, and repair afterwards (db/commitlog/commitlog.cc of 6.2 in ScyllaDB's repository).
+        2. To 6.2. The new release may not read the hints of the former one, and such a file blocks later hints. So each node delivers its hints before it stops (db/commitlog/commitlog.cc of 6.2 in ScyllaDB's repository).
         3. To 2025.1. The licence changes: 6.2 is the last release under the AGPL. Read the new licence before you install (LICENSE-ScyllaDB-Source-Available.md in ScyllaDB's repository).
         4. To 2026.1.
         5. To 2026.2.
 
-        Next, on one node, once:
+        Next, let group0 do what is left. It shows its plan, and asks first:
+
+          group0-operator explain scylladb/upgrade
+
+        Or by hand, without its checks, on one node, once:
 
           curl -sS -X POST http://127.0.0.1:10000/storage_service/raft_topology/upgrade
 
@@ -183,7 +187,7 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
         Not ready: something is left to do on this release.
         - 127.0.77.3: The node cannot be read: port 9042: connection refused. The node is down. Until it is back, no node can join or leave, and no tablet can migrate. Start it. If it is permanently lost, replace it, or ask `group0-operator ok-to-remove HOST`. After either it can never return.
         - 127.0.77.3: At least one node does not see this node up and NORMAL. Check again in a minute. If nothing has changed by then, start the nodes that are down, or repair the network between the nodes.
-        - 127.0.77.1, 127.0.77.2: The topology is not on Raft yet. You must request the move, after you have resolved all other findings.
+        - 127.0.77.1, 127.0.77.2: The topology is not on Raft yet. `group0-operator upgrade` or a Group0Upgrade moves it.
     "]].assert_eq(&report(&recorded("b-legacy-one-down")).text());
     let json = serde_json::to_value(report(&recorded("e-done"))).unwrap();
     assert_eq!(

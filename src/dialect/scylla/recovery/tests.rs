@@ -34,7 +34,7 @@ fn situation(state: &str) -> RecoveryInput {
     let of = |node: &Node| {
         let group = node.answer.as_ref().ok().and_then(|facts| facts.group);
         let committed = group.map(|group| (group, 20)).into_iter().collect();
-        Some((node.host_id?, Details { committed, ..details.clone() }))
+        Some((node.host_id?, Details { committed, history: group, ..details.clone() }))
     };
     let details = nodes.iter().filter_map(of).collect();
     RecoveryInput { nodes, details, lost, ..RecoveryInput::default() }

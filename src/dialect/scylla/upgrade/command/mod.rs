@@ -212,7 +212,7 @@ fn ask(
 
 fn complete(context: Context<'_>, view: &View<'_>, run: &Maintenance) -> Notice {
     Notice::Complete(if context.is_rollback() {
-        "The rollback is complete: no node has a setting or a release from the last run.".into()
+        "The rollback is complete: no node has a setting or a release from the last roll.".into()
     } else if context.postpones_move() {
         format!(
             "The upgrade is complete, on release {}. The topology is still on gossip. To move it, \
