@@ -45,6 +45,7 @@ const NEWER_RELEASE: &str = "the release is newer than this program knows. If it
                              carries the plan out";
 const READING: &str = "read which nodes have the replicas, check the right to write, and wait \
                        until the logs of the survivors are at rest";
+const READING_AGAIN: &str = "read the keyspaces and the Raft logs of each node";
 const REMOTE_SURVIVOR: &str =
     "the operator cannot carry out this plan, because a survivor runs in none of its pods";
 const BEGUN_BY_HAND: &str = "the operator cannot carry out this plan, because the survivors have \
@@ -323,7 +324,17 @@ fn follow(
     let frozen = active.filter(is_same).filter(|_| recovery::has_begun(situation));
     let hash = frozen.map(|it| it.plan_hash.clone()).or(group.map(|it| hash(it, &lost, plan)));
     let hash = hash.unwrap_or_default();
-    if frozen.is_some() && plan.steps.iter().all(RecoveryStep::is_done) {
+    let is_done = plan.steps.iter().all(RecoveryStep::is_done);
+    // The first answers to a new operator lack the details. Without keyspaces and logs, their steps look done.
+    let is_unread = input
+        .observed
+        .answers()
+        .any(|it| it.details.is_none() && (is_done || it.facts.unread.is_empty()));
+    if frozen.is_some() && is_unread {
+        let reads = Blocker::RecoveryStepRunning { step: READING_AGAIN.into() };
+        return Outcome::Recover(input.wait(Phase::Recovering, vec![reads]));
+    }
+    if frozen.is_some() && is_done {
         return match task::reread(input) {
             Ok(()) => end(input, situation),
             Err(wait) => Outcome::Recover(runner::plan(input, Phase::Recovering, Err(wait))),

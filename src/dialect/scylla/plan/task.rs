@@ -432,6 +432,13 @@ impl Observed<'_> {
                     .extend(self.input.pod(node).map(|pod| (node.clone(), pod.uid.clone())));
             }
             (StepKind::ReplaceHosts, _) => {}
+            // Restarts without the key do not show that a pod ignores it.
+            (StepKind::NameLeader | StepKind::ClearLeader, DatabaseTask::Configure { .. }) => {
+                for pod in self.input.observed.nodes.keys() {
+                    recovery.done.retain(|it| !it.starts_with(&self.restart_mark(pod, "")));
+                }
+                recovery.restarted.remove(node);
+            }
             (StepKind::NameLeader | StepKind::ClearLeader, DatabaseTask::RestartPod { uid }) => {
                 recovery.done.insert(self.restart_mark(node, uid));
             }

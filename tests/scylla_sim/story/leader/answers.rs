@@ -22,6 +22,9 @@ impl World<Leader> {
         if self.story.ending == Some(of) {
             answer.api.mode = Some("DRAINING".into());
         }
+        if self.story.is_first_poll {
+            return Some(ScyllaNode { details: None, ..answer });
+        }
         let (facts, details) =
             (&mut answer.facts, answer.details.insert(self.cluster.details(of, self.now)));
         for peer in facts.peers.iter_mut().filter(|_| self.story.has_stale_peers) {

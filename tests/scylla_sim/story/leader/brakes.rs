@@ -259,3 +259,20 @@ fn a_second_recovery_names_only_the_hosts_of_the_second_loss() {
     assert!(second.lost.iter().map(|it| &it.0).eq(world.lost.difference(&replaced)), "{second:?}");
     assert!(second.ended_at.is_none() && second.done.len() <= 1, "{second:?}");
 }
+
+#[test]
+fn answers_without_details_end_no_recovery() {
+    let mut world = world_at(0, MOMENTS[0]);
+    for _ in 0..5000 {
+        if world.has_ended() {
+            return assert_eq!(world.cluster.harm, Vec::<String>::new());
+        }
+        world.story.is_first_poll = true;
+        world.reconcile();
+        assert!(!world.has_ended());
+        world.story.is_first_poll = false;
+        world.reconcile();
+        world.pass(SECOND);
+    }
+    panic!("the recovery has not ended");
+}

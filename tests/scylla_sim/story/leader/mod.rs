@@ -118,6 +118,8 @@ pub struct Leader {
     refused_write: Option<String>,
     /// Whether the survivors have stored former addresses of their peers.
     has_stale_peers: bool,
+    /// Whether the answers lack their details, as the first ones to a new operator do.
+    is_first_poll: bool,
 }
 
 fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
@@ -143,6 +145,7 @@ fn new_world(seed: u64, missing: Option<Missing>) -> World<Leader> {
             fence: None,
             refused_write: None,
             has_stale_peers: false,
+            is_first_poll: false,
             is_managed: seed % 3 == 2,
         },
         cluster,
