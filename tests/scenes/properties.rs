@@ -162,8 +162,8 @@ fn check_and_health_agree_on_who_is_up() {
         let (health, check) = (facts.ask(&["health"]), facts.ask(&["check"])["clusters"][0].take());
         let voters = &health["clusters"][0]["voters"];
         assert_eq!(
-            check["quorum"],
-            json!({"up": voters["up"], "voters": voters["total"]}),
+            (&check["quorum"]["up"], &check["quorum"]["voters"]),
+            (&voters["up"], &voters["total"]),
             "{name}"
         );
         for node in items(&health["clusters"][0]["nodes"])
