@@ -50,7 +50,10 @@ pub fn cargo() -> Command {
     // depends on `ring`, both now and in the next ordinary build.
     for (name, _) in env::vars_os() {
         let name = name.to_string_lossy();
-        if name.starts_with("CARGO_MANIFEST_") || name.starts_with("CARGO_PKG_") {
+        if name.starts_with("CARGO_MANIFEST_")
+            || name.starts_with("CARGO_PKG_")
+            || name == "OUT_DIR"
+        {
             cargo.env_remove(&*name);
         }
     }
