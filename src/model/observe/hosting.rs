@@ -55,6 +55,8 @@ pub struct Home {
     pub host: Option<HostId>,
     /// The Kubernetes node of the pod.
     pub machine: Option<String>,
+    /// The IP of the pod, if its successor will get another one.
+    pub pod_ip: Option<IpAddr>,
     /// The volume claims of the pod, without those that are being deleted.
     pub claims: Vec<Claim>,
     /// Whether scylla-operator manages the pod. Its StatefulSet then starts pods only in their order.

@@ -128,6 +128,10 @@ pub(super) fn hosting(
                 .collect(),
             emptied_at: claims.iter().filter_map(|it| Some(it.creation_timestamp()?.0)).max(),
             machine: pod.as_ref().and_then(|it| it.spec.as_ref()?.node_name.clone()),
+            pod_ip: pod
+                .as_deref()
+                .filter(|it| it.spec.as_ref().and_then(|it| it.host_network) != Some(true))
+                .and_then(|it| address(it)?.parse().ok()),
             is_managed: scylla_operator::manages(&set),
             fixed_settings: place(&set, cluster).err(),
             has_impatient_probe: probes.into_iter().flatten().any(|it| needs_cql(it, cluster)),

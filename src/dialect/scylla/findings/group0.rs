@@ -71,7 +71,8 @@ impl Cluster<'_> {
         let remedy = if dead.is_empty() {
             "That takes seconds. If it lasts, look for raft_group0_upgrade in the logs, and check \
              the network. A restart begins it anew: `group0-operator roll NODE --allow \
-             SchemaMoving`."
+             SchemaMoving`. If nodes have started with new addresses, each must restart once more \
+             and keep its address: in a pod, restart only the container."
                 .into()
         } else {
             format!(

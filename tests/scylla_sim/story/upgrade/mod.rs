@@ -75,6 +75,7 @@ const MOMENTS: [Moment; 4] = [Moment::AtOnce, Moment::AfterWrite, Moment::InStop
 #[derive(Default)]
 pub struct Upgrade {
     is_in_pods: bool,
+    broadcasts_pod_ips: bool,
     is_parallel: bool,
     /// Whether requests get lost, and the program is killed at random.
     is_rough: bool,

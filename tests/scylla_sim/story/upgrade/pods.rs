@@ -28,7 +28,11 @@ impl World<Upgrade> {
             .map(|(of, it)| {
                 (
                     pod_name(of),
-                    Home { inspection: Some(inspection(&it.machine.file)), ..Home::default() },
+                    Home {
+                        inspection: Some(inspection(&it.machine.file)),
+                        pod_ip: it.address().parse().ok().filter(|_| self.story.broadcasts_pod_ips),
+                        ..Home::default()
+                    },
                 )
             })
             .collect();

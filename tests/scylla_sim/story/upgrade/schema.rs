@@ -102,3 +102,17 @@ fn pods_get_group_0_after_one_approval() {
     );
     assert!(world.cluster.hosts.iter().all(is_final) && world.story.stopped.len() == 3);
 }
+
+#[test]
+fn pods_that_would_change_their_addresses_are_refused_before_the_approval() {
+    let mut world = without_raft();
+    (world.story.is_in_pods, world.story.broadcasts_pod_ips) = (true, true);
+    world.enable_roll();
+    let seen: Vec<_> = (0..20).map(|_| world.tend_pods()).collect();
+    assert!(
+        seen.iter().all(|it| it.blocked_by != "AwaitingApproval") && world.story.stopped.is_empty()
+    );
+    assert!(seen[19].message.contains("ClusterIP"), "{}", seen[19].message);
+    world.story.broadcasts_pod_ips = false;
+    assert!((0..200).any(|_| world.tend_pods().phase == Phase::Complete));
+}

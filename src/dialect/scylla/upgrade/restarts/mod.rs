@@ -228,8 +228,9 @@ impl UpgradeStep for Restarts<'_> {
             .map(|it| &it.node)
             .collect();
         Some(format!(
-            "{} unless that is done, and evict these pods one at a time, the leader last: {}",
+            "{} unless that is done, and evict these pods one at a time{}: {}",
             self.context.gossip_key().change("the ConfigMap"),
+            if self.job.goal == Goal::WithRaftSchema { "" } else { ", the leader last" },
             listed(&open)
         ))
     }

@@ -13,6 +13,7 @@ use crate::{
         blocker::Blocker,
         journal::{Action, TurnStage},
         observe::PodState,
+        text::listed,
     },
 };
 
@@ -66,11 +67,37 @@ impl Restarts<'_> {
         } else if self.is_stored {
             return Ok(());
         }
+        self.keeps_addresses()?;
         let raised = self.raised();
         let later = self.view_with(raised.as_ref());
         roll::preview(&self.record, later.as_ref().unwrap_or(self.view), &self.terms)
             .map(drop)
             .map_err(|all| self.refusals(&all))
+    }
+
+    /// A node of 5.4 that starts with a new address takes the former one for its own, and waits for it in the
+    /// schema's move. The former address of the last node also keeps the others from beginning that move.
+    fn keeps_addresses(&self) -> Result<(), Wait> {
+        let context = self.context;
+        let changing: Vec<_> = context
+            .answering()
+            .filter_map(|(name, node)| {
+                let own =
+                    node.facts.members.iter().find(|it| it.host_id == Some(node.facts.host_id))?;
+                (context.hosting().homes.get(name)?.pod_ip? == own.peer).then_some(&name.name)
+            })
+            .collect();
+        if changing.is_empty() || !context.only_moves_schema() {
+            return Ok(());
+        }
+        let why = format!(
+            "the broadcast address of {} is the pod's IP, which changes with an eviction. The \
+             schema's move to Raft would then hang. First let each node broadcast the ClusterIP \
+             of its own Service: `kubectl group0 explain scylladb/upgrade-kubernetes` has the \
+             steps",
+            listed(&changing)
+        );
+        Err(Wait::on([Blocker::StopNeedsChange { why }]))
     }
 
     /// Fails once a tool that still syncs has brought the key back. It would do so during each further restart.
