@@ -11,7 +11,7 @@ ROOT = Path(__file__).resolve().parents[3]
 sys.path.append(str(ROOT / "tests/real"))
 from cluster import SALTED, SUPERUSER, record, until  # noqa: E402
 from loss import ROWS, exposure, read, write  # noqa: E402
-from settings import SMALL, changed  # noqa: E402
+from settings import SMALL, WITHOUT_RAFT, changed  # noqa: E402
 
 SETTINGS = SMALL | {"authenticator": "PasswordAuthenticator", "authorizer": "CassandraAuthorizer",
                     "auth_superuser_name": SUPERUSER[0], "auth_superuser_salted_password": SALTED}
@@ -42,13 +42,14 @@ class Database:
     def __init__(self, namespace, image, program):
         self.namespace, self.image = namespace, image
         self.plugin = [program, "kubectl", "-n", namespace]
-        self.set = "db" if namespace.endswith(("plain", "seeded")) else "db-dc-a"
+        self.set = "db" if namespace.endswith(("plain", "seeded", "old")) else "db-dc-a"
         self.pods = [f"{self.set}-{ordinal}" for ordinal in range(5 if namespace.endswith("five") else 3)]
         self.racks = "abc" if namespace.endswith("racks") else "a"
         if len(self.racks) > 1:
             self.pods = [f"db-dc-{rack}-0" for rack in self.racks]
         self.lost, self.shown = self.pods[:2], None
         self.access = ["--credentials-secret", "login"]
+        self.is_old = namespace.endswith("old")
 
     def kubectl(self, *words, given=None):
         return run("kubectl", "-n", self.namespace, *words, given=given and json.dumps(given))
@@ -99,12 +100,14 @@ class Database:
         self.kubectl("wait", "pod/shipped", "--for=jsonpath={.status.phase}=Succeeded", "--timeout=10m")
         seed = f"db-0.db.{self.namespace}.svc.cluster.local"
         own = {"endpoint_snitch": "GossipingPropertyFileSnitch"} | ({} if is_seed_in_template else {"seeds": seed})
-        self.configure(changed(self.kubectl("logs", "shipped"), own))
+        self.configure(changed(self.kubectl("logs", "shipped"), own | (WITHOUT_RAFT if self.is_old else {})))
         labels = {"app": "scylla"}
         self.apply("v1", "Service", "db", spec={"clusterIP": "None", "selector": labels, "publishNotReadyAddresses": True})
         start = ("printf 'dc=dc\\nrack=a\\n' >/etc/scylla/cassandra-rackdc.properties; SCYLLA_CONF=/etc/scylla exec scylla --smp=1 "
                  f"--overprovisioned --developer-mode=1 --listen-address=$IP --rpc-address=0.0.0.0 --broadcast-rpc-address=$IP {OPTIONS}")
         start += f" --seed-provider-parameters=seeds={seed}" if is_seed_in_template else ""
+        if self.is_old:
+            start = f"service=DB_${{HOSTNAME##*-}}_SERVICE_HOST; {start} --broadcast-address=${{!service:-$IP}}"
         container = {"name": "scylla", "image": self.image, "command": ["bash", "-c", start], "readinessProbe": {"tcpSocket": {"port": 9042}},
                      "env": [{"name": "IP", "valueFrom": {"fieldRef": {"fieldPath": "status.podIP"}}}],
                      "volumeMounts": [{"name": "data", "mountPath": "/var/lib/scylla"},
@@ -112,8 +115,13 @@ class Database:
         pod = {"affinity": SPREAD, "containers": [container], "volumes": [{"name": "settings", "configMap": {"name": "scylla-config"}}]}
         claim = {"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}
         self.apply("apps/v1", "StatefulSet", "db", spec={
-            "replicas": 3, "serviceName": "db", "podManagementPolicy": "Parallel", "selector": {"matchLabels": labels},
+            "replicas": 1 if self.is_old else 3, "serviceName": "db", "podManagementPolicy": "Parallel", "selector": {"matchLabels": labels},
             "template": {"metadata": {"labels": labels}, "spec": pod}, "volumeClaimTemplates": [claim]})
+        self.apply("policy/v1", "PodDisruptionBudget", "db", spec={"maxUnavailable": 1, "selector": {"matchLabels": labels}})
+        # On gossip, only one node may join at a time.
+        for count in (1, 2) if self.is_old else ():
+            self.kubectl("wait", "sts/db", f"--for=jsonpath={{.status.readyReplicas}}={count}", "--timeout=20m")
+            self.kubectl("scale", "sts/db", f"--replicas={count + 1}")
         self.ready()
 
     @contextlib.contextmanager
@@ -133,7 +141,7 @@ class Database:
         with self.client() as client:
             for name, copies, tablets in ("shop", 3, TABLETS), ("single", 1, TABLETS), ("ring", 2, "'enabled': false"):
                 client.cql(f"CREATE KEYSPACE IF NOT EXISTS {name} WITH replication = {{'class': 'NetworkTopologyStrategy', 'dc': {copies}}} "
-                           f"AND tablets = {{{tablets}}}")
+                           + ("" if self.is_old else f"AND tablets = {{{tablets}}}"))
                 client.cql(f"CREATE TABLE IF NOT EXISTS {name}.rows (id int PRIMARY KEY)")
                 write(client, f"{name}.rows", range(ROWS), "ALL")
                 self.tokens[f"{name}.rows"] = read(client, f"{name}.rows")

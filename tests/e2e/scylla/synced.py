@@ -24,8 +24,9 @@ def flux(database, **spec):
             sync()
 
     reference = {"dialect": "ScyllaDB", "statefulSets": [database.set], "scylla": {"credentialsSecretRef": "login"}}
-    fixed = [manifest("scylla.scylladb.com/v1", "ScyllaCluster", "db", spec=database.get("scyllacluster/db")["spec"]),
-             manifest("group0.dev/v1alpha1", "Group0Upgrade", "db", spec=spec | {"clusterRef": reference})]
+    fixed = [manifest("group0.dev/v1alpha1", "Group0Upgrade", "db", spec=spec | {"clusterRef": reference})]
+    if database.set != "db":
+        fixed.append(manifest("scylla.scylladb.com/v1", "ScyllaCluster", "db", spec=database.get("scyllacluster/db")["spec"]))
     database.settings, ended = database.get("configmap/scylla-config")["data"]["scylla.yaml"], threading.Event()
     sync()
     with ThreadPoolExecutor() as pool:

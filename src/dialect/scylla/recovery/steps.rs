@@ -485,7 +485,8 @@ pub(super) fn afterwards(
         "Run `group0-operator check`. It must find a quorum among the survivors.".to_owned(),
         format!(
             "Add a new node with an empty disk for each lost node that was removed ({lost} at \
-             most), one at a time. Do not start a lost node with its old disk."
+             most), one at a time. Its seeds must name a survivor, or it may found a cluster of \
+             its own. Do not start a lost node with its old disk."
         ),
         format!(
             "Repair every keyspace on every node (`nodetool repair -pr`){tablets}. If all \
