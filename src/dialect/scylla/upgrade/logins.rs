@@ -18,6 +18,7 @@ use crate::{
         crd::Phase,
         guidance::Guidance,
         journal::{Action, Advance, Journal, MaintenanceTask},
+        observe::PodState,
         outline::{Entry, Section},
         request::Goal,
     },
@@ -190,6 +191,12 @@ impl Step for RepairLogins<'_> {
             return Ok(self.context.on_any_node(task)?.into());
         } else if !owes_repair(self.context) {
             permit_in_pods(self.context, &self.obstacles)?;
+        }
+        let input = self.context.input;
+        let is_away = |name: &&_| input.pod(name).is_some_and(|it| it.state != PodState::Running);
+        if let Some(pod) = input.observed.nodes.keys().find(is_away) {
+            let why = format!("{pod} to run again, because the repair of system_auth needs it");
+            return Err(Wait::on([Blocker::RollWaits { why }]));
         }
         // The repair needs no login, and must stay the same action while it runs.
         let node = self.context.all_nodes().pop_first().ok_or_else(|| Wait::on([]))?;

@@ -231,3 +231,19 @@ fn a_cancelled_run_still_fills_the_replicas_that_it_has_added() {
     assert!((0..5).any(|_| world.tend_pods().blocked_by == "Cancelled"));
     assert!(!world.cluster.has_empty_auth && world.cluster.harm.is_empty());
 }
+
+#[test]
+fn the_repair_of_logins_waits_for_a_pod_that_somebody_else_restarts() {
+    let mut world = in_pods();
+    world.enable_roll();
+    assert!((0..20).any(|_| {
+        world.tend_pods();
+        world.cluster.has_empty_auth
+    }));
+    world.story.ending = Some(2);
+    let message = world.tend_pods().message;
+    assert!(world.cluster.has_empty_auth && message.contains("-2 to run again"), "{message}");
+    world.story.ending = None;
+    world.follow_pods();
+    assert_eq!((world.cluster.has_empty_auth, world.cluster.harm), (false, vec![]));
+}

@@ -76,6 +76,8 @@ const MOMENTS: [Moment; 4] = [Moment::AtOnce, Moment::AfterWrite, Moment::InStop
 pub struct Upgrade {
     is_in_pods: bool,
     broadcasts_pod_ips: bool,
+    /// The pod that somebody else has deleted, and that has not ended yet.
+    ending: Option<usize>,
     is_parallel: bool,
     /// Whether requests get lost, and the program is killed at random.
     is_rough: bool,

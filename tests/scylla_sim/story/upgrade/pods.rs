@@ -15,7 +15,7 @@ use group0_operator::{
         act::Failure,
         crd::{Group0UpgradeStatus, Phase},
         journal::Action,
-        observe::{Home, Hosting, Reach},
+        observe::{Home, Hosting, PodState, Reach},
     },
 };
 use serde_json::json;
@@ -37,7 +37,14 @@ impl World<Upgrade> {
             })
             .collect();
         let reach = Reach { hosting: Hosting { homes, ..Hosting::default() }, ..Reach::default() };
-        self.api.observe(hosts().map(|(of, _)| (of, self.api.pod(of), self.shown(of))), reach, "v1")
+        let pod = |of| {
+            let mut pod = self.api.pod(of);
+            if self.story.ending == Some(of) {
+                pod.state = PodState::Ending;
+            }
+            pod
+        };
+        self.api.observe(hosts().map(|(of, _)| (of, pod(of), self.shown(of))), reach, "v1")
     }
 
     pub(super) fn act_on_pod(&mut self, action: &Action) -> Option<Result<(), Failure>> {
