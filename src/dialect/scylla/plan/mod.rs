@@ -1,6 +1,7 @@
 //! Reads the observation of a ScyllaDB cluster, chooses the next action of its recovery, and says why it stalls.
 
 mod absent;
+pub(super) mod addresses;
 pub(super) mod answers;
 pub(super) mod due;
 pub(super) mod hosts;

@@ -5,7 +5,7 @@
 //! The operator carries a plan out only if `spec.recovery.carryOut` is set and a person has approved
 //! it. Otherwise it shows the plan, and people carry it out by hand. [`task`] chooses each task.
 
-use super::{absent, answers, due, obstacles, rescue, task};
+use super::{absent, addresses, answers, due, obstacles, rescue, task};
 use crate::{
     dialect::scylla::{
         cluster::{facts::Migration, release::Behavior, states::Work},
@@ -27,7 +27,7 @@ use crate::{
         observe::{GroupId, HostId, PodState},
         outline,
         plan::{DatabaseRecoveryReport, Plan},
-        text::shell_word,
+        text::{listed, shell_word},
         timing::fresh,
     },
 };
@@ -45,7 +45,6 @@ const NEWER_RELEASE: &str = "the release is newer than this program knows. If it
                              carries the plan out";
 const READING: &str = "read which nodes have the replicas, check the right to write, and wait \
                        until the logs of the survivors are at rest";
-const READING_AGAIN: &str = "read the keyspaces and the Raft logs of each node";
 const REMOTE_SURVIVOR: &str =
     "the operator cannot carry out this plan, because a survivor runs in none of its pods";
 const BEGUN_BY_HAND: &str = "the operator cannot carry out this plan, because the survivors have \
@@ -122,7 +121,15 @@ pub(in crate::dialect::scylla) fn decide(input: &PlanInput<'_>) -> Outcome {
     let is_unfinished = has_leader && journal.database_recovery.is_none();
     if recovery::is_over(&situation) && !is_led && !is_unfinished {
         if journal.active_database_recovery().is_some() && !recovery::is_on_raft(&situation) {
-            let waits = Blocker::RecoveryStepRunning { step: SCHEMA_RETURNS.into() };
+            let cure = addresses::changing(input).map(|it| {
+                format!(
+                    ". On 5.2 and 5.4 that can hang, because {it}: `kubectl group0 explain \
+                     scylladb/upgrade-kubernetes` has the cure"
+                )
+            });
+            let waits = Blocker::RecoveryStepRunning {
+                step: format!("{SCHEMA_RETURNS}{}", cure.unwrap_or_default()),
+            };
             return Outcome::Recover(input.wait(Phase::Recovering, vec![waits]));
         }
         return end(input, &situation);
@@ -326,12 +333,21 @@ fn follow(
     let hash = hash.unwrap_or_default();
     let is_done = plan.steps.iter().all(RecoveryStep::is_done);
     // The first answers to a new operator lack the details. Without keyspaces and logs, their steps look done.
-    let is_unread = input
+    let unread: Vec<_> = input
         .observed
-        .answers()
-        .any(|it| it.details.is_none() && (is_done || it.facts.unread.is_empty()));
-    if frozen.is_some() && is_unread {
-        let reads = Blocker::RecoveryStepRunning { step: READING_AGAIN.into() };
+        .nodes
+        .iter()
+        .filter(|(_, view)| {
+            view.node
+                .known()
+                .is_some_and(|it| it.details.is_none() && (is_done || it.facts.unread.is_empty()))
+        })
+        .map(|(name, _)| &name.name)
+        .collect();
+    if frozen.is_some() && !unread.is_empty() {
+        let reads = Blocker::RecoveryStepRunning {
+            step: format!("read the keyspaces and the Raft log of {}", listed(&unread)),
+        };
         return Outcome::Recover(input.wait(Phase::Recovering, vec![reads]));
     }
     if frozen.is_some() && is_done {

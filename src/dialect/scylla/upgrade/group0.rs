@@ -13,7 +13,7 @@ use crate::{
         blocker::Blocker,
         crd::Phase,
         guidance::Guidance,
-        journal::{Action, Advance, Journal},
+        journal::{Action, Advance, Journal, TurnStage},
         outline::{Entry, Section},
         request::Target,
     },
@@ -61,7 +61,18 @@ impl Step for FollowSchema<'_> {
             .view
             .into_iter()
             .flat_map(|view| view.those(|it| is_moving && it.failure.is_some()));
-        let needed = silent.map(|it| Blocker::NodeNeeded { name: it.node.clone() });
+        let roll = self.context.input.journal.roll.as_ref();
+        // The last node begins the move while it starts. A start that takes too long ends its turn.
+        let is_starting = |host| {
+            roll.is_some_and(|it| it.in_stage(TurnStage::Restarting).any(|it| it.host == host))
+        };
+        let (starting, away): (Vec<_>, Vec<_>) =
+            silent.partition(|it| is_starting(it.host_id) && !it.state.is_dead());
+        if let ([last], []) = (&starting[..], &away[..]) {
+            let why = format!("{} to finish its start", last.node);
+            return Err(Wait::on([Blocker::RollWaits { why }]).lasting(LOOK_EVERY));
+        }
+        let needed = away.iter().map(|it| Blocker::NodeNeeded { name: it.node.clone() });
         Err(Wait::on(needed.chain(not_ready(self.context.verdict)).collect::<Vec<_>>())
             .lasting(LOOK_EVERY))
     }

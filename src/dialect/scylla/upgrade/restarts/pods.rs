@@ -5,6 +5,7 @@ use crate::{
     dialect::scylla::{
         cluster::members::State,
         gate::answer::{Ground, Objection},
+        plan::addresses,
         procedure::runner::Wait,
         roll::{self, Batch, Next},
         upgrade::permission,
@@ -13,7 +14,6 @@ use crate::{
         blocker::Blocker,
         journal::{Action, TurnStage},
         observe::PodState,
-        text::listed,
     },
 };
 
@@ -64,10 +64,11 @@ impl Restarts<'_> {
             let why = "the run was approved under a former release, whose plan did not move the \
                        schema. Remove spec.approvedRunID, and approve the plan again";
             return Err(Wait::on([Blocker::StopNeedsChange { why: why.into() }]));
-        } else if self.is_stored {
-            return Ok(());
         }
         self.keeps_addresses()?;
+        if self.is_stored {
+            return Ok(());
+        }
         let raised = self.raised();
         let later = self.view_with(raised.as_ref());
         roll::preview(&self.record, later.as_ref().unwrap_or(self.view), &self.terms)
@@ -75,27 +76,18 @@ impl Restarts<'_> {
             .map_err(|all| self.refusals(&all))
     }
 
-    /// A node of 5.4 that starts with a new address takes the former one for its own, and waits for it in the
-    /// schema's move. The former address of the last node also keeps the others from beginning that move.
+    /// Every stop checks this again, because an address may have been unknown before.
     fn keeps_addresses(&self) -> Result<(), Wait> {
         let context = self.context;
-        let changing: Vec<_> = context
-            .answering()
-            .filter_map(|(name, node)| {
-                let own =
-                    node.facts.members.iter().find(|it| it.host_id == Some(node.facts.host_id))?;
-                (context.hosting().homes.get(name)?.pod_ip? == own.peer).then_some(&name.name)
-            })
-            .collect();
-        if changing.is_empty() || !context.only_moves_schema() {
+        let Some(changing) =
+            addresses::changing(context.input).filter(|_| context.only_moves_schema())
+        else {
             return Ok(());
-        }
+        };
         let why = format!(
-            "the broadcast address of {} is the pod's IP, which changes with an eviction. The \
-             schema's move to Raft would then hang. First let each node broadcast the ClusterIP \
-             of its own Service: `kubectl group0 explain scylladb/upgrade-kubernetes` has the \
-             steps",
-            listed(&changing)
+            "{changing}, which changes with an eviction. The schema's move to Raft would then \
+             hang. First let each node broadcast the ClusterIP of its own Service: `kubectl \
+             group0 explain scylladb/upgrade-kubernetes` has the steps"
         );
         Err(Wait::on([Blocker::StopNeedsChange { why }]))
     }
