@@ -210,3 +210,15 @@ fn no_node_is_decommissioned_beside_an_excluded_one() {
         &["first replace or remove"],
     );
 }
+
+#[test]
+fn a_healthy_node_that_another_does_not_see_yet_needs_only_patience() {
+    let scene = Scene::load(HEALTHY).isolated(3);
+    let said = scene.serve().says("ok-to-stop .1 -o json");
+    assert!(
+        said.starts_with('1')
+            && said.contains("Wait until every node sees")
+            && !said.contains("Bring"),
+        "{said}"
+    );
+}

@@ -95,6 +95,22 @@ impl Scene {
         self
     }
 
+    /// Lets this node see no other one up.
+    pub fn isolated(mut self, node: u8) -> Self {
+        let own = self.0["nodes"][usize::from(node - 1)].clone();
+        let answers =
+            &mut self.0["rest"]["GET /failure_detector/endpoints/"][own.as_str().unwrap()];
+        for peer in answers
+            .as_array_mut()
+            .unwrap()
+            .iter_mut()
+            .flat_map(|it| it["body"].as_array_mut().unwrap())
+        {
+            peer["is_alive"] = json!(peer["addrs"] == own);
+        }
+        self.set("system.cluster_status", &[node], "up", &json!(false))
+    }
+
     /// Lets these nodes answer a GET of this path.
     pub fn rest(mut self, nodes: &[u8], path: &str, body: &Value) -> Self {
         for address in

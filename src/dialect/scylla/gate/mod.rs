@@ -42,6 +42,14 @@ fn names(members: &[&Member]) -> String {
     listed(&members.iter().map(|member| &member.node).collect::<Vec<_>>())
 }
 
+/// Returns the advice for members that run, and count as away only because a node does not see them. A node that has just
+/// started can see none, and a restart of those would do harm.
+fn await_sight(away: &[&Member], stopping: &BTreeSet<Uuid>) -> Option<String> {
+    let is_unseen = |it: &&Member| it.failure.is_none() && !it.unseen_by.is_subset(stopping);
+    (!away.is_empty() && away.iter().all(is_unseen))
+        .then(|| format!("Wait until every node sees {} up", names(away)))
+}
+
 /// Whether a member stays, serves clients, and is seen up by every node that stays.
 fn serves(member: &Member, stopping: &BTreeSet<Uuid>) -> bool {
     member.failure.is_none()
@@ -274,7 +282,9 @@ impl Gate<'_> {
             ruling.covers.push(format!("{count} stay, which is a majority."));
         } else {
             let away = view.those(|it| it.voter && !votes(it) && !hosts.contains(&it.host_id));
-            let way = if !away.is_empty() {
+            let way = if let Some(wait) = await_sight(&away, hosts) {
+                format!("{wait}.")
+            } else if !away.is_empty() {
                 format!("Bring {} back first.", names(&away))
             } else if hosts.len() > 1 {
                 "Stop fewer nodes at a time.".into()

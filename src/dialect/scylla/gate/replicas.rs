@@ -128,7 +128,9 @@ impl Gate<'_> {
         }
         let away =
             view.those(|it| !outage.up.contains(&it.host_id) && !hosts.contains(&it.host_id));
-        let way = if !away.is_empty() {
+        let way = if let Some(wait) = super::await_sight(&away, hosts) {
+            wait
+        } else if !away.is_empty() {
             format!(
                 "These are down, unseen by a node or have a full disk: {}. Bring them back",
                 names(&away)
