@@ -223,7 +223,7 @@ e2e-scylla: PROFILE = release
 e2e-scylla: images
 	tests/cluster/tools gitops
 	tests/cluster/up $(IMAGES)/group0-operator.tar $(ARCHIVES)
-	tests/cluster/engine run tests/e2e/scylla/run --program $(BUILT)/group0-operator $(OPTIONS) $(or $(STORIES),managed again plain synced drains lost)
+	tests/cluster/engine run tests/e2e/scylla/run --program $(BUILT)/group0-operator $(OPTIONS) $(or $(STORIES),managed again plain synced routed drains lost)
 
 .PHONY: clean
 clean: ## remove build output and what the demo left

@@ -9,12 +9,19 @@ from database import record, run, say, until
 from synced import flux
 
 UNAVAILABLE = 0x1000
+RETRIED = "Unavailable from a node that has just started"
+
+
+def retry(database, pod, statement):
+    """Asks the next node, once, as the default policy of ScyllaDB's drivers does."""
+    with database.client(database.pods[database.pods.index(pod) - 1], 20) as client:
+        return client.select(statement, "QUORUM")
 
 
 def ask(database, pod, ended):
     """Returns how often each error code has come. None stands for a success.
 
-    A restarted node serves CQL before it reaches its peers. Its errors are also counted apart, to show their cause.
+    A restarted node can serve CQL before its peers reach it: see `with_routes`. Only until its first success is a request retried.
     """
     codes, has_served = collections.Counter(), True
     while not ended.wait(3):
@@ -23,9 +30,13 @@ def ask(database, pod, ended):
                 for statement in "INSERT INTO shop.rows (id) VALUES (1)", "SELECT id FROM shop.rows WHERE id = 1":
                     answer = client.select(statement, "QUORUM")
                     has_served |= "error" not in answer
+                    if answer.get("code") == UNAVAILABLE and not has_served:
+                        codes[RETRIED] += 1
+                        with contextlib.suppress(OSError, record.LoginRefused):
+                            answer = retry(database, pod, statement)
+                        ended.wait(2)
                     codes[answer.get("code")] += 1
-                    codes["of these, before the first success after a restart"] += not has_served
-                    if "error" in answer and has_served:
+                    if "error" in answer:
                         say(f"{pod}: {answer['error']}")
         has_served = False
     return codes
@@ -64,3 +75,17 @@ def all_at_once(database):
     say(f"answers by error code: {dict(codes)}")
     assert codes[None] > 100 and not codes[UNAVAILABLE]
     assert all(old["metadata"]["uid"] != new["metadata"]["uid"] for old, new in zip(before, pods(), strict=True))
+    return codes
+
+
+def with_routes(database):
+    """kind drops the packets for a pod that is gone, so a peer waits two minutes for its connection. Here they are rejected."""
+    def routes(verb):
+        for machine in database.get("nodes")["items"]:
+            run("docker", "exec", machine["metadata"]["name"], "ip", "route", verb, "unreachable", machine["spec"]["podCIDR"])
+
+    routes("replace")
+    try:
+        assert not all_at_once(database)[RETRIED]
+    finally:
+        routes("delete")
