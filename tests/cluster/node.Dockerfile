@@ -52,6 +52,3 @@ COPY bin/etcd /opt/
 COPY bin/kube-* bin/coredns bin/kindnetd bin/local-path-provisioner /usr/local/bin/
 ENV PATH=/usr/local/bin:/usr/sbin:/bin
 ENTRYPOINT ["/start"]
-
-FROM scratch AS nothing
-COPY node.Dockerfile /
