@@ -69,8 +69,17 @@ def resume_flux(world: World, screen: str) -> None:
 
 def recovery_with_each_sync(box: Sandbox) -> None:
     world = without_majority(box)
+    progress = "50 of 100 percent of the vnodes are copied to db-0"
+
+    def hold_the_replacement() -> None:
+        box.until("the progress of vnodes", lambda: progress in world.line, 900)
+        world.servers.may_replace.set()
+
     world.git.follows_writes = True
+    world.servers.may_replace.clear()
+    box.background(hold_the_replacement)
     _, approval, end = recover(world)
+    expect(end, progress)
     expect(approval.partition("The survivors restart several times")[0], "Flux", "kubectl annotate")
     expect_whole_cluster(world)
     resume_flux(world, end)

@@ -1,4 +1,4 @@
-"""Opens the CQL and REST ports of each simulated node while it runs."""
+"""Opens the CQL, REST and metrics ports of each simulated node while it runs."""
 import json
 import socket
 import struct
@@ -14,9 +14,15 @@ from database import Database, Node
 from listener import Listener
 from scenes import replay
 
-CQL_PORT, REST_PORT = 9042, 10000
+CQL_PORT, REST_PORT, METRICS_PORT = 9042, 10000, 9180
 REPLACEMENT_SECONDS = 5
 replay.select = lambda servers, node, query: servers.query(node, query)
+
+
+def serve_metrics(share: float, link: socket.socket) -> None:
+    with link.makefile("rb") as file:
+        for _ in replay.requests(file):
+            link.sendall(replay.response(200, f'scylla_node_ops_finished_percentage{{ops="replace",shard="0"}} {share}\n'))
 
 
 class SimulatedServers:
@@ -27,6 +33,9 @@ class SimulatedServers:
         self.writes: list[str] = []
         # Runs before the writer gets its answer, and so before that writer's next action.
         self.after_write: Callable[[str], None] = lambda _: None
+        # A replacement has half of its vnodes for as long as this is cleared.
+        self.may_replace = threading.Event()
+        self.may_replace.set()
 
     @contextmanager
     def changing(self) -> Iterator[Database]:
@@ -35,6 +44,7 @@ class SimulatedServers:
             self.cached.clear()
             wanted = {(it.address, REST_PORT): partial(self.serve_rest, it) for it in self.database.nodes if it.runs}
             wanted |= {(it.address, CQL_PORT): partial(self.serve_cql, it) for it in self.database.nodes if it.serves}
+            wanted |= {(it.address, METRICS_PORT): partial(serve_metrics, 0.5) for it in self.database.nodes if it.runs and it.state == "replacing"}
             for address in self.listeners.keys() - wanted.keys():
                 self.listeners.pop(address).close()
             for address in wanted.keys() - self.listeners.keys():
@@ -47,7 +57,7 @@ class SimulatedServers:
             self.box.background(self.finish_replacement, node)
 
     def finish_replacement(self, node: Node) -> None:
-        if not self.box.ended.wait(REPLACEMENT_SECONDS):
+        if self.may_replace.wait() and not self.box.ended.wait(REPLACEMENT_SECONDS):
             with self.changing() as database:
                 database.finish_join(node)
 

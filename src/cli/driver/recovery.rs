@@ -61,7 +61,6 @@ impl<S: Site + Replacements> Procedure<S> for Recovery {
         }
         let begun = plan.journal.active_database_recovery();
         self.watch.name_causes(events, plan);
-        Box::pin(self.watch.show_vnodes(events, plan, site)).await;
         if self.watch.has_failed(events, plan, site).await {
             return Ok(Some(STOPPED));
         }

@@ -4,9 +4,8 @@ use crate::{
     model::{
         blocker::Blocker,
         finding::{Code, Severity},
-        journal::DatabaseTask,
         plan::Plan,
-        progress::{Event, Events},
+        progress::Events,
         setback::Setback,
         text::shell_word,
     },
@@ -20,7 +19,6 @@ use std::{
 
 /// The survivors may see a new node down for a moment, so a setback must last this long.
 const LASTS: Duration = Duration::from_secs(10);
-const VNODES_EVERY: Duration = Duration::from_secs(15);
 
 /// The time after which the user hears that no new node has appeared.
 const APPEARS_WITHIN: SignedDuration = SignedDuration::from_secs(50);
@@ -33,10 +31,6 @@ pub(super) struct Watch {
     read: Option<Instant>,
     /// The start of the replacement whose absence was reported.
     told: Option<Timestamp>,
-    /// When the progress of vnodes was last read.
-    asked: Option<Instant>,
-    /// That progress, and since when it is the same.
-    copied: Option<((usize, String), Timestamp)>,
     /// The findings that were shown, by code and hosts.
     causes: BTreeSet<(String, Vec<String>)>,
 }
@@ -58,37 +52,6 @@ impl Watch {
                 ));
             }
         }
-    }
-
-    /// Shows how far a replacement or a removal has copied vnodes. Only the metrics of the receiving nodes tell.
-    pub async fn show_vnodes(
-        &mut self,
-        events: &Events,
-        plan: &Plan,
-        platform: &(impl Site + Replacements),
-    ) {
-        let last = plan.journal.active_database_recovery().and_then(|it| it.last.as_ref());
-        let copies = last.is_some_and(|it| {
-            matches!(
-                it.task,
-                DatabaseTask::Replace { .. }
-                    | DatabaseTask::RemoveHost { .. }
-                    | DatabaseTask::RemoveExcluded { .. }
-            )
-        });
-        if !copies || self.asked.get_or_insert_with(Instant::now).elapsed() < VNODES_EVERY {
-            return;
-        }
-        self.asked = None;
-        let Some(now) = platform.copied().await else { return };
-        self.copied.take_if(|it| it.0 != now);
-        let ((done, node), at) = self.copied.get_or_insert((now, platform.now()));
-        events.emit(Event::Progress {
-            done: *done,
-            total: 100,
-            unit: format!("percent of the vnodes are copied to {node}"),
-            last_advance: *at,
-        });
     }
 
     /// Returns whether the command must end, after saying why.

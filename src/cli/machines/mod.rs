@@ -128,7 +128,7 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
         recovery_object(arguments, stored.clone().filter(|_| begun.is_some()), &lost);
     let mut site = machines((file, object), &source, cluster, hooks.clone(), events);
     (site.is_assumed_down, site.to_replace) = (arguments.assume_down, situation.to_replace);
-    site.metrics_port = Some(arguments.metrics_port);
+    site.metrics_port = arguments.metrics_port;
     if was_contradicted && !console.confirms(ARE_OFF).await {
         return Ok(NOT_CONFIRMED);
     }

@@ -35,6 +35,17 @@ pub struct Hosting {
     pub is_attended: bool,
     /// The Lease of the operator, as `NAMESPACE/NAME`.
     pub lease: Option<String>,
+    /// The node that is least far in receiving the vnodes of a lost host.
+    pub copied: Option<Copied>,
+}
+
+/// The share of its vnodes that a node has received.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Copied {
+    /// Always below 100.
+    pub percent: usize,
+    /// The receiving node.
+    pub node: PodName,
 }
 
 impl Hosting {

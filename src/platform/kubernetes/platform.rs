@@ -374,6 +374,7 @@ impl Platform for KubernetesPlatform {
                 );
                 hosting.refused_write =
                     self.scylla.rehearse(&self.client, &self.reader, upgrade, is_any_silent).await;
+                hosting.copied = self.scylla.copied(&cached, upgrade).await;
                 hosting.lease = Some(self.lease.clone());
                 inspection::add(&self.client, &self.reader, upgrade, &mut hosting).await;
                 let (sets, reach) = (cached.sets.clone(), self.scylla.reach(&cached, hosting));

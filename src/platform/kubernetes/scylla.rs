@@ -17,6 +17,7 @@ use crate::{
             NodeView, ScyllaNode,
             client::{
                 ask::Access,
+                copying::{Copying, METRICS_PORT},
                 job::Job,
                 poll::{self, Focus, Refuses, Shared},
                 route::Route,
@@ -28,7 +29,7 @@ use crate::{
         act::Failure,
         crd::{ClusterRef, Group0Upgrade, MAX_NODES, ScyllaAccess},
         journal::{Action, MaintenanceTask},
-        observe::{HostId, Hosting, Part, PodName, Reach, RemoteNode, Set},
+        observe::{Copied, HostId, Hosting, Part, PodName, Reach, RemoteNode, Set},
     },
 };
 use kube::{Api, Client};
@@ -71,6 +72,7 @@ pub struct Nodes {
     changed: Arc<Notify>,
     focus: Focus,
     job: Job,
+    copying: Copying,
 }
 
 impl Nodes {
@@ -89,6 +91,7 @@ impl Nodes {
             changed,
             focus: Focus::default(),
             job: Job::default(),
+            copying: Copying::default(),
         }
     }
 
@@ -245,6 +248,17 @@ impl Nodes {
             self.rehearsal = Some((Instant::now(), refused.map(|it| it.reason().into())));
         }
         self.rehearsal.as_ref()?.1.clone()
+    }
+
+    /// Returns how far a recovery has copied vnodes.
+    pub async fn copied(&mut self, cached: &Cached, object: &Group0Upgrade) -> Option<Copied> {
+        let routes: Vec<_> = cached
+            .members
+            .keys()
+            .filter_map(|name| Some((name, &self.followed.get(name).ok()?.way.0)))
+            .collect();
+        let way = (&**self.access.as_ref().ok()?, METRICS_PORT);
+        Box::pin(self.copying.observe(object, way, routes.into_iter())).await
     }
 
     /// Returns why pods cannot be read, and the answers of the members without a pod.

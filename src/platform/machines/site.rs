@@ -36,11 +36,6 @@ pub(crate) trait Replacements {
     /// Whether the survivors list this lost host, and no member that is still joining.
     fn awaits_successor(&self, host: HostId) -> bool;
 
-    /// Returns the node that is least far in receiving vnodes, with its percentage.
-    async fn copied(&self) -> Option<(usize, String)> {
-        None
-    }
-
     /// Returns once why the user's `--replace` has failed. The journal counts it as begun all the same.
     fn failed_hook(&mut self) -> Option<String>;
 

@@ -51,36 +51,7 @@ async fn totals(link: &mut Connection) -> Result<Traffic, Error> {
     Ok(total)
 }
 
-/// Returns the percentage of a replacement or a removal that runs. An idle shard reports 1. Repair and streaming
-/// each have a family of their own.
-#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast saturates")]
-fn copied(text: &str) -> Option<usize> {
-    let lines = text.lines().filter(|it| {
-        it.contains("_finished_percentage{")
-            && ["ops=\"replace\"", "ops=\"removenode\""].iter().any(|label| it.contains(label))
-    });
-    let shares = lines
-        .filter_map(|it| it.rsplit_once('}')?.1.split_whitespace().next()?.parse::<f64>().ok());
-    shares.map(|it| (it * 100.0) as usize).filter(|it| *it < 100).min()
-}
-
 impl Access {
-    /// Returns the percentage of vnodes that this node has received, while it receives some.
-    pub(crate) async fn copied(&self, route: &Route, port: u16) -> Option<usize> {
-        let mut link = Connection::start(route.open(port, self.limit).await.ok()?, self.limit)
-            .await
-            .ok()?
-            .named(route);
-        let mut text = String::new();
-        for family in ["node_ops", "streaming"] {
-            text += &link
-                .text(Method::GET, &format!("/metrics?__name__={family}_finished_percentage"))
-                .await
-                .ok()?;
-        }
-        copied(&text)
-    }
-
     /// Counts for this time. The caller must send no CQL meanwhile: its own requests would count, too.
     pub(crate) async fn traffic(
         &self,
@@ -132,14 +103,4 @@ scylla_storage_proxy_coordinator_read_latency_summary_count{shard="0"} 63"#;
             latency_micros: 7_044_860
         }
     );
-}
-
-#[test]
-fn the_slowest_shard_shows_the_progress_of_vnodes() {
-    let line = |ops, share| {
-        format!("scylla_node_ops_finished_percentage{{ops=\"{ops}\",shard=\"0\"}} {share}\n")
-    };
-    let idle = line("replace", 1.0) + &line("repair", 0.1);
-    assert_eq!(copied(&idle), None);
-    assert_eq!(copied(&(idle + &line("replace", 0.97) + &line("replace", 0.5))), Some(50));
 }

@@ -6,6 +6,7 @@
 
 mod activity;
 pub mod ask;
+pub(crate) mod copying;
 pub mod cql;
 pub(crate) mod error;
 mod gossip;

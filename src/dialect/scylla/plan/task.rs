@@ -19,7 +19,7 @@ use crate::{
         crd::{DueCommand, DueKind, Phase},
         finding::RefusalCode,
         journal::{Action, Advance, DatabaseRecovery, DatabaseTask, LastTask, Write},
-        observe::{Claim, HostId, NodeFacts, PodName},
+        observe::{Claim, Copied, HostId, NodeFacts, PodName},
         plan::Plan,
         setback::Setback,
         timing::fresh,
@@ -210,6 +210,11 @@ impl Step for Observed<'_> {
 
     /// After a start of this program, the first reconciles know no replicas and no tables.
     fn progress(&self) -> Count {
+        if let Some(Copied { percent, node }) = &self.input.observed.reach.hosting.copied
+            && matches!(self.step.kind, StepKind::ReplaceHosts | StepKind::RemoveHosts)
+        {
+            return Count::Percent(format!("percent of the vnodes are copied to {node}"), *percent);
+        }
         match (placement(self.input), self.step.left.clone()) {
             (None, _) => Count::Unread,
             (_, None) => Count::Nothing,

@@ -41,6 +41,8 @@ pub(crate) enum Count {
     Unread,
     /// What it counts, and how many of these are left.
     Left(String, usize),
+    /// What it counts, and the percentage that is done.
+    Percent(String, usize),
 }
 
 pub(crate) struct Task {
@@ -123,6 +125,10 @@ pub(crate) fn next<S: Step>(
         Count::Nothing => *advance = None,
         Count::Unread => {}
         Count::Left(unit, left) => *advance = Some(advanced(advance.as_ref(), unit, left, now)),
+        Count::Percent(unit, done) => {
+            let left = 100_usize.saturating_sub(done);
+            *advance = Some(Advance { total: 100, ..advanced(advance.as_ref(), unit, left, now) });
+        }
     }
     let turn = turn(&step, advance.as_ref(), now);
     Some((step, turn))

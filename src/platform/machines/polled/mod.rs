@@ -21,6 +21,7 @@ use crate::{
             ScyllaNode,
             client::{
                 ask::Access,
+                copying::{Copying, METRICS_PORT},
                 job::Job,
                 poll::{self, Focus, Refuses, Shared},
                 route::Route,
@@ -73,7 +74,8 @@ pub(crate) struct Machines {
     pub is_assumed_down: bool,
     /// The lost hosts that the user wants replaced.
     pub to_replace: BTreeSet<Uuid>,
-    pub metrics_port: Option<u16>,
+    pub metrics_port: u16,
+    copying: Copying,
     failed_hook: Option<String>,
     lock: Lock,
     inspections: Inspections,
@@ -115,7 +117,8 @@ impl Machines {
             ssh: None,
             is_assumed_down: false,
             to_replace: BTreeSet::new(),
-            metrics_port: None,
+            metrics_port: METRICS_PORT,
+            copying: Copying::default(),
             failed_hook: None,
             commands: Commands::default(),
             witnesses: Witnesses::default(),
@@ -326,18 +329,6 @@ impl Site for Machines {
 }
 
 impl Replacements for Machines {
-    async fn copied(&self) -> Option<(usize, String)> {
-        let (port, access) = (self.metrics_port?, &self.shared.access);
-        // A replacement may have the address of a lost host, so these are asked, too.
-        let read = async |(name, it): (&PodName, &Machine)| {
-            Some((
-                timeout(Duration::from_secs(2), access.copied(&it.route, port)).await.ok()??,
-                name.to_string(),
-            ))
-        };
-        join_all(self.all.iter().map(read)).await.into_iter().flatten().min()
-    }
-
     fn failed_hook(&mut self) -> Option<String> {
         self.failed_hook.take()
     }
@@ -378,6 +369,9 @@ impl Platform for Machines {
         self.first_answers().await;
         let lost = self.lost();
         self.witnesses.refresh(&self.shared.access, &self.hooks, &self.survivors(), &lost).await;
+        let routes = self.all.iter().map(|(name, it)| (name, &it.route));
+        let way = (&*self.shared.access, self.metrics_port);
+        let copied = Box::pin(self.copying.observe(&self.object, way, routes)).await;
         let view = |(name, machine): (&PodName, &Machine)| {
             let mut node = machine.follow.last();
             if let Part::Known { value, .. } = &mut node {
@@ -404,6 +398,7 @@ impl Platform for Machines {
         let refusing =
             self.all.iter().filter(|(_, it)| it.refuses.get()).map(|(name, _)| name.clone());
         let hosting = Hosting {
+            copied,
             inspects_on_demand: true,
             workplace: Some(self.commands.0.clone().into()),
             homes: self.all.iter().map(home).collect(),
