@@ -1,6 +1,10 @@
 //! Tests `ok-to-stop` and `ok-to-remove` on recorded scenes.
 
-use crate::{ALL, HEALTHY, scene::Scene};
+use crate::{
+    ALL, HEALTHY,
+    facts::{Facts, items},
+    scene::Scene,
+};
 use serde_json::{Value, json};
 
 /// Each case is a command line, in which `.N` stands for a node, and its exit code with the classes of
@@ -171,6 +175,30 @@ fn disks_decide_about_removals_and_replicas() {
         .answer("system.load_per_node", EVERY, |it| *it = json!("hangs"))
         .serve()
         .expect("ok-to-remove .6", '0', &["tablets is unknown"]);
+}
+
+/// Four nodes share three replicas, so each of the others grows by a third.
+#[test]
+fn vnodes_must_fit_on_the_other_disks() {
+    let facts = Facts::of("5.4.9/without-raft", 1);
+    let nodes: Vec<_> = items(&facts.value["clusters"][0]["survey"]["nodes"]).collect();
+    let text = |node: &Value, field: &str| node[field].as_str().unwrap().to_owned();
+    let answer = |change: &dyn Fn(&mut Value)| {
+        let facts = facts.with(|it| change(&mut it["survey"]));
+        facts.ask(&["ok-to-remove", &text(nodes[3], "host_id")])
+    };
+    let with_free = |gigabytes: u64| {
+        let volume = json!({"data": 300_000_000_000_u64, "free": gigabytes * 1_000_000_000});
+        let volumes: Value = nodes.iter().map(|it| (text(it, "host_id"), volume.clone())).collect();
+        answer(&|it| it["volumes"] = volumes.clone())
+    };
+    let (tight, enough) = (with_free(99), with_free(101));
+    assert!(tight["reasons"].to_string().contains("gets about 100.0 GB"), "{tight}");
+    assert_eq!(enough["reasons"], json!([]), "{enough}");
+
+    assert!(answer(&|_| ()).to_string().contains("Add --ssh"));
+    let in_pods = answer(&|it| it["pods"] = json!({text(nodes[0], "name"): {}}));
+    assert!(in_pods.to_string().contains("pods/exec"), "{in_pods}");
 }
 
 #[test]

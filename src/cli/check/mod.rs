@@ -19,6 +19,7 @@ pub(crate) mod search;
 mod settings;
 pub mod shell;
 pub(crate) mod source;
+pub(crate) mod space;
 pub(crate) mod ssh;
 
 use super::terminal::Output;

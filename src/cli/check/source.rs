@@ -198,12 +198,15 @@ impl Source {
         Ok(clusters)
     }
 
-    /// Adds the space on the machines, as far as ssh reaches them.
+    /// Adds the space on the machines, or in the pods, as far as a command can run there.
     pub async fn add_volumes(&self, Cluster { found, survey, .. }: &mut Cluster) {
         let read = async |node: &Node| {
             Some((
                 node.answer.as_ref().ok()?.host_id,
-                self.settings.access.volume(found.routes.get(&node.name)?).await?,
+                self.settings
+                    .access
+                    .volume(found.routes.get(&node.name)?, &found.container)
+                    .await?,
             ))
         };
         // Each reading takes a process.

@@ -161,6 +161,9 @@ pub struct RecoverArguments {
     /// Approve without a question.
     #[arg(short, long, requires = "lost")]
     pub(super) yes: bool,
+    /// Go on in spite of a risk that a refusal has named.
+    #[arg(long, value_name = "RISK", value_parser = ["little-space"])]
+    pub(super) accept: Option<String>,
     /// A Secret with the keys username and password of a superuser.
     #[arg(long, value_name = "NAME")]
     pub(super) credentials_secret: Option<String>,

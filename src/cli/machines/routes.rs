@@ -1,12 +1,14 @@
 //! Makes sure, before a person is asked to confirm, that a command reaches all that it needs.
 
 use crate::{
-    cli::check::source::{Cluster, Source},
+    cli::check::{
+        source::{Cluster, Source},
+        space,
+    },
     dialect::scylla::{
         client::ask::Access,
         cluster::{answer::Node, facts::Migration},
-        gate::{answer::Ruling, room::vnode_space},
-        recovery::{RecoveryPlan, steps::Request},
+        recovery::RecoveryPlan,
     },
     model::{
         outline::item,
@@ -18,7 +20,6 @@ use crate::{
     },
 };
 use futures::future::join_all;
-use std::collections::BTreeSet;
 
 /// Adds the views that only `nodetool` gives. Says why a node gives none.
 pub(super) async fn add_views(access: &Access, hooks: &Hooks, cluster: &mut Cluster) {
@@ -47,44 +48,15 @@ pub(super) async fn of_recovery(
     plan: &RecoveryPlan,
     accepts_little_space: bool,
 ) -> Result<Vec<String>, Vec<String>> {
-    let Ruling { objections, covers, caveats } = space(source, cluster, plan).await;
-    if let Some(it) = objections.first().filter(|_| !accepts_little_space) {
-        return Err(vec![
-            "The removal of the lost nodes may fill a disk. This run has changed nothing.".into(),
-            item(&it.message),
-            item("This is an estimate. To go on all the same, add --accept little-space."),
-        ]);
-    }
+    let space = space::of_removals(source, cluster, plan, accepts_little_space).await?;
     let nodes = cluster.survey.nodes.iter();
     let nodes: Vec<_> =
         nodes.filter_map(|it| Some((it, cluster.found.routes.get(&it.name)?))).collect();
     let heading = "The plan needs these routes, which do not work. This run has changed nothing.";
     preflight::try_routes(&source.settings.access, hooks, plan, &nodes)
         .await
-        .map(|ways| {
-            ways.into_iter()
-                .chain(covers.iter().chain(caveats.iter().map(|it| &it.message)).map(item))
-                .collect()
-        })
+        .map(|ways| ways.into_iter().chain(space.iter().map(item)).collect())
         .map_err(|lines| [vec![heading.into()], lines].concat())
-}
-
-/// Judges the disk space for the removals that are still to come.
-async fn space(source: &Source, cluster: &mut Cluster, plan: &RecoveryPlan) -> Ruling {
-    let open = plan.steps.iter().flat_map(|it| &it.orders).filter(|it| !it.done);
-    let removed: BTreeSet<_> = open
-        .filter_map(
-            |it| if let Request::Remove { host, .. } = it.request { Some(host) } else { None },
-        )
-        .collect();
-    let mut ruling = Ruling::default();
-    if !removed.is_empty() {
-        source.add_volumes(cluster).await;
-        if let Some((view, placement)) = cluster.view().zip(cluster.placement.as_ref().ok()) {
-            vnode_space(&view, placement, &removed, &mut ruling);
-        }
-    }
-    ruling
 }
 
 /// Returns why the move cannot be requested from here. Only a node's own REST API shows its repairs.

@@ -90,7 +90,7 @@ def recovery(database):
         assert code == 3
         run("bash", "-ec", "\n".join(re.findall(r"^    (kubectl delete .*)", text, re.MULTILINE)))
         code, text = outages.recover(database)
-        assert code == 3 and "Before you approve" in text and "keeps reverting" in text
+        assert code == 3 and "Before you approve" in text and "keeps reverting" in text and "could not check" not in text
         obey(text)
         code, text = outages.recover(database)
         assert code == 0
@@ -99,3 +99,5 @@ def recovery(database):
         assert database.get("g0u/db")["spec"]["dryRun"] and "SharedMachine" in run(*database.plugin, "health")
         verdict(database, "Current")
         say(run(*database.plugin, "status"))
+        say(text := run(*database.plugin, "ok-to-remove", database.pods[0], "--ignore-keyspace=shop"))
+        assert "of free space" in " ".join(text.split())

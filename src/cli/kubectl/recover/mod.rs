@@ -4,6 +4,7 @@
 mod next;
 mod object;
 mod restart;
+mod space;
 
 use super::{
     args::{FAILED, REFUSED, RecoverArguments},
@@ -210,6 +211,13 @@ impl Run<'_> {
                  somebody with that right has to continue."
                     .into(),
             );
+        }
+        match space::check(self.cluster, &self.object, self.arguments.accept.is_some()).await {
+            Ok(sentences) => follows.extend(sentences),
+            Err(lines) => {
+                terminal::write(&terminal::plan(&lines, "", text_width()));
+                return Ok(Some("A disk may be too small".into()));
+            }
         }
         // `kubectl group0 plan` has the other commands.
         let shown = change

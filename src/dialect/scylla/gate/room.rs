@@ -123,10 +123,17 @@ pub(crate) fn vnode_space(
     let mut needs = Vec::new();
     for own in storing.iter().filter(|it| !leaving.contains(&it.host_id) && it.failure.is_none()) {
         let Some(volume) = view.survey.volumes.get(&own.host_id) else {
+            let way = if view.survey.pods.is_empty() {
+                "Add --ssh".to_owned()
+            } else {
+                format!("Get the permission to run `df` in {} by pods/exec", own.node)
+            };
             return ruling.except(
                 Gap::Disks,
-                "The disk space for keyspaces without tablets is unchecked. Add --ssh, or compare \
-                 `nodetool status` with `df`.",
+                format!(
+                    "The disk space for keyspaces without tablets is unchecked. {way}, or compare \
+                     `nodetool status` with `df`."
+                ),
             );
         };
         let data = volume.data.saturating_sub(own.disk.map_or(0, |it| it.tablets));

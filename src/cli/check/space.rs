@@ -1,0 +1,42 @@
+//! Judges, before a person approves a recovery, whether the vnodes of the removed hosts fit on the other disks.
+
+use super::source::{Cluster, Source};
+use crate::{
+    dialect::scylla::{
+        gate::{answer::Ruling, room::vnode_space},
+        recovery::{RecoveryPlan, steps::Request},
+    },
+    model::outline::item,
+};
+use std::collections::BTreeSet;
+
+/// Returns sentences for the plan, or the lines of a refusal. Only the removals that are still to come count.
+pub(crate) async fn of_removals(
+    source: &Source,
+    cluster: &mut Cluster,
+    plan: &RecoveryPlan,
+    accepts_little_space: bool,
+) -> Result<Vec<String>, Vec<String>> {
+    let open = plan.steps.iter().flat_map(|it| &it.orders).filter(|it| !it.done);
+    let removed: BTreeSet<_> = open
+        .filter_map(
+            |it| if let Request::Remove { host, .. } = it.request { Some(host) } else { None },
+        )
+        .collect();
+    let mut ruling = Ruling::default();
+    if !removed.is_empty() {
+        source.add_volumes(cluster).await;
+        if let Some((view, placement)) = cluster.view().zip(cluster.placement.as_ref().ok()) {
+            vnode_space(&view, placement, &removed, &mut ruling);
+        }
+    }
+    let Ruling { objections, covers, caveats } = ruling;
+    if let Some(it) = objections.first().filter(|_| !accepts_little_space) {
+        return Err(vec![
+            "The removal of the lost nodes may fill a disk. This run has changed nothing.".into(),
+            item(&it.message),
+            item("This is an estimate. To go on all the same, add --accept little-space."),
+        ]);
+    }
+    Ok(covers.into_iter().chain(caveats.into_iter().map(|it| it.message)).collect())
+}

@@ -1,0 +1,42 @@
+//! Checks the disks of the survivors with the user's rights. The operator may run no command in a pod.
+
+use crate::{
+    cli::{
+        check::{args::Lost, recovery::situation, source::Purpose, space::of_removals},
+        kubectl::{check::source, place::Cluster},
+    },
+    dialect::scylla::recovery,
+    model::crd::Group0Upgrade,
+};
+
+/// Returns sentences for the plan, or the lines of a refusal. As on machines, unread disks refuse nothing.
+pub(super) async fn check(
+    cluster: &Cluster,
+    object: &Group0Upgrade,
+    accepts_little_space: bool,
+) -> Result<Vec<String>, Vec<String>> {
+    let unchecked = |why: &str| {
+        Ok(vec![format!(
+            "If the plan removes a node, compare `nodetool status` with `df` yourself. This \
+             command could not check the disks: {}.",
+            why.trim_end_matches('.')
+        )])
+    };
+    let read = async {
+        let mut source = source(cluster, Some(object)).await?;
+        source.read(Purpose::Recovery).await.map(|all| (source, all))
+    };
+    let (source, mut all) = match Box::pin(read).await {
+        Ok(it) => it,
+        Err(why) => return unchecked(&why.to_string()),
+    };
+    let lost = Lost(object.spec.recovery.declared_dead().map(|it| it.0).collect());
+    let mut why = "no pod answers".to_owned();
+    for database in &mut all {
+        match recovery::plan(&situation(database, Some(&lost), false)) {
+            Ok(plan) => return of_removals(&source, database, &plan, accepts_little_space).await,
+            Err(refusals) => why = refusals.into_iter().next().map_or(why, |it| it.message),
+        }
+    }
+    unchecked(&why)
+}
