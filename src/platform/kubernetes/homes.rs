@@ -30,7 +30,13 @@ use k8s_openapi::{
 };
 use kube::{Api, Client, ResourceExt as _, api::ListParams};
 use serde_json::json;
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::IpAddr,
+};
+
+/// The annotation of a StatefulSet with which a person vouches that the network plugin gives a new pod its former IP.
+const STABLE_POD_IPS: &str = "group0.dev/stable-pod-ips";
 
 /// The objects of a namespace that are not watched, because they matter only while a pod is silent.
 #[derive(Default)]
@@ -92,6 +98,13 @@ fn address(pod: &Pod) -> Option<&String> {
     pod.status.as_ref()?.pod_ip.as_ref()
 }
 
+/// Returns the IP of a pod, unless its successor will have the same.
+fn changing_address(set: &StatefulSet, pod: &Pod) -> Option<IpAddr> {
+    let stays = pod.spec.as_ref().and_then(|it| it.host_network) == Some(true)
+        || set.annotations().get(STABLE_POD_IPS).is_some_and(|it| it == "true");
+    address(pod).filter(|_| !stays)?.parse().ok()
+}
+
 /// Returns the place of each pod. A pod whose objects cannot be read has none.
 pub(super) fn hosting(
     reader: &Reader,
@@ -128,10 +141,7 @@ pub(super) fn hosting(
                 .collect(),
             emptied_at: claims.iter().filter_map(|it| Some(it.creation_timestamp()?.0)).max(),
             machine: pod.as_ref().and_then(|it| it.spec.as_ref()?.node_name.clone()),
-            pod_ip: pod
-                .as_deref()
-                .filter(|it| it.spec.as_ref().and_then(|it| it.host_network) != Some(true))
-                .and_then(|it| address(it)?.parse().ok()),
+            pod_ip: pod.as_deref().and_then(|it| changing_address(&set, it)),
             is_managed: scylla_operator::manages(&set),
             fixed_settings: place(&set, cluster).err(),
             has_impatient_probe: probes.into_iter().flatten().any(|it| needs_cql(it, cluster)),
@@ -282,6 +292,20 @@ mod tests {
             let node: Option<Node> = serde_json::from_value(node).unwrap();
             let machine = Machine::of(node.as_ref());
             assert_eq!((lacks_address((&pod, &machine)), machine.fence(true)), (is_lacking, fence));
+        }
+    }
+
+    #[test]
+    fn an_address_stays_on_the_hosts_network_or_if_a_person_vouches_for_it() {
+        for (host_network, vouched, changes) in
+            [(false, "", true), (false, "false", true), (false, "true", false), (true, "", false)]
+        {
+            let set = json!({"metadata": {"annotations": {STABLE_POD_IPS: vouched}}});
+            let spec = json!({"containers": [], "hostNetwork": host_network});
+            let pod = json!({"spec": spec, "status": {"podIP": "10.0.0.1"}});
+            let (set, pod) =
+                (serde_json::from_value(set).unwrap(), serde_json::from_value(pod).unwrap());
+            assert_eq!(changing_address(&set, &pod).is_some(), changes);
         }
     }
 
