@@ -3,6 +3,7 @@ import re
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+from relay import Relay
 from sandbox import Sandbox
 from world import World, expect
 
@@ -150,6 +151,21 @@ def eviction_options(box: Sandbox) -> None:
     expect_no(world, "db-0", "pair")
 
 
+def eviction_with_a_slow_api_server(box: Sandbox) -> None:
+    """A late or failed answer would let the eviction pass under the default failurePolicy. Here it has status 500."""
+    world, relay = watched(box), Relay(box)
+    world.release.start(relay.address)
+    world.release.route_to_second_replica("db-1")
+    # Only the second replica hangs, so its refusal also shows that the route is in effect.
+    await_yes(world, "db-1")
+    relay.is_open.clear()
+    box.until("a refusal", lambda: world.release.evict("db-1", DRY_RUN)[0] == 429, 60, every=2)
+    expect(refusal(world, "db-1"), 'webhook "second.', "could not be read within", "allow-eviction")
+    relay.is_open.set()
+    await_yes(world, "db-0")
+    restart(world, "db-1")
+
+
 def eviction_without_operator(box: Sandbox) -> None:
     def misses_operator() -> bool:
         return bool(re.search(r"(?i)no operator", world.plugin("status")))
@@ -167,4 +183,5 @@ def eviction_without_operator(box: Sandbox) -> None:
     box.until("a note on the missing operator", misses_operator, every=5)
 
 
-STORIES = [eviction_is_reserved, eviction_asks_the_gate, evictions_at_once, eviction_options, eviction_without_operator]
+STORIES = [eviction_is_reserved, eviction_asks_the_gate, evictions_at_once, eviction_options, eviction_with_a_slow_api_server,
+           eviction_without_operator]
