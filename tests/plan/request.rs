@@ -308,3 +308,21 @@ fn an_operator_stops_when_another_has_claimed_a_newer_epoch() {
     assert_eq!(claim(Some(1)), Start::Deposed);
     assert!(matches!(claim(Some(2)), Start::Continue(_)));
 }
+
+/// A rollout can take the only replica of a login away. No node then says that its peer merely restarts.
+#[test]
+fn a_pod_in_transit_gets_no_advice_on_ports_although_no_node_answers() {
+    use group0_operator::model::observe::{Home, PodState};
+    let mut observed = seen("a-legacy-healthy", |_| ());
+    for (name, view) in &mut observed.nodes {
+        view.node = Part::Unknown("port 9042 is closed".into());
+        view.pod = known(Pod { state: PodState::Ending, ..pod() });
+        observed.reach.hosting.homes.insert(name.clone(), Home::default());
+    }
+    let now = Timestamp::UNIX_EPOCH;
+    let journal = Journal { epoch: 1, ..Journal::begin("run-1".into(), now) };
+    let blockers = plan(&scylla_spec(), &observed, &journal, now).report.blockers;
+    let text = blockers.iter().map(ToString::to_string).collect::<String>();
+    assert!(text.contains("its pod stops or starts. If that lasts"), "{text}");
+    assert!(!text.contains("port") && !text.contains("start it"), "{text}");
+}

@@ -21,7 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// share a finding.
 pub(super) fn unanswered(survey: &Survey, view: Option<&View<'_>>) -> Vec<ExplainedFinding> {
     let of_nodes = survey.nodes.iter().filter_map(|node| {
-        Some((node.name.as_str(), cause(view, node, node.answer.as_ref().err()?)?))
+        Some((node.name.as_str(), cause(survey, view, node, node.answer.as_ref().err()?)?))
     });
     let of_tables = survey.nodes.iter().flat_map(|node| {
         node.answer.iter().flat_map(|facts| facts.unread.values()).map(|why| {
@@ -45,7 +45,12 @@ pub(super) fn unanswered(survey: &Survey, view: Option<&View<'_>>) -> Vec<Explai
 }
 
 /// Returns the finding about a node without facts. The caller adds the name of the node.
-fn cause(view: Option<&View<'_>>, node: &Node, why: &ReadFailure) -> Option<ExplainedFinding> {
+fn cause(
+    survey: &Survey,
+    view: Option<&View<'_>>,
+    node: &Node,
+    why: &ReadFailure,
+) -> Option<ExplainedFinding> {
     let unread = format!("The node cannot be read: {why}");
     Some(match (why, node.host_id) {
         (ReadFailure::NoRights(_) | ReadFailure::NoWriteRights { .. }, _) => {
@@ -94,7 +99,12 @@ fn cause(view: Option<&View<'_>>, node: &Node, why: &ReadFailure) -> Option<Expl
             return None;
         }
         (ReadFailure::Other(_), _) => {
-            let remedy = ". If the node is down, start it. If its ports are closed, open them.";
+            // Kubernetes starts a pod by itself.
+            let remedy = if survey.pods.contains_key(&node.name) {
+                ". If that lasts, read the events and the log of its pod."
+            } else {
+                ". If the node is down, start it. If its ports are closed, open them."
+            };
             ExplainedFinding::new(Code::NoAnswer, unread + remedy).graded(Grade::Once)
         }
     })

@@ -42,12 +42,22 @@ pub(in crate::dialect::scylla) fn nodes(input: &PlanInput<'_>) -> Vec<Node> {
         };
     let cluster = &input.observed.reach;
     let of_pod = |(name, view): (&PodName, &NodeView)| {
-        let answer = input.fresh(&view.node);
+        let refuses = cluster.refusing.contains(name);
+        // The error of a closed port would point at TLS or at a firewall.
+        let is_in_transit = !refuses
+            && !cluster.hosting.is_on_machines
+            && view
+                .pod
+                .known()
+                .is_some_and(|it| matches!(it.state, PodState::Changing | PodState::Ending));
+        let answer = input
+            .fresh(&view.node)
+            .map_err(|why| if is_in_transit { "its pod stops or starts".into() } else { why });
         node(
             name.name.clone(),
             input.journal.node(name).host.or_else(|| cluster.hosting.homes.get(name)?.host),
             answer,
-            cluster.refusing.contains(name),
+            refuses,
         )
     };
     let mut nodes: Vec<_> = input.observed.nodes.iter().map(of_pod).collect();
