@@ -10,7 +10,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qsl, urlsplit
 
 from cluster import Node, until
-from loss import Loss, lose, two_of_five, verify
+from loss import Loss, lose, one_of_three, two_of_five, verify
 from settings import ABORTING, ON_GOSSIP
 from user import User
 
@@ -86,6 +86,15 @@ def with_hooks(user: User, program: str) -> None:
     """Without --ssh, and with abort_on_internal_error, only --nodetool gives the survivors' views."""
     user.cluster.settings |= ABORTING
     recover(user, two_of_five(user, program), hooks=own_hooks(user))
+
+
+def with_vnodes(user: User, program: str) -> None:
+    """With more tokens, a replacement lasts long enough to be measured."""
+    user.cluster.settings |= {"num_tokens": 48}
+    recover(user, one_of_three(user, program))
+    shown = re.findall(r"\d+ of 100 percent of the vnodes are copied to .*", (user.cluster.folder / "recover.txt").read_text())
+    user.say("\n".join(shown))
+    assert shown
 
 
 def recover(user: User, loss: Loss, kills: str | None = None, hooks: list[str] | None = None, is_on_survivor: bool = False) -> None:
