@@ -26,6 +26,7 @@ class Application(threading.Thread):
         self.session = driver.Cluster([it.address for it in cluster.nodes], auth_provider=auth.PlainTextAuthProvider(*SUPERUSER),
                                       ssl_context=record.context(cluster.folder / "ca.crt"), protocol_version=4, control_connection_timeout=60,
                                       execution_profiles={driver.EXEC_PROFILE_DEFAULT: profile}).connect("shop")
+        self.first = (self.session.execute("SELECT max(id) FROM rows USING TIMEOUT 2m", timeout=120).one()[0] or 0) + 1
         self.start()
         until("the first write", lambda: self.written)
 
@@ -35,7 +36,8 @@ class Application(threading.Thread):
         self.errors["stale read"] += not self.session.execute("SELECT id FROM rows WHERE id = %s", [key]).one()
 
     def run(self):
-        for key in itertools.count():
+        # A key of an earlier application would hide a lost write.
+        for key in itertools.count(self.first):
             if self.ended.wait(0.2):
                 return
             try:

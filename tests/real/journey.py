@@ -1,8 +1,10 @@
 """A cluster that was founded without Raft goes from release to release, by the commands that are printed."""
+import json
 import re
 import shlex
 import subprocess
 
+import checkpoint
 import settings
 from cluster import until
 from driver import Application
@@ -55,25 +57,52 @@ def contents(session):
     return [sorted(str(tuple(row)) for row in session.execute(it, timeout=600)) for it in statements]
 
 
+def release_of(program):
+    return subprocess.check_output([program, "--version"], text=True).partition("-")[0]
+
+
 def publish(user, programs):
     root, releases = user.cluster.folder / "apt", []
     for program in programs:
-        releases.append(subprocess.check_output([program, "--version"], text=True).partition("-")[0])
+        releases.append(release_of(program))
         publish_deb(root, releases[-1], settings.shipped(program).read_text(), {PROGRAM: f'#!/bin/sh\nexec {program} "$@"\n'})
     for node in user.cluster.nodes:
         node.run(f"{set_apt_up(root, releases[0])}; {installing('/' + PROGRAM)}")
     return releases[1:]
 
 
-def journey(user):
-    """Makes one jump to each release of --via, and to --new."""
-    user.cluster.settings |= {"num_tokens": 256}
-    first, application = found(user, 3), Application(user.cluster)
+def set_out(user):
+    """Returns the contents of the cluster at its founding. A checkpoint of the release --old replaces that founding."""
+    cluster, saved, release = user.cluster, user.programs.checkpoints, release_of(user.programs.old)
+    if saved and (saved / release).exists():
+        cluster.secure()
+        checkpoint.restore(cluster, saved / release, user.programs.old)
+        healthy(user)
+        return json.loads((saved / "contents.json").read_text())
+    assert release.startswith("5."), f"--old must be of 5.2 or 5.4, because --checkpoints has no cluster of {release}"
+    cluster.settings |= {"num_tokens": 256}
+    first, application = found(user, 3), Application(cluster)
     fill(first, application.session)
     before = contents(application.session)
     assert before[0] == ["(100000,)"] and len(before[1]) > ROLES, before
+    application.verify(user)
+    if saved:
+        saved.mkdir(parents=True, exist_ok=True)
+        (saved / "contents.json").write_text(json.dumps(before))
+    rest(user, release)
+    return before
+
+
+def rest(user, release):
+    if user.programs.checkpoints:
+        checkpoint.save(user.cluster, user.programs.checkpoints / release)
+        healthy(user)
+
+
+def journey(user):
+    """Makes one jump to each release of --via, and to --new."""
+    before = set_out(user)
     for release in publish(user, [user.programs.old, *user.programs.via, user.programs.new]):
-        application.verify(user)
         application = Application(user.cluster)
         printed = shlex.split(until("a route", lambda: user.check()["routeCommand"]))
         series = printed[printed.index("--to") + 1]
@@ -83,9 +112,11 @@ def journey(user):
         assert code == 0 and "Not covered: whether the move" not in str(events)
         healthy(user)
         user.expect(0)
-        assert contents(application.session) == before
+        after = contents(application.session)
+        assert after == before, [set(old) ^ set(new) for old, new in zip(before, after, strict=True)]
         user.record("founded-without-raft", "Founded without Raft, and taken to this release by upgrade.")
-    application.verify(user)
+        application.verify(user)
+        rest(user, release)
 
 
 def recover(user, printed):

@@ -17,6 +17,7 @@ class Programs:
     binaries: Path
     scenes: Path | None
     via: tuple[str, ...] = ()
+    checkpoints: Path | None = None
 
 
 class User:
