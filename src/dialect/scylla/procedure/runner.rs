@@ -41,7 +41,7 @@ pub(crate) enum Count {
     Unread,
     /// What it counts, and how many of these are left.
     Left(String, usize),
-    /// What it counts, and the percentage that is done.
+    /// The unit of the work, and the percentage that is done.
     Percent(String, usize),
 }
 
