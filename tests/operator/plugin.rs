@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use std::{
     env,
     fs::{self, File},
-    io::Read as _,
+    io::{BufRead as _, BufReader, Read as _},
     os::unix::fs::symlink,
     path::{Path, PathBuf},
     process::{Command, Stdio},
@@ -289,6 +289,20 @@ async fn what_is_approved_is_what_the_person_saw() {
     assert_eq!(scene.object().await.unwrap().spec.approved_run_id, None);
     person.does("approve --yes");
     assert_eq!(scene.object().await.unwrap().spec.approved_run_id.as_deref(), Some("second"));
+
+    // A sync hides the question for a moment.
+    write(json!({"runID": "third", "blockedBy": "TemplateUnsettled", "conditions": []})).await;
+    let mut early = Command::new(person.folder.join("kubectl-group0"))
+        .args(["approve", "--yes", "-n", &scene.namespace])
+        .env("KUBECONFIG", &person.kubeconfig)
+        .stderr(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let mut errors = BufReader::new(early.stderr.take().unwrap()).lines();
+    assert!(errors.any(|it| it.unwrap().starts_with("waiting until Kubernetes")));
+    write(json!({"blockedBy": "AwaitingApproval", "conditions": [condition]})).await;
+    assert!(early.wait().unwrap().success());
+    assert_eq!(scene.object().await.unwrap().spec.approved_run_id.as_deref(), Some("third"));
 
     // A halted run is retried by a short pause.
     let before = scene.object().await.unwrap();

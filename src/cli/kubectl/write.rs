@@ -3,7 +3,7 @@
 
 use super::{
     args::{ChangeArguments, REFUSED},
-    change::{Change, ChangeRefusal, Request, decide},
+    change::{Change, ChangeRefusal, Request, decide, is_early},
     place::Cluster,
     presence,
 };
@@ -20,11 +20,18 @@ use kube::{
     api::{Patch, PatchParams},
 };
 use serde_json::{Value, json};
-use std::io::{self, IsTerminal as _};
+use std::{
+    io::{self, IsTerminal as _},
+    time::Duration,
+};
+use tokio::time::{Instant, sleep};
 
 /// How often a write is tried. The operator writes the status of the same object, often several
 /// times a second.
 const ATTEMPTS: usize = 20;
+/// How long a request waits for Kubernetes to process a sync. That usually takes less than a second.
+const SETTLING_MAX: Duration = Duration::from_secs(30);
+const SETTLING_POLL: Duration = Duration::from_millis(200);
 
 /// How a person confirms a change that needs it.
 #[derive(Clone, Debug, Default)]
@@ -42,7 +49,7 @@ pub async fn run(
     request: &Request,
     consent: &Consent,
 ) -> Result<u8, Error> {
-    let object = cluster.find(&arguments.target).await?;
+    let object = settled(cluster, cluster.find(&arguments.target).await?, request).await?;
     let change = match decide(&object, request, Timestamp::now()) {
         Ok(change) => change,
         Err(refusal) => return refused(refusal),
@@ -60,6 +67,23 @@ pub async fn run(
         return Ok(REFUSED);
     }
     write(cluster, object, request, change).await
+}
+
+/// Returns the object once the request can be judged, or as it is after [`SETTLING_MAX`].
+async fn settled(
+    cluster: &Cluster,
+    mut object: Group0Upgrade,
+    request: &Request,
+) -> Result<Group0Upgrade, Error> {
+    let end = Instant::now() + SETTLING_MAX;
+    if is_early(&object, request) {
+        eprintln!("waiting until Kubernetes has processed a change of the StatefulSet");
+    }
+    while is_early(&object, request) && Instant::now() < end {
+        sleep(SETTLING_POLL).await;
+        object = cluster.reread(&object).await?;
+    }
+    Ok(object)
 }
 
 /// Reports why nothing is changed. It is no failure if everything is as the person wants it.
@@ -145,7 +169,7 @@ async fn write(
             Err(kube::Error::Api(status)) if status.code == 409 => {}
             Err(error) => return Err(cluster.failure(&error)),
         }
-        object = cluster.reread(&object).await?;
+        object = settled(cluster, cluster.reread(&object).await?, request).await?;
         change = match decide(&object, request, Timestamp::now()) {
             Ok(change) if change.subject == shown.subject => change,
             Ok(change) => {

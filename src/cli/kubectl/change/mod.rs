@@ -129,6 +129,13 @@ pub fn decide(
     Ok(change)
 }
 
+/// Whether the request must wait a moment. After each write to a StatefulSet, such as a sync, the
+/// operator asks for no approval until Kubernetes has processed that write.
+pub(super) fn is_early(object: &Group0Upgrade, request: &Request) -> bool {
+    *request == Request::Approve
+        && object.status.as_ref().is_some_and(|it| it.blocked_by == "TemplateUnsettled")
+}
+
 /// Returns the command of the plugin for this upgrade, such as `kubectl group0 resume -n db demo`.
 pub fn command(object: &Group0Upgrade, verb: &str) -> String {
     let namespace = object.namespace().map_or_else(String::new, |name| format!(" -n {name}"));
