@@ -26,8 +26,10 @@ pub(crate) async fn of_removals(
     let mut ruling = Ruling::default();
     if !removed.is_empty() {
         source.add_volumes(cluster).await;
-        if let Some((view, placement)) = cluster.view().zip(cluster.placement.as_ref().ok()) {
-            vnode_space(&view, placement, &removed, &mut ruling);
+        match (cluster.view(), &cluster.placement) {
+            (Some(view), Ok(placement)) => vnode_space(&view, placement, &removed, &mut ruling),
+            (None, _) => return Ok(unchecked("no node answers")),
+            (_, Err(why)) => return Ok(unchecked(&format!("the replicas are not known: {why}"))),
         }
     }
     let Ruling { objections, covers, caveats } = ruling;
@@ -39,4 +41,13 @@ pub(crate) async fn of_removals(
         ]);
     }
     Ok(covers.into_iter().chain(caveats.into_iter().map(|it| it.message)).collect())
+}
+
+/// Returns the sentences for a plan whose disks could not be judged.
+pub(crate) fn unchecked(why: &str) -> Vec<String> {
+    vec![format!(
+        "The disk space is unchecked: {}. If the plan removes a node, compare `nodetool status` \
+         with `df` yourself.",
+        why.trim_end_matches('.')
+    )]
 }

@@ -2,7 +2,12 @@
 
 use crate::{
     cli::{
-        check::{args::Lost, recovery::situation, source::Purpose, space::of_removals},
+        check::{
+            args::Lost,
+            recovery::situation,
+            source::Purpose,
+            space::{of_removals, unchecked},
+        },
         kubectl::{check::source, place::Cluster},
     },
     dialect::scylla::recovery,
@@ -15,20 +20,13 @@ pub(super) async fn check(
     object: &Group0Upgrade,
     accepts_little_space: bool,
 ) -> Result<Vec<String>, Vec<String>> {
-    let unchecked = |why: &str| {
-        Ok(vec![format!(
-            "If the plan removes a node, compare `nodetool status` with `df` yourself. This \
-             command could not check the disks: {}.",
-            why.trim_end_matches('.')
-        )])
-    };
     let read = async {
         let mut source = source(cluster, Some(object)).await?;
         source.read(Purpose::Recovery).await.map(|all| (source, all))
     };
     let (source, mut all) = match Box::pin(read).await {
         Ok(it) => it,
-        Err(why) => return unchecked(&why.to_string()),
+        Err(why) => return Ok(unchecked(&why.to_string())),
     };
     let lost = Lost(object.spec.recovery.declared_dead().map(|it| it.0).collect());
     let mut why = "no pod answers".to_owned();
@@ -38,5 +36,5 @@ pub(super) async fn check(
             Err(refusals) => why = refusals.into_iter().next().map_or(why, |it| it.message),
         }
     }
-    unchecked(&why)
+    Ok(unchecked(&why))
 }
