@@ -101,13 +101,12 @@ fn tasks(job: &Job, request: &Request) -> Vec<Entry> {
              it is no backup."
         )));
     }
-    let install = changes.install.as_deref().unwrap_or("# your --install");
-    if changes.installs_packages() {
+    if let Some(install) = changes.install.as_ref().filter(|_| changes.installs_packages()) {
         all.push(Entry::Item(format!(
             "Download the packages with {install}. Check that it may stop, stop it, install them, \
              and start it."
         )));
-    } else if changes.install.is_some() || matches!(job.goal, Goal::Release(_)) {
+    } else if let Some(install) = &changes.install {
         all.extend([
             Entry::Item(format!(
                 "Check that it may stop, stop it, run this {place}, and start it:"
@@ -120,6 +119,11 @@ fn tasks(job: &Job, request: &Request) -> Vec<Entry> {
                  --install.",
             ));
         }
+    } else if matches!(job.goal, Goal::Release(_)) {
+        all.push(Entry::item(
+            "Check that it may stop, stop it, install the release, and start it. Say how with \
+             --install: apt, dnf, or your own command.",
+        ));
     } else if means.has_hooks {
         all.push(Entry::item("Check that it may stop, and restart it with your command."));
     } else {
