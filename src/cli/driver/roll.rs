@@ -155,8 +155,7 @@ impl Rolling {
                 self.held = None;
                 self.waits.say_once(
                     &console.events,
-                    "Topology, roles and views are on Raft. The cluster now rests for a minute."
-                        .into(),
+                    "The move to Raft has ended. The cluster now rests for a minute.".into(),
                 );
                 None
             }

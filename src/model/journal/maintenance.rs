@@ -3,7 +3,7 @@
 use super::{Job, Roll};
 use crate::model::{
     observe::PodName,
-    request::{Request, Scope, Settings},
+    request::{Request, Risk, Scope, Settings},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -26,6 +26,9 @@ pub struct Maintenance {
     pub(crate) owes_repair: bool,
     #[serde(default)]
     pub(crate) has_repaired: bool,
+    /// Whether the install moves the build status of views to Raft, and the result is unchecked.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) owes_views: bool,
     /// When the topology was first seen on its way to Raft. `None` once the cluster has rested.
     pub(crate) moving_at: Option<Timestamp>,
     /// The tags of the snapshots that this run, or one that it continues or undoes, has requested.
@@ -71,6 +74,8 @@ pub enum MaintenanceTask {
     VersionSchema,
     /// Compare roles, grants, service levels and built views with those before the move. It only reads.
     CompareMetadata,
+    /// The same for built views alone.
+    CompareViews,
     /// Write the schema to this `file`, unless that exists.
     SaveSchema { file: String },
     /// Prepare a node while it still serves.
@@ -125,6 +130,7 @@ impl MaintenanceTask {
             Self::CompareMetadata => {
                 f.write_str("compare roles, grants, service levels and built views")
             }
+            Self::CompareViews => f.write_str("check that each built view is listed as built"),
             Self::SaveSchema { file } => write!(f, "save the schema in {file}"),
             Self::Prepare(it) if it.settings.is_empty() => write!(f, "prepare {node}"),
             Self::Prepare(it) => {
@@ -163,6 +169,15 @@ impl Maintenance {
                     .iter_mut()
                     .for_each(|it| it.snapshots.extend(done.snapshot.then_some(turn.host)));
             }
+            (Task::CompareViews, Some(why), _) => {
+                self.failure = Some(format!(
+                    "The release is installed, but the check of built views has failed: {why}. \
+                     `nodetool viewbuildstatus` shows their state. Run this command again, or end \
+                     the upgrade without this check by --accept {}.",
+                    Risk::ChangedRoles.name()
+                ));
+            }
+            (Task::CompareViews, ..) => self.owes_views = false,
             (_, Some(why), _) => self.failure = Some(why.into()),
             (Task::RepairLogins, ..) => (self.owes_repair, self.has_repaired) = (false, true),
             (Task::SaveSchema { .. }, ..) => self.has_saved_schema = true,

@@ -41,6 +41,9 @@ pub enum Family {
     V5_4,
     #[default]
     V6,
+    V6_1,
+    /// From here on, the state of view building follows the topology by itself.
+    V6_2,
     /// From here on, `system.cluster_status` can abort a node.
     V2025,
     /// The state of view building must move, too, and does so only after the topology.
@@ -51,7 +54,15 @@ pub enum Family {
 
 impl Family {
     pub fn of(release: &str) -> Self {
-        let all = [Self::V5_4, Self::V6, Self::V2025, Self::V2026_1, Self::V2026_2];
+        let all = [
+            Self::V5_4,
+            Self::V6,
+            Self::V6_1,
+            Self::V6_2,
+            Self::V2025,
+            Self::V2026_1,
+            Self::V2026_2,
+        ];
         all.into_iter().find(|it| it.version().starts_with(release)).unwrap()
     }
 
@@ -59,6 +70,8 @@ impl Family {
         match self {
             Self::V5_4 => "5.4.9",
             Self::V6 => "6.0.4",
+            Self::V6_1 => "6.1.5",
+            Self::V6_2 => "6.2.3",
             Self::V2025 => "2025.1.14",
             Self::V2026_1 => "2026.1.11",
             Self::V2026_2 => "2026.2.5",
@@ -171,6 +184,8 @@ pub struct Cluster {
     pub distributed_copies: usize,
     /// Its release.
     pub family: Family,
+    /// The state of view building does not begin its move before this time.
+    pub views_possible_at: Option<Millis>,
     /// Whether group 0 has a member that is no node of the cluster.
     pub has_ghost: bool,
     /// Whether the nodes without a pod have `force_gossip_topology_changes` set.

@@ -27,6 +27,12 @@ const GHOST: Uuid = Uuid::from_u128(0xDEAD);
 const STRANGER: Uuid = Uuid::from_u128(0xBEEF);
 
 impl Cluster {
+    pub fn has_moved_views(&self, now: Millis) -> bool {
+        let Topology::Done(at) = self.topology else { return false };
+        self.hosts.iter().all(|it| it.machine.release.unwrap_or(self.family) >= Family::V6_2)
+            && now >= at.max(self.views_possible_at.unwrap_or(at)) + VIEWS_TAKE
+    }
+
     /// Returns the facts that the given node reports about the cluster. Heartbeats and repairs
     /// change quickly, so the caller adds them later, when the answer arrives at the operator.
     ///
@@ -93,10 +99,10 @@ impl Cluster {
         if !self.lacks_schema_version {
             own.push(json!({"key": "group0_schema_version", "value": Uuid::from_u128(9)}));
         }
-        if let Topology::Done(at) = self.topology {
+        if let Topology::Done(_) = self.topology {
             own.push(json!({"key": "auth_version", "value": "2"}));
             own.push(json!({"key": "service_level_version", "value": "2"}));
-            if self.family >= Family::V2025 && now >= at + VIEWS_TAKE {
+            if self.has_moved_views(now) {
                 own.push(json!({"key": "view_builder_version", "value": "20"}));
             }
         }

@@ -62,7 +62,7 @@ pub(in crate::dialect::scylla) fn audit(
                     && is_whole
                     && observed.answers().all(|it| it.facts.topology == Migration::Raft)
             }
-            Task::CompareMetadata => true,
+            Task::CompareMetadata | Task::CompareViews => true,
             Task::SaveSchema { .. } => has("saveSchema"),
             Task::Prepare(work) => rolls(node).zip(host_of(node)).is_some_and(|(it, host)| {
                 (it.settings(host), &it.changes.prepare) == (&work.settings, &work.command)

@@ -127,16 +127,25 @@ impl Session {
 impl Access {
     /// Fails with [`Failure::Refused`] if rows differ, and with [`Failure::Unknown`] if they cannot be read.
     pub(crate) async fn compare_metadata(&self, routes: &[Route]) -> Result<(), Failure> {
+        self.compare(&PAIRS, routes).await
+    }
+
+    /// The same for built views alone.
+    pub(crate) async fn compare_views(&self, routes: &[Route]) -> Result<(), Failure> {
+        self.compare(&[], routes).await
+    }
+
+    async fn compare(&self, pairs: &[Pair], routes: &[Route]) -> Result<(), Failure> {
         for _ in 1..ATTEMPTS {
-            if self.compare_once(routes).await.is_ok() {
+            if self.compare_once(pairs, routes).await.is_ok() {
                 return Ok(());
             }
             sleep(PAUSE).await;
         }
-        self.compare_once(routes).await
+        self.compare_once(pairs, routes).await
     }
 
-    async fn compare_once(&self, routes: &[Route]) -> Result<(), Failure> {
+    async fn compare_once(&self, pairs: &[Pair], routes: &[Route]) -> Result<(), Failure> {
         let (mut former, mut found) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
         for route in routes {
             let unread = |why: CqlFailure| Failure::Unknown(format!("{route}: {why}"));
@@ -144,7 +153,7 @@ impl Access {
                 .open(route)
                 .await
                 .map_err(|why| Failure::Unknown(format!("{route}: {why}")))?;
-            for pair in PAIRS.iter().skip(former.len()) {
+            for pair in pairs.iter().skip(former.len()) {
                 former.push(match pair.read(&mut session, pair.before).await {
                     // A cluster without an authorizer has no table of grants.
                     Err(why) if why.is_missing() && !former.is_empty() => None,
@@ -152,7 +161,7 @@ impl Access {
                 });
             }
             let mut lines = session.unlisted_views().await.map_err(unread)?;
-            for (pair, before) in PAIRS.iter().zip(&former) {
+            for (pair, before) in pairs.iter().zip(&former) {
                 let Some(before) = before else { continue };
                 lines.extend(pair.differences(
                     before,

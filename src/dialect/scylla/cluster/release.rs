@@ -96,6 +96,12 @@ impl Release {
         matches!(self.rule(), Some(Rule::Move { topology: true, .. }))
     }
 
+    /// Whether the build status of views follows the topology to Raft (`service/topology_coordinator.cc`).
+    /// The releases 2023.x and 2024.x descend from releases before 6.2.
+    pub(crate) const fn moves_views(self) -> bool {
+        matches!(self.series(), (6, 2) | (2025.., _))
+    }
+
     /// Whether one of ScyllaDB's recovery procedures is known to apply to this release.
     pub(crate) fn can_recover(self) -> bool {
         self.rule().is_some() && !self.is_group0_node()

@@ -2,7 +2,7 @@
 
 use super::{
     step::{Consent, Context, UpgradeStep},
-    topology,
+    topology, views,
 };
 use crate::{
     dialect::scylla::procedure::runner::{Step, Task, Wait},
@@ -37,15 +37,9 @@ impl Step for Compare<'_> {
             );
             return Err(Wait::telling(Notice::Refused(vec![Entry::Item(text), Entry::Item(way)])));
         }
-        let is_whole =
-            self.0.view.is_some_and(|it| it.members.iter().all(|it| it.failure.is_none()));
+        views::await_move(self.0)?;
         // It must stay the same action while it runs.
-        let node = self
-            .0
-            .all_nodes()
-            .pop_first()
-            .filter(|_| is_whole)
-            .ok_or_else(|| topology::following(self.0))?;
+        let node = self.0.all_nodes().pop_first().ok_or_else(|| topology::following(self.0))?;
         Ok(Action::Maintain { node, task: MaintenanceTask::CompareMetadata }.into())
     }
 }

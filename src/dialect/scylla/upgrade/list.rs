@@ -10,6 +10,7 @@ use super::{
     step::{Context, UpgradeStep},
     topology::{Follow, Move, Settle},
     verify::Verify,
+    views::FollowViews,
 };
 use crate::{dialect::scylla::procedure::runner::Step as _, model::request::Goal};
 
@@ -41,6 +42,7 @@ pub(super) fn open(context: Context<'_>) -> Steps<'_> {
         if let Some(target) = request.and_then(|it| it.target).filter(|_| early.is_none()) {
             add_roll(&mut all, context, Goal::Release(target));
         }
+        all.push(Box::new(FollowViews(context)));
     }
     all.push(Box::new(Verify(context)));
     all.retain(|it| !it.is_done());

@@ -23,6 +23,7 @@ mod step;
 mod topology;
 mod trial;
 mod verify;
+mod views;
 
 use super::{node::PlanInput, plan::answers, readiness::verdict::Verdict};
 use crate::model::plan::Plan;

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
-        cluster::{caveats, facts::Migration},
+        cluster::{caveats, facts::Migration, release::Release},
         node::PlanInput,
         procedure::runner::{self, Step, Task, Wait},
     },
@@ -124,8 +124,10 @@ impl UpgradeStep for Follow<'_> {
     }
 
     fn describe(&self) -> Result<Vec<Section>, Wait> {
+        let has_views = self.0.release_of_move().is_some_and(Release::moves_views);
+        let parts = if has_views { "topology, roles and views" } else { "topology and roles" };
         Ok(vec![Section::new(
-            "Wait until topology, roles and views are on Raft, and then one more minute.",
+            format!("Wait until {parts} are on Raft, and then one more minute."),
             [Entry::item(
                 "Compare roles, grants, service levels and built views with those before.",
             )],

@@ -76,6 +76,7 @@ impl<R: Reader> Sampled<R> {
         let changes =
             &self.run().and_then(|it| Some(it.job.as_ref()?.changes.clone())).unwrap_or_default();
         let access = &self.channels.access;
+        let all = || self.reading.routes.values().cloned().collect::<Vec<_>>();
         match task {
             Task::RaiseLogins { statement } => access.raise_logins(route, statement).await?,
             Task::RepairLogins => {
@@ -88,11 +89,8 @@ impl<R: Reader> Sampled<R> {
                     })?;
                 }
             }
-            Task::CompareMetadata => {
-                access
-                    .compare_metadata(&self.reading.routes.values().cloned().collect::<Vec<_>>())
-                    .await?;
-            }
+            Task::CompareMetadata => access.compare_metadata(&all()).await?,
+            Task::CompareViews => access.compare_views(&all()).await?,
             Task::VersionSchema => access.change_schema(route, ANY_CHANGE).await?,
             Task::SaveSchema { file } if Path::new(file).exists() => {}
             Task::SaveSchema { file } => {

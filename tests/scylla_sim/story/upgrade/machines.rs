@@ -119,6 +119,11 @@ impl simulation::World for World<Upgrade> {
             {
                 return Err(Failure::Refused("role app is missing".into()));
             }
+            Action::Maintain { task: MaintenanceTask::CompareViews, .. }
+                if self.story.loses_view =>
+            {
+                return Err(Failure::Refused("view shop.by_item is not listed as built".into()));
+            }
             Action::Maintain { task, .. } => self.maintain(of, task),
             Action::RecoverDatabase { task, .. } => self.recover(of, task),
             other => self.cluster.harm.push(format!("no machine can {other}")),
@@ -165,7 +170,15 @@ impl World<Upgrade> {
                 );
                 (self.cluster.auth_copies, self.cluster.has_empty_auth) = (3, true);
             }
-            MaintenanceTask::CompareMetadata => {}
+            MaintenanceTask::CompareMetadata | MaintenanceTask::CompareViews => {
+                let release = self.cluster.hosts[of].machine.release.unwrap_or(self.cluster.family);
+                let has_moved = self.cluster.has_moved_views(self.now);
+                self.judge(
+                    task,
+                    &[(release >= Family::V6_2 && !has_moved, "the views still move")],
+                );
+                self.story.has_compared_views |= has_moved;
+            }
             MaintenanceTask::RepairLogins => self.cluster.has_empty_auth = false,
             MaintenanceTask::VersionSchema => self.cluster.lacks_schema_version = false,
             MaintenanceTask::SaveSchema { .. } => {

@@ -104,6 +104,8 @@ pub struct Upgrade {
     /// The nodes that have delivered their hints.
     without_hints: BTreeSet<usize>,
     loses_role: bool,
+    loses_view: bool,
+    has_compared_views: bool,
     journal: Value,
     /// The writes after which the program was killed, if it is killed after each.
     killed_after: Option<BTreeSet<String>>,

@@ -2,7 +2,7 @@
 
 use super::{Upgrade, calm_world, cases::expect, machines::INSTALL};
 use crate::{
-    server::{Family, Topology},
+    server::{Family, SECOND, Topology},
     world::World,
 };
 use std::collections::BTreeSet;
@@ -62,5 +62,29 @@ fn a_role_that_the_move_loses_holds_the_install_back() {
         assert!(world.story.stopped.is_empty());
         world.story.loses_role = is_lost;
         expect(&mut world, &[INSTALL, option].concat(), 0, "is complete");
+    }
+}
+
+#[test]
+fn the_comparison_waits_for_views_that_follow_the_topology() {
+    let mut world = on_gossip(Family::V2025, Family::V2025);
+    world.cluster.views_possible_at = Some(world.now + 90 * SECOND);
+    expect(&mut world, "upgrade --yes", 0, "build status of materialized views moves");
+    assert!(world.story.has_compared_views);
+}
+
+#[test]
+fn views_that_an_install_moves_are_awaited_and_checked() {
+    for (is_lost, option) in [(false, ""), (true, " --accept changed-roles")] {
+        let mut world = on_gossip(Family::V6_1, Family::V6_2);
+        let line = INSTALL.replace("2026.2", "6.2");
+        (world.cluster.views_possible_at, world.story.loses_view) = (Some(86_400 * SECOND), true);
+        expect(&mut world, &format!("{line} --dry-run"), 0, "The new release moves it by itself");
+        expect(&mut world, &line, 2, "build status of materialized views moves");
+        world.cluster.views_possible_at = None;
+        expect(&mut world, &line, 2, "view shop.by_item");
+        world.story.loses_view = is_lost;
+        expect(&mut world, &[&line, option].concat(), 0, "is complete");
+        assert_eq!(world.story.has_compared_views, !is_lost);
     }
 }

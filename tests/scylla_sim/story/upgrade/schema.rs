@@ -40,6 +40,24 @@ fn one_run_moves_the_schema_installs_and_moves_the_topology() {
 }
 
 #[test]
+fn six_runs_lead_to_2026_2() {
+    for kills in [None, Some(BTreeSet::new())] {
+        let mut world = without_raft();
+        for series in ["6.0", "6.1", "6.2", "2025.1", "2026.1", "2026.2"] {
+            let family = Family::of(series);
+            (world.cluster.family, world.story.killed_after) = (family, kills.clone());
+            (world.story.has_compared_views, world.story.without_hints) = Default::default();
+            world.complete(&INSTALL.replace("2026.2", series), |it| {
+                it.machine.release == Some(family)
+            });
+            assert_eq!(world.cluster.harm, [""; 0], "{series}");
+            assert_eq!(world.story.has_compared_views, series == "6.2", "{series}");
+            assert_eq!(world.story.without_hints.len() == 3, ["6.0", "6.2"].contains(&series));
+        }
+    }
+}
+
+#[test]
 fn a_release_that_moves_the_schema_by_itself_is_announced_and_followed() {
     let (mut world, line) = (without_raft(), INSTALL.replace("2026.2", "6.0 --postpone-move"));
     expect(&mut world, &format!("{line} --dry-run"), 0, "6.0 begins this move by itself");

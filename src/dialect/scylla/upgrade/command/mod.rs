@@ -11,6 +11,7 @@ use super::{
     preflight, rollback,
     step::{self, Consent, Context},
     topology::Settle,
+    views,
 };
 use crate::{
     dialect::scylla::{
@@ -117,10 +118,10 @@ fn next(context: Context<'_>, run: &Maintenance) -> Result<Plan, Wait> {
     };
     let has_rested = steps.iter().all(|it| it.name() != Settle::NAME) && !context.is_behind();
     let mut plan = step::take(input, first.as_ref());
-    plan.journal
-        .maintenance
-        .iter_mut()
-        .for_each(|it| it.moving_at = it.moving_at.filter(|_| !has_rested));
+    if let Some(it) = &mut plan.journal.maintenance {
+        it.moving_at = it.moving_at.filter(|_| !has_rested);
+        it.owes_views |= views::follow_install(context);
+    }
     Ok(plan)
 }
 
