@@ -26,9 +26,12 @@ class Application(threading.Thread):
         self.session = driver.Cluster([it.address for it in cluster.nodes], auth_provider=auth.PlainTextAuthProvider(*SUPERUSER),
                                       ssl_context=record.context(cluster.folder / "ca.crt"), protocol_version=4, control_connection_timeout=60,
                                       execution_profiles={driver.EXEC_PROFILE_DEFAULT: profile}).connect("shop")
-        self.first = (self.session.execute("SELECT max(id) FROM rows USING TIMEOUT 2m", timeout=120).one()[0] or 0) + 1
+        self.earlier = self.stored()
         self.start()
         until("the first write", lambda: self.written)
+
+    def stored(self):
+        return {row.id for row in self.session.execute("SELECT id FROM rows USING TIMEOUT 2m", timeout=120)}
 
     def step(self, key):
         self.session.execute("INSERT INTO rows (id) VALUES (%s)", [key])
@@ -37,7 +40,7 @@ class Application(threading.Thread):
 
     def run(self):
         # A key of an earlier application would hide a lost write.
-        for key in itertools.count(self.first):
+        for key in itertools.count(max(self.earlier, default=0) + 1):
             if self.ended.wait(0.2):
                 return
             try:
@@ -48,7 +51,7 @@ class Application(threading.Thread):
     def verify(self, user):
         self.ended.set()
         self.join()
-        lost = self.written - {row.id for row in self.session.execute("SELECT id FROM rows", timeout=120)}
+        lost = (self.earlier | self.written) - self.stored()
         self.session.cluster.shutdown()
         user.say(f"{len(self.written)} writes, {len(lost)} lost; errors: {dict(+self.errors)}")
         assert not lost and not self.errors["Unavailable"] and not self.errors["stale read"]

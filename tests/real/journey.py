@@ -6,7 +6,7 @@ import subprocess
 
 import checkpoint
 import settings
-from cluster import until
+from cluster import record, until
 from driver import Application
 from health import healthy
 from packages import publish_deb, set_apt_up
@@ -35,6 +35,7 @@ def fill(node, session):
     for statement in ["TABLE shop.stock (shelf int, id int, PRIMARY KEY (shelf, id))", "TABLE shop.hits (id int PRIMARY KEY, n counter)",
                       "TABLE shop.orders (id int PRIMARY KEY, item text) WITH cdc = {'enabled': true}", "INDEX ON shop.orders (item)",
                       "MATERIALIZED VIEW shop.by_item AS SELECT * FROM shop.orders WHERE item IS NOT NULL AND id IS NOT NULL PRIMARY KEY (item, id)",
+                      "TABLE shop.visits (id text PRIMARY KEY, item text) WITH cdc = {'enabled': true}", "INDEX ON shop.visits (item)",
                       "SERVICE LEVEL reports WITH timeout = 20s"]:
         node.cql("CREATE " + statement)
     for number in range(ROLES):
@@ -54,21 +55,43 @@ def fill(node, session):
 def contents(session):
     statements = ["SELECT count(*) FROM stock USING TIMEOUT 5m", "LIST ROLES", "LIST ALL PERMISSIONS", "LIST ALL ATTACHED SERVICE LEVELS", "SELECT * FROM hits",
                   "SELECT * FROM by_item", "SELECT id FROM orders WHERE item = 'tea'", "SELECT id FROM orders_scylla_cdc_log"]
+    assert session.execute("LIST SERVICE LEVEL reports").one().timeout.nanoseconds == 20 * 10**9
     return [sorted(str(tuple(row)) for row in session.execute(it, timeout=600)) for it in statements]
+
+
+def works(user, release):
+    """On each node, the old roles and tables still do their job, and the schema can change."""
+    for node in user.cluster.nodes:
+        for number, may_read in [(0, True), (ROLES - 1, False)]:
+            link = record.Cql(node.address, 120, (f"r{number}", f"p{number}"), record.context(user.cluster.folder / "ca.crt"))
+            with link.link, link.file:
+                assert ("rows" in link.select("SELECT id FROM shop.orders WHERE id = 1", "QUORUM")) == may_read
+        assert {it["value"] for it in node.rest("GET", "/storage_service/view_build_statuses/shop/by_item")} == {"SUCCESS"}
+        key = f"{release} {node.address}"
+        node.cql(f"INSERT INTO shop.visits (id, item) VALUES ('{key}', '{key}')", "ALL")
+        until("the index", lambda node=node, key=key: node.cql(f"SELECT id FROM shop.visits WHERE item = '{key}'", "QUORUM"), 60)
+    logged = node.cql("SELECT id FROM shop.visits_scylla_cdc_log USING TIMEOUT 2m", "QUORUM")
+    assert all([f"{release} {it.address}"] in logged for it in user.cluster.nodes), logged
+    # The other tables stay as they were founded, because a change would give them a version.
+    node.cql(f"ALTER TABLE shop.rows WITH comment = '{release}'")
 
 
 def release_of(program):
     return subprocess.check_output([program, "--version"], text=True).partition("-")[0]
 
 
-def publish(user, programs):
-    root, releases = user.cluster.folder / "apt", []
-    for program in programs:
-        releases.append(release_of(program))
-        publish_deb(root, releases[-1], settings.shipped(program).read_text(), {PROGRAM: f'#!/bin/sh\nexec {program} "$@"\n'})
+def publish(user, program):
+    """Returns the release of the new package."""
+    release = release_of(program)
+    publish_deb(user.cluster.folder / "apt", release, settings.shipped(program).read_text(), {PROGRAM: f'#!/bin/sh\nexec {program} "$@"\n'})
+    return release
+
+
+def use_apt(user):
+    """Installs the package of --old."""
+    release = publish(user, user.programs.old)
     for node in user.cluster.nodes:
-        node.run(f"{set_apt_up(root, releases[0])}; {installing('/' + PROGRAM)}")
-    return releases[1:]
+        node.run(f"{set_apt_up(user.cluster.folder / 'apt', release)}; {installing('/' + PROGRAM)}")
 
 
 def set_out(user):
@@ -102,21 +125,24 @@ def rest(user, release):
 def journey(user):
     """Makes one jump to each release of --via, and to --new."""
     before = set_out(user)
-    for release in publish(user, [user.programs.old, *user.programs.via, user.programs.new]):
-        application = Application(user.cluster)
+    use_apt(user)
+    for program in [*user.programs.via, user.programs.new]:
+        release, application = publish(user, program), Application(user.cluster)
         printed = shlex.split(until("a route", lambda: user.check()["routeCommand"]))
         series = printed[printed.index("--to") + 1]
         assert release.startswith(series), f"the route leads to {series}, so give that release"
         user.say(subprocess.check_output(printed, cwd=user.cluster.folder, text=True))
         code, events = run(user, "--to", series, "--install", "apt", "--pause", "2s")
         assert code == 0 and "Not covered: whether the move" not in str(events)
+        assert ("check that each built view" in str(events)) == (series == "6.2")
         healthy(user)
         user.expect(0)
         after = contents(application.session)
-        assert after == before, [set(old) ^ set(new) for old, new in zip(before, after, strict=True)]
-        user.record("founded-without-raft", "Founded without Raft, and taken to this release by upgrade.")
         application.verify(user)
         rest(user, release)
+        assert after == before, [set(old) ^ set(new) for old, new in zip(before, after, strict=True)]
+        works(user, release)
+        user.record("founded-without-raft", "Founded without Raft, and taken to this release by upgrade.")
 
 
 def recover(user, printed):

@@ -17,7 +17,8 @@ def commands(page):
 
 def follow(user):
     first, cluster = journey.found(user, 3, has_login=False), user.cluster
-    journey.publish(user, [user.programs.old, user.programs.new])
+    journey.publish(user, user.programs.new)
+    journey.use_apt(user)
     options = [it.split() for it in " ".join(user.command("", hosts=[first])).split(" --")[1:]]
     contexts = cluster.folder / "contexts.yaml"
     contexts.write_text(json.dumps({"contexts": {"prod": {it[0]: [*it, True][1] for it in options}}}))
