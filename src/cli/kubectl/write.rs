@@ -49,7 +49,8 @@ pub async fn run(
     request: &Request,
     consent: &Consent,
 ) -> Result<u8, Error> {
-    let object = settled(cluster, cluster.find(&arguments.target).await?, request).await?;
+    let mut object = cluster.find(&arguments.target).await?;
+    settle(cluster, &mut object, request).await?;
     let change = match decide(&object, request, Timestamp::now()) {
         Ok(change) => change,
         Err(refusal) => return refused(refusal),
@@ -69,21 +70,21 @@ pub async fn run(
     write(cluster, object, request, change).await
 }
 
-/// Returns the object once the request can be judged, or as it is after [`SETTLING_MAX`].
-async fn settled(
+/// Reads the object again until the request can be judged, for at most [`SETTLING_MAX`].
+async fn settle(
     cluster: &Cluster,
-    mut object: Group0Upgrade,
+    object: &mut Group0Upgrade,
     request: &Request,
-) -> Result<Group0Upgrade, Error> {
+) -> Result<(), Error> {
     let end = Instant::now() + SETTLING_MAX;
-    if is_early(&object, request) {
+    if is_early(object, request) {
         eprintln!("waiting until Kubernetes has processed a change of the StatefulSet");
     }
-    while is_early(&object, request) && Instant::now() < end {
+    while is_early(object, request) && Instant::now() < end {
         sleep(SETTLING_POLL).await;
-        object = cluster.reread(&object).await?;
+        *object = cluster.reread(object).await?;
     }
-    Ok(object)
+    Ok(())
 }
 
 /// Reports why nothing is changed. It is no failure if everything is as the person wants it.
@@ -169,7 +170,8 @@ async fn write(
             Err(kube::Error::Api(status)) if status.code == 409 => {}
             Err(error) => return Err(cluster.failure(&error)),
         }
-        object = settled(cluster, cluster.reread(&object).await?, request).await?;
+        object = cluster.reread(&object).await?;
+        settle(cluster, &mut object, request).await?;
         change = match decide(&object, request, Timestamp::now()) {
             Ok(change) if change.subject == shown.subject => change,
             Ok(change) => {
