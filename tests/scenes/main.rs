@@ -9,6 +9,7 @@ mod contexts;
 mod facts;
 mod gate;
 mod health;
+mod journey;
 mod liveness;
 mod manual;
 mod properties;
@@ -51,7 +52,9 @@ fn each_scene_gets_its_verdict_and_no_node_is_harmed() {
             let (_, request) = request.split_once(' ').unwrap();
             let reads = ["SELECT ", "GET ", "POST /raft/read_barrier"];
             assert!(reads.iter().any(|start| request.starts_with(start)), "{request}");
-            let can_abort = request.contains("cluster_status") || request.contains("/nodes/");
+            // On 6.x that table passes over a host that only gossips.
+            let can_abort = (request.contains("cluster_status") && !name.starts_with("6."))
+                || request.contains("/nodes/");
             assert!(!(can_abort && is_on_raft), "{name}: {request}");
         }
     }
