@@ -122,8 +122,8 @@ def rest(user, release):
         healthy(user)
 
 
-def journey(user):
-    """Makes one jump to each release of --via, and to --new."""
+def journey(user, is_late=False):
+    """Makes one jump to each release of --via, and to --new. A late journey postpones the move until its last run."""
     before = set_out(user)
     use_apt(user)
     for program in [*user.programs.via, user.programs.new]:
@@ -132,17 +132,22 @@ def journey(user):
         series = printed[printed.index("--to") + 1]
         assert release.startswith(series), f"the route leads to {series}, so give that release"
         user.say(subprocess.check_output(printed, cwd=user.cluster.folder, text=True))
-        code, events = run(user, "--to", series, "--install", "apt", "--pause", "2s")
+        postpones = is_late and program != user.programs.new
+        code, events = run(user, "--to", series, "--install", "apt", "--pause", "2s", *["--postpone-move"] * postpones)
         assert code == 0 and "Not covered: whether the move" not in str(events)
-        assert ("check that each built view" in str(events)) == (series == "6.2")
+        assert ("check that each built view" in str(events)) == (series == "6.2" and not postpones)
         healthy(user)
-        user.expect(0)
         after = contents(application.session)
         application.verify(user)
         rest(user, release)
         assert after == before, [set(old) ^ set(new) for old, new in zip(before, after, strict=True)]
         works(user, release)
-        user.record("founded-without-raft", "Founded without Raft, and taken to this release by upgrade.")
+        if postpones:
+            user.record("never-moved", "Founded without Raft, and taken to this release by upgrade --postpone-move.")
+            user.expect(1, "TopologyNotOnRaft")
+        else:
+            user.record("founded-without-raft", "Founded without Raft, and taken to this release by upgrade.")
+            user.expect(0)
 
 
 def recover(user, printed):
