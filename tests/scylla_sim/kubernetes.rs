@@ -1,5 +1,6 @@
 //! Simulates the API server: the `Group0Upgrade`, its StatefulSet and the pods.
 
+use crate::recorder;
 use group0_operator::{
     dialect::{
         Observed,
@@ -95,6 +96,7 @@ impl Kubernetes {
             return Err(Failure::Refused("somebody else has written".into()));
         }
         self.object.status = Some(status.clone());
+        recorder::keep(&self.object);
         self.version += 1;
         Ok(self.version.to_string())
     }

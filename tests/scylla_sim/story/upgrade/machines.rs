@@ -3,6 +3,7 @@
 use super::{MOMENTS, Moment, Trap, Upgrade};
 use crate::{
     kubernetes::pod_name,
+    recorder,
     server::{
         Family, Host, Millis, SECOND, Topology,
         leader::KEY,
@@ -140,6 +141,7 @@ impl simulation::World for World<Upgrade> {
             });
         // The command has said that it is complete, so nobody would run it again.
         let has_ended = journal["isOpen"] == false;
+        recorder::keep(&journal);
         self.story.journal = journal;
         if !has_ended {
             self.survive(|| step.unwrap_or_default()).await;

@@ -8,6 +8,7 @@ mod answers;
 mod cases;
 mod machines;
 mod pods;
+mod record;
 mod released;
 mod rollbacks;
 mod routes;

@@ -11,7 +11,7 @@ use crate::{
 use group0_operator::model::crd::Phase;
 use std::collections::BTreeSet;
 
-fn without_raft() -> World<Upgrade> {
+pub(super) fn without_raft() -> World<Upgrade> {
     let mut world = on_gossip(Family::V5_4, Family::V6);
     world.cluster.has_raft_feature = Some(false);
     for host in &mut world.cluster.hosts {
