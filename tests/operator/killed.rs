@@ -15,6 +15,8 @@ use tokio::time::timeout;
 /// numbered from 1. `GROUP0_KILLS` overrides this list. For example, `GROUP0_KILLS=1-` selects
 /// every write.
 const SAMPLE: [usize; 4] = [1, 6, 13, 23];
+/// No run has this many writes.
+const WRITES_MAX: usize = 200;
 
 /// The port of a node's Admin service.
 const ADMIN: u16 = 7001;
@@ -25,19 +27,18 @@ const ADMIN_PROXIED: u16 = 7002;
 const WRITE_MAX: Duration = Duration::from_mins(1);
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_next_operator_finishes_a_run_killed_at_any_write() {
-    for number in 1.. {
-        if !is_asked(number) {
-            if number > 200 {
-                return;
-            }
-            continue;
-        }
-        match killed_after(number).await {
-            Killed::After(write) => eprintln!("killed after write {number}: {write}"),
-            Killed::Never => return eprintln!("a run has {} writes", number - 1),
-        }
+async fn the_next_operator_finishes_a_run_killed_after_a_write() {
+    let (numbers, least) = asked();
+    let mut kills = 0;
+    for number in numbers {
+        let Killed::After(write) = killed_after(number).await else {
+            eprintln!("the run has ended before write {number}");
+            break;
+        };
+        eprintln!("killed after write {number}: {write}");
+        kills += 1;
     }
+    assert!(kills >= least, "the operator was killed {kills} times, and not {least} times");
 }
 
 enum Killed {
@@ -45,14 +46,11 @@ enum Killed {
     Never,
 }
 
-fn is_asked(number: usize) -> bool {
-    match env::var("GROUP0_KILLS") {
-        Ok(range) => {
-            let (first, last) = range.split_once('-').unwrap_or((&range, &range));
-            number >= first.parse().unwrap_or(1) && number <= last.parse().unwrap_or(usize::MAX)
-        }
-        Err(_) => SAMPLE.contains(&number),
-    }
+/// Returns the selected writes, and how many of them a run must reach. A range may go past the last write.
+fn asked() -> (Vec<usize>, usize) {
+    let Ok(range) = env::var("GROUP0_KILLS") else { return (SAMPLE.into(), SAMPLE.len()) };
+    let (first, last) = range.split_once('-').unwrap_or((&range, &range));
+    ((first.parse().unwrap_or(1)..=last.parse().unwrap_or(WRITES_MAX)).collect(), 1)
 }
 
 async fn killed_after(number: usize) -> Killed {
