@@ -1,4 +1,4 @@
-"""Stories of `recover` with the user's own commands: stories.py PROGRAM FIRST_ADDRESS STORY"""
+"""Stories of `recover` with the user's own commands: stories.py PROGRAM FIRST_ADDRESS STORY [ARGUMENT]"""
 import json
 import shlex
 import subprocess
@@ -8,7 +8,7 @@ from pathlib import Path
 
 from nodes import NIL, TABLES, Cluster
 
-PROGRAM, FIRST, STORY = sys.argv[1:]
+PROGRAM, FIRST, STORY, *ARGUMENTS = sys.argv[1:]
 JOURNAL = Path("group0-recovery.json")
 cluster = Cluster(FIRST.rpartition(".")[0])
 VARIABLES = "&".join(f"{it}=${it}" for it in ("NODE", "KEY", "VALUE", "HOST_ID", "SEEDS"))
@@ -50,13 +50,14 @@ def is_whole(code, events, nodes=5):
     assert count("restart").total() == 2
 
 
-def kills():
+def kills(former=PROGRAM):
+    """The program of a former release may begin the recovery, and gets the first twelve kills."""
     def is_new(write):
         # The later nodes repair as the first one does.
         return cluster.writes.count(write) == 1 and (write[1] != "repair" or write[0] == FIRST)
 
     killed = 0
-    while (result := run(RECOVER, is_new))[0] == -9:
+    while (result := run([former if killed < 12 else PROGRAM, *RECOVER[1:]], is_new))[0] == -9:
         # This spares the 30 s before a task is repeated.
         journal, killed = json.loads(JOURNAL.read_text()), killed + 1
         last = journal["status"]["journal"]["databaseRecovery"]["last"]
@@ -91,4 +92,4 @@ def newer():
     is_whole(*run([*RECOVER, "--allow-newer-release", "--skip-repair"]))
 
 
-globals()[STORY]()
+globals()[STORY](*ARGUMENTS)

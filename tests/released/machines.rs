@@ -1,12 +1,13 @@
 //! Tests that this release opens the saved facts and the journals of former ones. The story
-//! `journals` of `tests/real` recorded them on real ScyllaDB clusters.
+//! `journals` of `tests/real` recorded them on real ScyllaDB clusters, in `machines`. The folder
+//! `simulated` has the journals and objects that the release stored in the simulator.
 
 use crate::release::{Programs, Release};
 use flate2::read::GzDecoder;
 use group0_operator::{cli::simulation, model::crd::Group0Upgrade};
-use serde::Deserialize;
+use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::Value;
-use std::{fs, process::Command};
+use std::{fs, io::BufReader, process::Command};
 
 /// One run of a command on machines.
 #[derive(Deserialize)]
@@ -19,11 +20,17 @@ struct Run {
     journals: Vec<Value>,
 }
 
-fn runs() -> Vec<Run> {
-    let folders = Release::all().into_iter().flat_map(|it| fs::read_dir(it.path("machines")));
+/// Reads the files in this folder of each release.
+fn recorded<T: DeserializeOwned>(folder: &str) -> Vec<T> {
+    let folders = Release::all().into_iter().flat_map(|it| fs::read_dir(it.path(folder)));
     let files = folders.flatten().flatten().map(|it| fs::File::open(it.path()).expect("a file"));
-    let runs: Vec<Run> =
-        files.map(|it| serde_json::from_reader(GzDecoder::new(it)).expect("a run")).collect();
+    files
+        .map(|it| serde_json::from_reader(BufReader::new(GzDecoder::new(it))).expect("a run"))
+        .collect()
+}
+
+fn runs() -> Vec<Run> {
+    let runs: Vec<Run> = recorded("machines");
     assert!(runs.len() >= 3 && runs.iter().all(|run| run.journals.len() > 1));
     runs
 }
@@ -50,7 +57,10 @@ fn assert_kept(stored: &Value, today: &Value, path: &str) {
 fn the_journal_of_each_step_opens_whole() {
     let first = [include_str!("recover-journal.json"), include_str!("rollback-journal.json")]
         .map(|it| serde_json::from_str(it).unwrap());
-    for stored in runs().into_iter().flat_map(|run| run.journals).chain(first) {
+    let simulated: Vec<Vec<Value>> = recorded("simulated");
+    assert!(simulated.len() >= 10 && simulated.iter().all(|steps| steps.len() > 1));
+    for stored in runs().into_iter().map(|run| run.journals).chain(simulated).flatten().chain(first)
+    {
         let today = match stored.get("group0Roll") {
             Some(_) => simulation::reopened(stored.clone()).unwrap(),
             None => serde_json::to_value(Group0Upgrade::deserialize(&stored).unwrap()).unwrap(),

@@ -5,11 +5,12 @@
 //! Each former release has a folder here, named after its commit. The folder holds archived
 //! clusters ([`stored`]), `Group0Upgrade` objects ([`objects`]) and a list of all names that users
 //! depend on ([`surface`]). [`rust`] and [`paths`] check its Rust API, and
-//! [`machines`] its saved facts and journals.
+//! [`machines`] and [`contexts`] the files of its commands.
 //! [`mixed`] runs the programs of both releases in one cluster.
 //! `tests/released/record` creates the folder of a new release, with the tests in [`record`].
 
 mod archive;
+mod contexts;
 mod d7c5a0f7;
 #[expect(deprecated, reason = "it uses the names of former releases")]
 mod dc952efb;
@@ -20,6 +21,8 @@ mod machines;
 mod mixed;
 mod objects;
 mod paths;
+#[path = "12507bff/mod.rs"]
+mod r12507bff;
 #[path = "45e9e290/mod.rs"]
 mod r45e9e290;
 mod record;

@@ -7,8 +7,8 @@ use crate::{
 };
 use group0_operator::model::crd::Phase;
 use group0_testkit::cluster::{Cluster, Start, members::CHANGES_MIN, workload::Workload};
-use group0_testkit::local::UPGRADE;
-use std::path::Path;
+use group0_testkit::{local::UPGRADE, subnet::Subnet};
+use std::{path::Path, process::Command};
 
 fn with(program: &Path, flag_and_hold: bool) -> Start {
     Start { flag_and_hold, program: Some(program.to_owned()), ..Start::default() }
@@ -98,4 +98,19 @@ async fn a_former_operator_completes_the_run_of_todays() {
         let back = Programs { operator: former.operator, node: today.node.clone() };
         operators(&today, &back).await;
     }
+}
+
+#[test]
+fn todays_recover_completes_the_recovery_of_the_last_release() {
+    let (subnet, folder) = (Subnet::take(), tempfile::tempdir().unwrap());
+    let output = Command::new("python3")
+        .args(["-B", concat!(env!("CARGO_MANIFEST_DIR"), "/tests/recover/stories.py")])
+        .arg(Programs::today().operator)
+        .args([&subnet.host(0).to_string(), "kills"])
+        .arg(Release::of("12507bff").programs().operator)
+        .current_dir(&folder)
+        .output()
+        .unwrap();
+    let text = [output.stdout, output.stderr].concat();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&text));
 }

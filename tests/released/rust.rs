@@ -1,6 +1,6 @@
 //! Tests that programs written against a former release still compile, and still work.
 
-use crate::{d7c5a0f7, dc952efb, e0b12b8, r45e9e290, release::Release};
+use crate::{d7c5a0f7, dc952efb, e0b12b8, r45e9e290, r12507bff, release::Release};
 use group0_testkit::{
     binary::cargo,
     cluster::{Cluster, Start},
@@ -45,5 +45,9 @@ async fn the_programs_of_each_release_work() {
 
     let fourth = r45e9e290::admin::status(address).await.expect("the node answers");
     let status = r45e9e290::planner::status(&r45e9e290::crd::upgrade().spec, fourth);
+    assert_eq!(status.nodes[0].host_id, Some(first.host.to_string()));
+
+    let fifth = r12507bff::admin::status(address).await.expect("the node answers");
+    let status = r12507bff::planner::status(&r12507bff::crd::upgrade().spec, fifth);
     assert_eq!(status.nodes[0].host_id, Some(first.host.to_string()));
 }

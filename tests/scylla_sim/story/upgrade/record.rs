@@ -1,7 +1,7 @@
 //! The stories whose journals and objects each release records. [`super::released`] continues them.
 
 use super::{
-    calm_world,
+    Trap, calm_world,
     cases::{expect, in_pods, on_raft},
     machines::{INSTALL, ROLL},
     schema::without_raft,
@@ -14,7 +14,10 @@ use crate::{
 #[test]
 #[ignore = "writes the files of a release: tests/released/record COMMIT"]
 fn journals_and_objects() {
-    record("upgrade", || expect(&mut calm_world(0, (3, 3)), INSTALL, 0, "is complete"));
+    let mut on_gossip = calm_world(0, (3, 3));
+    // This lets each node stop twice in one command.
+    on_gossip.arm([(Trap::Crash, true)]);
+    record("upgrade", || expect(&mut on_gossip, INSTALL, 0, "is complete"));
     record("roll", || on_raft(3).roll_setting());
     record("schema", || expect(&mut without_raft(), "upgrade --yes", 0, "is complete"));
     let mut halted = on_raft(3);

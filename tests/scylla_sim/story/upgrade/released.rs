@@ -1,4 +1,4 @@
-//! Finishes the runs of release 45e9e290 from the journal of each step. Real servers gave these journals.
+//! Finishes the runs of former releases from the journal of each step.
 
 use super::{
     Trap, Upgrade, calm_world,
@@ -10,11 +10,15 @@ use flate2::read::GzDecoder;
 use serde_json::Value;
 use std::fs::File;
 
-fn journals(name: &str) -> Vec<Value> {
-    let path =
-        format!("{}/tests/released/45e9e290/machines/{name}.json.gz", env!("CARGO_MANIFEST_DIR"));
+/// Real servers gave the journals of format 1, and [`super::record`] those of format 2.
+const FOLDERS: [&str; 2] = ["45e9e290/machines", "12507bff/simulated"];
+
+fn journals(folder: &str, name: &str) -> Vec<Value> {
+    let path = format!("{}/tests/released/{folder}/{name}.json.gz", env!("CARGO_MANIFEST_DIR"));
     let run: Value = serde_json::from_reader(GzDecoder::new(File::open(path).unwrap())).unwrap();
-    let open: Vec<_> = run["journals"]
+    let open: Vec<_> = run
+        .get("journals")
+        .unwrap_or(&run)
         .as_array()
         .unwrap()
         .iter()
@@ -62,10 +66,11 @@ fn world_of(journal: &Value, is_upgrade: bool) -> (World<Upgrade>, usize) {
 #[test]
 fn each_step_of_a_released_run_is_continued_without_a_needless_restart() {
     for (name, restarts) in [("upgrade", 6), ("roll", 3)] {
-        for journal in journals(name) {
+        for journal in FOLDERS.into_iter().flat_map(|folder| journals(folder, name)) {
             let (mut world, restarted) = world_of(&journal, name == "upgrade");
             if name == "upgrade" {
-                world.complete(&INSTALL.replace("2026.2", "2026.2.5"), |it| {
+                let target = if journal["group0Roll"] == 1 { "2026.2.5" } else { "2026.2" };
+                world.complete(&INSTALL.replace("2026.2", target), |it| {
                     it.machine.release == Some(Family::V2026_2)
                 });
             } else {
