@@ -1,4 +1,5 @@
 //! Gives both programs their version with its commit. Outside of a clone, `GROUP0_COMMIT` names the commit.
+//! Only optimised builds ask Git: a new stamp compiles the library and all its tests again.
 
 use std::{env, path::Path, process::Command};
 
@@ -21,10 +22,13 @@ fn of_clone() -> Option<String> {
 
 fn main() {
     println!("cargo::rerun-if-env-changed=GROUP0_COMMIT");
-    let commit = env::var("GROUP0_COMMIT").ok().filter(|it| !it.is_empty()).or_else(of_clone);
-    println!(
-        "cargo::rustc-env=FULL_VERSION={} ({})",
-        env!("CARGO_PKG_VERSION"),
-        commit.as_deref().unwrap_or("unknown commit")
-    );
+    let commit = match env::var("GROUP0_COMMIT") {
+        Ok(commit) if !commit.is_empty() => commit,
+        // Cargo gives this name to each profile that inherits from `release`.
+        _ if env::var("PROFILE").as_deref() == Ok("release") => {
+            of_clone().unwrap_or_else(|| "unknown commit".into())
+        }
+        _ => "development build".into(),
+    };
+    println!("cargo::rustc-env=FULL_VERSION={} ({commit})", env!("CARGO_PKG_VERSION"));
 }
