@@ -31,3 +31,4 @@ pub mod unique;
 pub(crate) mod window;
 pub mod workplace;
 pub(crate) mod writers;
+pub(crate) mod yaml;

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     cli::terminal::{self, Layout, Screen},
-    model::{crd::Group0Upgrade, error::Error, text::printable_json},
+    model::{crd::Group0Upgrade, error::Error, text::printable_json, yaml},
 };
 use futures::{StreamExt as _, stream};
 use k8s_openapi::jiff::Timestamp;
@@ -63,7 +63,7 @@ fn formatted(view: &View, now: Timestamp, format: Format) -> Result<String, Erro
 
 fn data(value: &impl Serialize, format: Format) -> Result<String, Error> {
     let text = match format {
-        Format::Yaml => serde_saphyr::to_string(value).map_err(|error| error.to_string()),
+        Format::Yaml => yaml::written(value),
         _ => serde_json::to_string_pretty(value)
             .map(|text| printable_json(&text) + "\n")
             .map_err(|error| error.to_string()),

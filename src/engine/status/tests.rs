@@ -188,8 +188,9 @@ fn the_journal_is_restored_from_the_status() {
     };
     let plan = Plan { journal: written.clone(), ..plan(&spec(), &observed, &written, at(7)) };
     let status = render(&plan, &observed, &Group0UpgradeStatus::default(), at(7));
-    let text = serde_saphyr::to_string(&status).unwrap();
-    let read: Group0UpgradeStatus = serde_saphyr::from_str(&text).unwrap();
+    let text = crate::model::yaml::written(&status).unwrap();
+    let read: Group0UpgradeStatus =
+        crate::model::yaml::typed(&serde_saphyr::from_str(&text).unwrap()).unwrap();
     assert_eq!(journal(&read, observed.nodes.keys()), written);
 }
 

@@ -13,9 +13,12 @@ use crate::{
     dialect::group0::guard,
     model::{
         crd::{API_VERSION, Group0Upgrade, Group0UpgradeSpec, KIND},
-        window,
+        window, yaml,
     },
 };
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use serde::Deserialize;
+use serde_json::{Value, json};
 use serde_saphyr::{Location, SnippetMode, UserMessageFormatter};
 use std::{collections::BTreeSet, fmt, time::Duration};
 use tree::{Tree, TreeWithLocation};
@@ -51,13 +54,26 @@ impl fmt::Display for InvalidInput {
     }
 }
 
+/// Only the metadata is parsed with its type, so that a label such as `version: 1.10` stays that text.
+#[derive(Deserialize)]
+struct Document {
+    metadata: ObjectMeta,
+    spec: Value,
+    #[serde(default)]
+    status: Value,
+}
+
 /// The object that this text describes.
 pub fn upgrade(text: &str) -> Result<Group0Upgrade, InvalidInput> {
     let text = without_end_marker(text);
     let tree: TreeWithLocation = serde_saphyr::from_str(text).map_err(|error| not_yaml(&error))?;
     is_an_upgrade(&tree)?;
     schema::check(&tree)?;
-    let object: Group0Upgrade = serde_saphyr::from_str(text).map_err(|error| not_yaml(&error))?;
+    let Document { metadata, spec, status } =
+        serde_saphyr::from_str(text).map_err(|error| not_yaml(&error))?;
+    let object = yaml::typed(&json!({"metadata": {}, "spec": spec, "status": status}))
+        .map_err(|why| InvalidInput::anywhere(format!("{why}; correct the file")))?;
+    let object = Group0Upgrade { metadata, ..object };
     rules(&object.spec)?;
     Ok(object)
 }

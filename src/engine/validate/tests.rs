@@ -149,3 +149,9 @@ fn rules_beyond_the_schema_are_checked() {
         ],
     );
 }
+
+#[test]
+fn a_label_that_looks_like_a_number_stays_its_text() {
+    let object = upgrade(&GOOD.replace("demo\n", "demo\n  labels: {version: 1.10}\n")).unwrap();
+    assert_eq!(object.metadata.labels.unwrap()["version"], "1.10");
+}

@@ -8,6 +8,7 @@
 mod approvals;
 mod eviction;
 mod generate;
+mod meta;
 mod spec;
 mod spec_parts;
 mod status;

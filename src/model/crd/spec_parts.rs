@@ -1,5 +1,6 @@
 //! The parts of `spec`.
 
+use super::meta::TimeSchema;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::{KubeSchema, core::Duration};
 use schemars::JsonSchema;
@@ -282,6 +283,7 @@ pub struct GuardOverride {
     #[schemars(length(min = 1, max = 1024))]
     pub reason: String,
     /// When the override ends.
+    #[schemars(with = "TimeSchema")]
     pub expires_at: Time,
 }
 

@@ -4,6 +4,7 @@
 //! Release 0.1.0 stored that state in the fields that are marked as deprecated. Later releases read
 //! these fields only from objects that release 0.1.0 wrote.
 
+use super::meta::{ConditionSchema, TimeSchema};
 use super::status_parts::{
     FailedActionStatus, FindingStatus, HaltStatus, HealthStatus, IntentStatus, KnownCommit,
     NodeStatus, Phase, RecoveryStatus, Run, SetVersion, Stall, UnresponsiveHostStatus,
@@ -74,27 +75,36 @@ pub struct Group0UpgradeStatus {
     #[serde(default)]
     pub observed_generation: i64,
     /// When the run started.
+    #[schemars(with = "Option<TimeSchema>")]
     pub started_at: Option<Time>,
     /// When all safety checks before the first restart had passed.
+    #[schemars(with = "Option<TimeSchema>")]
     pub preflight_passed_at: Option<Time>,
     /// When the operator last restarted a node.
+    #[schemars(with = "Option<TimeSchema>")]
     pub last_restart_at: Option<Time>,
     /// The time since which the cluster has been continuously healthy. The operator checks this
     /// time before it restarts the next node. Healthy means that all nodes see each other as up and
     /// have exchanged their schemas.
+    #[schemars(with = "Option<TimeSchema>")]
     pub gate_held_since: Option<Time>,
     /// When the run last made progress. Starting or ending an intended wait, such as a pause,
     /// counts as progress.
+    #[schemars(with = "Option<TimeSchema>")]
     pub last_progress_at: Option<Time>,
     /// When the lack of progress becomes a stall. Absent while the wait is intended.
+    #[schemars(with = "Option<TimeSchema>")]
     pub deadline_at: Option<Time>,
     /// The estimated time at which all nodes will have the setting consistent_cluster_management,
     /// based on the restarts so far. Absent while no estimate is possible.
+    #[schemars(with = "Option<TimeSchema>")]
     pub eta: Option<Time>,
     /// When the schemas of all nodes had been backed up.
+    #[schemars(with = "Option<TimeSchema>")]
     pub backed_up_at: Option<Time>,
     /// When the cancelled run ended: the setting consistent_cluster_management had been removed
     /// from all nodes.
+    #[schemars(with = "Option<TimeSchema>")]
     pub cancelled_at: Option<Time>,
     /// The first pod that was restarted with the setting consistent_cluster_management. Absent once
     /// that pod is ready.
@@ -129,8 +139,10 @@ pub struct Group0UpgradeStatus {
     pub overridden: Vec<String>,
     /// When the run passed the point of no return. This is when the operator recorded its intent to
     /// send the first Proceed, the call that lets a node start the upgrade.
+    #[schemars(with = "Option<TimeSchema>")]
     pub point_of_no_return_at: Option<Time>,
     /// When the last node had completed the upgrade.
+    #[schemars(with = "Option<TimeSchema>")]
     pub completed_at: Option<Time>,
     /// The hash of each StatefulSet's pod template, taken when the rolling restart began. The
     /// hashes do not include the environment variables that the operator itself sets.
@@ -172,6 +184,7 @@ pub struct Group0UpgradeStatus {
     #[schemars(length(max = 32))]
     #[x_kube(merge_strategy = ListMerge::Map(vec!["type".into()]))]
     #[serde(default)]
+    #[schemars(with = "Vec<ConditionSchema>")]
     pub conditions: Vec<Condition>,
     /// The operator's memory. Do not rely on its fields: they change from release to release.
     #[serde(default)]

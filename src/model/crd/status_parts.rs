@@ -1,5 +1,6 @@
 //! The parts of `status`.
 
+use super::meta::TimeSchema;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::KubeSchema;
 use schemars::JsonSchema;
@@ -93,11 +94,13 @@ pub struct NodeStatus {
     #[schemars(length(max = 128))]
     pub step: String,
     /// Since when the upgrade procedure has been in this step.
+    #[schemars(with = "Option<TimeSchema>")]
     pub since: Option<Time>,
     /// How often the operator has retried the node's upgrade procedure in this run.
     #[serde(default)]
     pub attempts: u32,
     /// When the operator last retried the procedure, or restarted the node to end a stall.
+    #[schemars(with = "Option<TimeSchema>")]
     pub last_attempt_at: Option<Time>,
     /// How often the operator has restarted the node to end a stall.
     #[serde(default)]
@@ -160,6 +163,7 @@ pub struct Stall {
     #[schemars(length(max = 1024))]
     pub evidence: String,
     /// Since when the run has made no progress.
+    #[schemars(with = "TimeSchema")]
     pub since: Time,
 }
 
@@ -184,6 +188,7 @@ pub struct RecoveryStatus {
     pub blocked_by: Vec<String>,
     /// When the plan was made.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<TimeSchema>")]
     pub started_at: Option<Time>,
     /// Deprecated: only release 0.1.0 writes this field, later releases use `journal`. The contents
     /// of the recovery plan, and the time of each step.
@@ -288,12 +293,16 @@ pub struct FrozenStatus {
     #[schemars(length(max = 65536))]
     pub text: String,
     /// Since when the recovery has been in its current step.
+    #[schemars(with = "TimeSchema")]
     pub step_since: Time,
     /// When the choices of the plan became fixed.
+    #[schemars(with = "TimeSchema")]
     pub frozen_at: Time,
     /// When schema changes became impossible, at the latest.
+    #[schemars(with = "TimeSchema")]
     pub lost_at: Time,
     /// When the last of the excluded hosts counted as lost.
+    #[schemars(with = "TimeSchema")]
     pub proven_at: Time,
     /// Whether a person must approve the plan even with mode Automatic.
     #[serde(default)]
@@ -306,6 +315,7 @@ pub struct FrozenStatus {
     #[schemars(length(max = 1024))]
     pub because: Option<String>,
     /// When the plan was approved, or found to need no approval.
+    #[schemars(with = "Option<TimeSchema>")]
     pub approved_at: Option<Time>,
     /// The host id of the survivor whose Raft log is kept. It is chosen once. Empty if no survivor
     /// has a log.
@@ -313,10 +323,13 @@ pub struct FrozenStatus {
     pub donor: Option<String>,
     /// When the recovery passed its point of no return. This is when the operator recorded its
     /// intent to send the first ResetGroup0, the call that deletes the old group on a node.
+    #[schemars(with = "Option<TimeSchema>")]
     pub reset_at: Option<Time>,
     /// When the survivors began to leave recovery mode.
+    #[schemars(with = "Option<TimeSchema>")]
     pub leaving_at: Option<Time>,
     /// When the operator saw that the new group was complete.
+    #[schemars(with = "Option<TimeSchema>")]
     pub verified_at: Option<Time>,
     /// Pods whose volume claims were deleted, so that a new member starts there.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -326,6 +339,7 @@ pub struct FrozenStatus {
     #[schemars(length(max = 512))]
     pub withdrawn: Option<String>,
     /// When the recovery ended.
+    #[schemars(with = "Option<TimeSchema>")]
     pub ended_at: Option<Time>,
 }
 
@@ -369,6 +383,7 @@ pub struct UnresponsiveHostStatus {
     pub pod_name: String,
     /// Since when no peer has seen the host up. Absent while a peer sees it up.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<TimeSchema>")]
     pub since: Option<Time>,
     /// The proof that the host will not come back: Machine (its Kubernetes node is out of service)
     /// or Volume (its volume and pod are both gone). Empty if there is no proof.
@@ -381,6 +396,7 @@ pub struct UnresponsiveHostStatus {
     pub gone_pod_uid: String,
     /// When the loss was first observed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<TimeSchema>")]
     pub gone_at: Option<Time>,
     /// Whether the volume claims and the pod were deleted, so that another host starts there.
     #[serde(default)]
@@ -396,8 +412,10 @@ pub struct Run {
     #[schemars(length(max = 64))]
     pub run_id: String,
     /// When the run or the recovery started.
+    #[schemars(with = "TimeSchema")]
     pub started_at: Time,
     /// When the run or the recovery ended.
+    #[schemars(with = "TimeSchema")]
     pub ended_at: Time,
     /// Complete or Cancelled for a run, Recovered or Withdrawn for a recovery.
     #[schemars(length(max = 64))]
@@ -449,6 +467,7 @@ pub struct IntentStatus {
     /// The epoch of the operator that began the action.
     pub epoch: u64,
     /// When the action was begun.
+    #[schemars(with = "TimeSchema")]
     pub at: Time,
 }
 

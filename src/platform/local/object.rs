@@ -6,7 +6,7 @@ use super::folder::{self, Folder};
 use crate::{
     dialect::profile,
     engine::validate,
-    model::{act::Stored, crd::Group0Upgrade, error::Error},
+    model::{act::Stored, crd::Group0Upgrade, error::Error, yaml},
 };
 use group0_types::text::{Encoding, decode};
 use std::{
@@ -94,7 +94,7 @@ impl LocalObject {
         let mut next = self.object.clone();
         next.status = Some(status.clone());
         next.metadata.resource_version = Some((present + 1).to_string());
-        let text = serde_saphyr::to_string(&next).map_err(|error| error.to_string())?;
+        let text = yaml::written(&next)?;
         let written = if durably {
             folder::replace(&self.status, &text)
         } else {
@@ -176,8 +176,8 @@ pub fn text(path: &Path) -> Result<(String, Encoding), Error> {
 fn recorded(folder: &Folder, object: &Group0Upgrade) -> Result<Option<Group0Upgrade>, Error> {
     let path = folder.status();
     let Some(text) = folder::read(&path)? else { return Ok(None) };
-    let recorded: Group0Upgrade = serde_saphyr::from_str(&text).map_err(|error| {
-        let why = crate::engine::validate::in_words(&error);
+    let parsed = serde_saphyr::from_str(&text).map_err(|error| validate::in_words(&error));
+    let recorded: Group0Upgrade = parsed.and_then(|value| yaml::typed(&value)).map_err(|why| {
         Error::failure(format!(
             "{}: cannot be understood: {why}; move the file away to start over",
             path.display()

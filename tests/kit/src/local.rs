@@ -83,7 +83,8 @@ impl Folder {
     /// The operator's last status.
     pub fn status(&self) -> Option<Group0UpgradeStatus> {
         let text = fs::read_to_string(self.dir().join("status.yaml")).ok()?;
-        serde_saphyr::from_str::<Group0Upgrade>(&text).unwrap().status
+        let json = serde_saphyr::from_str::<serde_json::Value>(&text).unwrap().to_string();
+        serde_json::from_str::<Group0Upgrade>(&json).unwrap().status
     }
 
     /// Waits for a status that fulfils a condition, and returns it.
