@@ -15,26 +15,25 @@ mod verdict;
 use cluster::Cluster;
 use group0_examples::{Why, cluster, stage, workload};
 use stage::Demo;
-use std::{process::ExitCode, time::Duration};
+use std::process::ExitCode;
 use verdict::Verdict;
 use workload::Workload;
 
 /// The number of nodes.
 const NODES: u8 = 5;
-/// The time limit of the whole demo. The demo spends most of its time waiting for the operator to
-/// consider the lost nodes dead.
-const LIMIT: Duration = Duration::from_mins(4);
+/// The tables that the client creates through each node after each advance of the cluster.
+const BURST: usize = 2;
 /// The nodes consider a peer down after 3 s without an answer.
 const DOWN_AFTER: &str = "failure_detector_timeout_in_ms=3000";
 
 #[tokio::main]
 async fn main() -> ExitCode {
-    let demo = Demo { name: "demo-recovery", limit: LIMIT, complaints: Verdict::complaints };
+    let demo = Demo { name: "demo-recovery", complaints: Verdict::complaints };
     demo.run(Cluster::start(NODES, "recovery.yaml", &[DOWN_AFTER]).await, perform).await
 }
 
 async fn perform(cluster: &mut Cluster) -> Result<Verdict, Why> {
-    let workload = Workload::start(cluster.addresses());
+    let workload = Workload::start(cluster, BURST);
     let lost = story::tell(cluster).await?;
     let refused = loss::come_back(cluster, &lost).await?;
     let changes = workload.stop().await?;

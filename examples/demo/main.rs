@@ -10,14 +10,14 @@ mod verdict;
 use cluster::Cluster;
 use group0_examples::{Why, cluster, stage, workload};
 use stage::Demo;
-use std::{process::ExitCode, time::Duration};
+use std::process::ExitCode;
 use verdict::Verdict;
 use workload::Workload;
 
 /// The number of nodes.
 const NODES: u8 = 3;
-/// The time limit of the whole demo. It normally takes much less.
-const LIMIT: Duration = Duration::from_mins(1);
+/// The tables that the client creates through each node after each advance of the cluster.
+const BURST: usize = 20;
 /// The minimum number of schema changes on each node, before and after the upgrade.
 const EACH_AT_LEAST: usize = 10;
 /// The minimum number of schema changes in total.
@@ -30,13 +30,13 @@ async fn main() -> ExitCode {
          A client changes the schema meanwhile, and sends again what is refused for a moment."
     );
     let complaints = |verdict: &Verdict| verdict.complaints(EACH_AT_LEAST, ALL_AT_LEAST);
-    Demo { name: "demo", limit: LIMIT, complaints }
+    Demo { name: "demo", complaints }
         .run(Cluster::start(NODES, "upgrade.yaml", &[]).await, perform)
         .await
 }
 
 async fn perform(cluster: &mut Cluster) -> Result<Verdict, Why> {
-    let mut workload = Workload::start(cluster.addresses());
+    let mut workload = Workload::start(cluster, BURST);
     cluster.completed().await?;
     workload.mark_complete();
     workload.enough(EACH_AT_LEAST, ALL_AT_LEAST).await?;

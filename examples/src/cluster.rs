@@ -1,6 +1,10 @@
 //! Runs the operator and its cluster as child processes. Both demos use this file.
 
-use crate::{Why, screen};
+use crate::{
+    Why,
+    progress::{self, Progress},
+    screen,
+};
 use group0_operator::{
     dialect::group0::client::admin::Admin,
     model::crd::{Group0Upgrade, Group0UpgradeStatus, Phase},
@@ -14,9 +18,12 @@ use std::{
 };
 use tokio::{
     process::{Child, Command},
+    sync::watch,
     time::{sleep, timeout},
 };
 
+/// The file in which the operator stores the object.
+const STATUS: &str = "status.yaml";
 /// The time limit of a call to the Admin service.
 const CALL: Duration = Duration::from_secs(5);
 /// How often the files of the operator are checked.
@@ -41,6 +48,7 @@ pub struct Cluster {
     folder: PathBuf,
     file: PathBuf,
     addresses: Vec<IpAddr>,
+    pub(crate) progress: watch::Receiver<Progress>,
 }
 
 impl Cluster {
@@ -60,15 +68,16 @@ impl Cluster {
             .arg(program("group0-node")?);
         command.args(settings.iter().flat_map(|setting| ["--node-setting", setting]));
         command.args(screen::is_verbose().then_some("--verbose"));
+        let progress = progress::follow(folder.join(STATUS));
         if screen::is_drawn() {
             command.stdout(Stdio::null());
-            tokio::spawn(draw(folder.clone()));
+            tokio::spawn(draw(progress.clone()));
         }
         let operator = command
             .stdin(Stdio::null())
             .spawn()
             .map_err(|error| format!("group0-operator: {error}; run make build first"))?;
-        let mut cluster = Self { operator, folder, file, addresses: Vec::new() };
+        let mut cluster = Self { operator, folder, file, addresses: Vec::new(), progress };
         match cluster.find_addresses(nodes).await {
             Ok(()) => Ok(cluster),
             Err(why) => cluster.stop().await.and(Err(why)),
@@ -130,7 +139,7 @@ impl Cluster {
 
     /// The status that the operator wrote last; `None` before the first time.
     pub fn status(&self) -> Option<Group0UpgradeStatus> {
-        status_in(&self.folder)
+        self.progress.borrow().status.clone()
     }
 
     /// The operator's own copy of the example.
@@ -178,14 +187,19 @@ impl Cluster {
 
 /// The status that the operator of this folder wrote last.
 pub fn status_in(folder: &Path) -> Option<Group0UpgradeStatus> {
-    let text = fs::read_to_string(folder.join("status.yaml")).ok()?;
-    serde_saphyr::from_str::<Group0Upgrade>(&text).ok()?.status
+    parsed_status(&fs::read_to_string(folder.join(STATUS)).ok()?)
+}
+
+/// Goes through JSON, whose code for this type the operator's library has already.
+pub(crate) fn parsed_status(yaml: &str) -> Option<Group0UpgradeStatus> {
+    let json = serde_saphyr::from_str::<serde_json::Value>(yaml).ok()?.to_string();
+    serde_json::from_str::<Group0Upgrade>(&json).ok()?.status
 }
 
 /// Keeps the screen up to date. It changes no more once the operator has ended.
-async fn draw(folder: PathBuf) {
+async fn draw(progress: watch::Receiver<Progress>) {
     loop {
-        status_in(&folder).iter().for_each(screen::draw);
+        progress.borrow().status.iter().for_each(screen::draw);
         sleep(DRAW_EVERY).await;
     }
 }

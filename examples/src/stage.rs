@@ -1,16 +1,17 @@
-//! Runs a demo with a time limit. At the end, or after an interrupt, stops every process that the
-//! demo started. After a failure, prints the folder with data and logs.
+//! Runs a demo as long as it advances. At the end, or after an interrupt, stops every process that
+//! the demo started. After a failure, prints the folder with data and logs.
 
-use super::{Why, cluster::Cluster};
+use super::{Why, cluster::Cluster, progress};
 use std::{fmt::Display, process::ExitCode, time::Duration};
 use tokio::signal::unix::{SignalKind, signal};
+
+/// A demo fails after this time without an advance. On an idle machine, no stage takes 20 s.
+const PATIENCE: Duration = Duration::from_mins(2);
 
 /// A demo with a result of this type.
 pub struct Demo<V> {
     /// The name of its `make` target.
     pub name: &'static str,
-    /// The time limit of the whole demo.
-    pub limit: Duration,
     /// Returns the failed checks of a result.
     pub complaints: fn(&V) -> Vec<String>,
 }
@@ -27,9 +28,13 @@ impl<V: Display> Demo<V> {
             Ok(cluster) => cluster,
             Err(why) => return self.failed(&why),
         };
+        let stuck = progress::stuck(cluster.progress.clone(), PATIENCE);
         let result = tokio::select! {
-            result = tokio::time::timeout(self.limit, perform(&mut cluster)) => {
-                result.unwrap_or_else(|_| Err(format!("not done within {} s", self.limit.as_secs())))
+            result = perform(&mut cluster) => result,
+            () = stuck => {
+                let status = cluster.status().unwrap_or_default();
+                let seconds = PATIENCE.as_secs();
+                Err(format!("nothing has advanced for {seconds} s in the phase {}: {}", status.phase, status.message))
             }
             why = interrupted() => Err(why),
         };

@@ -5,7 +5,7 @@
 //! but continues with a new table name. At the end, `make demo` reports how many unanswered
 //! statements took effect.
 
-use crate::Why;
+use crate::{Why, cluster::Cluster, progress::Progress};
 use group0_core::value::Value;
 use group0_node::cql::client::{ClientError, CqlClient};
 use std::{
@@ -25,7 +25,7 @@ const KEYSPACE: &str = "demo";
 /// The pause between two statements through one node.
 const PACE: Duration = Duration::from_millis(20);
 /// The pause after a refusal.
-const PAUSE: Duration = Duration::from_millis(5);
+const PAUSE: Duration = Duration::from_millis(20);
 /// A statement without an answer within this time has an unknown outcome.
 const ANSWER: Duration = Duration::from_secs(10);
 /// The beginning of a node's error while it refuses schema changes.
@@ -61,7 +61,10 @@ enum Order {
 
 impl Workload {
     /// Starts the client. It waits for nodes that do not listen yet.
-    pub fn start(addresses: &[IpAddr]) -> Self {
+    ///
+    /// Each node gets at most `burst` tables after each advance of the cluster. Otherwise a slow
+    /// machine would create more tables, which slow it further. [`Self::mark_complete`] lifts that limit.
+    pub fn start(cluster: &Cluster, burst: usize) -> Self {
         let (phase, _) = watch::channel(Order::Work);
         let phase = Arc::new(phase);
         let worker = |(index, address): (usize, &IpAddr)| {
@@ -72,10 +75,11 @@ impl Workload {
                 client: None,
                 changes: sender,
                 order: phase.subscribe(),
+                progress: cluster.progress.clone(),
             };
-            (receiver, tokio::spawn(worker.run()))
+            (receiver, tokio::spawn(worker.run(burst)))
         };
-        let workers = addresses.iter().enumerate().map(worker).collect();
+        let workers = cluster.addresses().iter().enumerate().map(worker).collect();
         Self { phase, workers }
     }
 
@@ -122,6 +126,7 @@ struct Worker {
     client: Option<CqlClient>,
     changes: watch::Sender<Changes>,
     order: watch::Receiver<Order>,
+    progress: watch::Receiver<Progress>,
 }
 
 enum Outcome {
@@ -133,7 +138,7 @@ enum Outcome {
 }
 
 impl Worker {
-    async fn run(mut self) {
+    async fn run(mut self, burst: usize) {
         let keyspace = format!(
             "CREATE KEYSPACE IF NOT EXISTS {KEYSPACE} WITH replication = {{'class': \
              'SimpleStrategy', 'replication_factor': 3}}"
@@ -141,11 +146,16 @@ impl Worker {
         while !matches!(self.send(&keyspace).await, Outcome::Acknowledged) && !self.is_stopped() {
             sleep(PAUSE).await;
         }
-        for number in 0.. {
-            if self.is_stopped() {
-                return;
+        let (mut number, mut allowed, mut advances) = (0, burst, 0);
+        while !self.is_stopped() {
+            let now = self.progress.borrow().advances;
+            if now > advances {
+                (allowed, advances) = (number + burst, now);
             }
-            self.create(&format!("n{}_{number}", self.index)).await;
+            if number < allowed || *self.order.borrow() == Order::Completed {
+                self.create(&format!("n{}_{number}", self.index)).await;
+                number += 1;
+            }
             sleep(PACE).await;
         }
     }
