@@ -92,3 +92,14 @@ impl Programs {
 fn folder() -> &'static Path {
     Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released"))
 }
+
+/// `helm upgrade` restarts no pod between two builds of one version.
+#[test]
+fn no_release_has_todays_version() {
+    let files = Release::all().into_iter().map(|release| release.path("version.txt"));
+    let versions: Vec<_> = files.flat_map(fs::read_to_string).collect();
+    assert!(!versions.is_empty());
+    for version in versions {
+        assert_ne!(version.trim(), env!("CARGO_PKG_VERSION"), "raise the version in Cargo.toml");
+    }
+}
