@@ -58,36 +58,36 @@ bench: ## measure the node beside etcd
 	$(BUILT)/examples/bench $(if $(ONLY),--only $(ONLY)) \
 	$(if $(TABLES),--tables $(TABLES)) $(if $(SECONDS),--seconds $(SECONDS)) $(if $(DIR),--dir '$(DIR)')
 
-# The suites that `make test` runs in full. recovery_plan upgrades and recovers real node processes.
-FIRST = plan scenes recovery_plan
+# tests/README.md says what each depth has: quick, ci or all.
+DEPTH = quick
 .PHONY: test
-test: needs ## unit tests, planner, scenes, some seeds, an upgrade and a recovery
-	@CARGO='$(CARGO)' tests/first $(FIRST)
+test: needs ## unit tests, planner, some scenes and seeds, an upgrade and a recovery
+	@CARGO='$(CARGO)' tests/run --depth $(DEPTH)
 
 .PHONY: test-all
-test-all: needs verify ## all else that this machine can check; names the rest
-	CARGO='$(CARGO)' tests/all $(FIRST) tidy
+test-all: needs ## all that this machine can check; names the rest
+	@CARGO='$(CARGO)' tests/run --depth all
 
 .PHONY: test-slow cql-server
-# The ignored tests, which take minutes each. tests/released/record runs those that write a release.
+# The ignored tests, which take minutes each. tests/project/released/record runs those that write a release.
 test-slow:
 	$(FAST) --lib --test operator -- --ignored
 # A CQL server on 127.0.0.1:19042, to try drivers by hand. It runs until you end it.
 cql-server:
-	$(CARGO) test --workspace --test cql_clients -- --ignored serve
+	$(CARGO) test --workspace --test shell -- --ignored serve
 
 .PHONY: verify
 verify: format lint shellcheck python doc tidy deny charts ## format, lints, documentation, shape, generated files
 
 .PHONY: needs format lint shellcheck python doc tidy deny charts
 needs:
-	@tests/needs
+	@tests/support/needs
 shellcheck:
 	@if command -v shellcheck >/dev/null; then \
-	shellcheck $$(git grep -lE '^(#!.*bash|# shellcheck shell=)' -- .ci charts images packaging src tests) tests/e2e/stories/* packaging/install/*; \
+	shellcheck $$(git grep -lE '^(#!.*bash|# shellcheck shell=)' -- .ci charts images packaging src tests) tests/kubernetes/e2e/stories/* packaging/install/*; \
 	else echo 'skipped: shellcheck, it is not installed'; fi
 python:
-	@tests/lint-python
+	@tests/project/lint-python
 format:
 	$(CARGO) fmt --all --check
 lint:
@@ -95,7 +95,7 @@ lint:
 doc:
 	RUSTDOCFLAGS='-D warnings -A rustdoc::private_intra_doc_links' $(CARGO) doc --workspace --no-deps --document-private-items --quiet
 tidy:
-	$(CARGO) test --quiet --workspace --test tidy
+	$(CARGO) test --quiet --workspace --test project tidy::
 deny:
 	@if command -v cargo-deny >/dev/null; then cargo deny --offline check bans licenses sources; \
 	else echo 'skipped: cargo deny, it is not installed (cargo install cargo-deny)'; fi
@@ -112,7 +112,7 @@ fix: ## format, and apply clippy's corrections
 .PHONY: quick
 quick: format ## format, check, and run the suites that take seconds
 	$(CARGO) check --quiet --workspace --all-targets
-	$(CARGO) test --quiet --workspace --lib --test plan --test tidy -- --skip node::tests
+	$(CARGO) test --quiet --workspace --lib --test plan --test project -- --skip node::tests --skip released::
 
 MANUAL = $(abspath $(or $(CARGO_TARGET_DIR),target)/manual)
 .PHONY: docs
@@ -129,35 +129,33 @@ generate: build
 .PHONY: clients
 # Cqlsh (two kinds) and the drivers for Python, Go, Java, Node.js and Rust against an upgrading cluster.
 clients:
-	$(FAST) --test clients -- --nocapture
+	$(FAST) --test node clients:: -- --nocapture
 
 .PHONY: ssh
 # --ssh with a real sshd, sudo and systemd before recorded nodes. Needs root.
-ssh: build
-	@$(MAKE) --no-print-directory --jobs=2 --output-sync ssh-half-0 ssh-half-1
-ssh-half-%:
-	HALF=$* tests/ssh/run.py $(BUILT)/group0-operator
+ssh:
+	@tests/run ssh-1 ssh-2
 
 .PHONY: gitops
 # Syncs by Flux's library, and evictions through the webhook, on a real API server.
 gitops: build
-	@if why=$$(tests/needs operator 2>&1); then tests/gitops/run.py $(BUILT)/group0-operator $(STORIES); \
+	@if why=$$(tests/support/needs operator 2>&1); then tests/scylla/gitops/run.py $(BUILT)/group0-operator $(STORIES); \
 	else echo "skipped: the suite gitops, $$why"; fi
 
 .PHONY: crash
 # Kill a node at each persisted step, before and after, those of the upgrade ROUNDS times each.
 crash:
-	GROUP0_CRASH_ROUNDS=$(or $(ROUNDS),5) $(FAST) --test crash -- --nocapture
+	GROUP0_CRASH_ROUNDS=$(or $(ROUNDS),5) $(FAST) --test node crash:: -- --nocapture
 
 .PHONY: linear
 # Kill real nodes at random under clients, and check the answers against the history: RUNS clusters.
 linear:
-	GROUP0_LINEAR_RUNS=$(or $(RUNS),10) $(FAST) --test linear -- --nocapture
+	GROUP0_LINEAR_RUNS=$(or $(RUNS),10) $(FAST) --test node linear:: -- --nocapture
 
 .PHONY: resume
 # Kill the operator again and again during an upgrade, and go on from its journal: ROUNDS upgrades.
 resume:
-	GROUP0_RESUME_ROUNDS=$(or $(ROUNDS),50) $(FAST) --test steer -- --nocapture a_killed_operator
+	GROUP0_RESUME_ROUNDS=$(or $(ROUNDS),50) $(FAST) --test node -- --nocapture a_killed_operator
 
 .PHONY: idle
 # OBJECTS upgrades over as many clusters, all complete, for SECONDS: nothing is written, and what the operator has in memory.
@@ -174,12 +172,12 @@ sim:
 .PHONY: mutants
 # Plant one bug after the other in operator and node, and expect each to be caught; MUTANT=name for one, MUTANT=--list for the table.
 mutants:
-	tests/mutants/run $(MUTANT)
+	tests/project/mutants/run $(MUTANT)
 
 .PHONY: coverage
 # Which share of the lines of core and planner the suite reaches, file by file; SEEDS=n simulated worlds (20), MISSED=1 which not.
 coverage:
-	SEEDS=$(or $(SEEDS),20) MISSED='$(MISSED)' tests/coverage
+	SEEDS=$(or $(SEEDS),20) MISSED='$(MISSED)' tests/project/coverage
 
 # The images share the build of `make install`. PROFILE=dev makes images sooner.
 IMAGES = $(or $(CARGO_TARGET_DIR),target)/images
@@ -198,32 +196,32 @@ package: ## write a release: programs, images and charts
 	packaging/build '$(PACKAGES)' $(ARCH)
 # Install from these files alone, and follow the tour of the manual in kind.
 package-test: package
-	tests/package/run '$(PACKAGES)'
+	tests/project/package/run '$(PACKAGES)'
 
 .PHONY: kind kind-down
 kind: images ## start a Kubernetes cluster with both images
-	tests/cluster/up $(IMAGES)/group0-node.tar $(IMAGES)/group0-operator.tar
+	tests/support/cluster/up $(IMAGES)/group0-node.tar $(IMAGES)/group0-operator.tar
 kind-down: ## remove that cluster
-	tests/cluster/down
+	tests/support/cluster/down
 
 # make e2e-all is every story. STORIES='paused drained' chooses.
 .PHONY: e2e e2e-all
 # A cluster of pods in kind is upgraded by the charts, under a client; STORIES=… for other stories than the plain one.
 e2e: images
-	CARGO_TARGET_DIR=$(abspath $(IMAGES)/..)/e2e-client $(CARGO) build --profile $(PROFILE) --manifest-path tests/e2e/client/Cargo.toml
+	CARGO_TARGET_DIR=$(abspath $(IMAGES)/..)/e2e-client $(CARGO) build --profile $(PROFILE) --manifest-path tests/kubernetes/e2e/client/Cargo.toml
 	images/archive $(IMAGES)/../e2e-client/$(FOLDER)/group0-e2e-client group0-e2e-client:$(VERSION) $(IMAGES)/group0-e2e-client.tar
-	IMAGES=$(IMAGES) tests/e2e/run $(STORIES)
+	IMAGES=$(IMAGES) tests/kubernetes/e2e/run $(STORIES)
 e2e-all: STORIES = all
-# The same with everything in between that tests/e2e/stories has.
+# The same with everything in between that tests/kubernetes/e2e/stories has.
 e2e-all: e2e
 
 .PHONY: e2e-scylla
-# Real ScyllaDB pods in kind are moved, drained and recovered. OPTIONS names the images: see tests/e2e/scylla/run --help.
+# Real ScyllaDB pods in kind are moved, drained and recovered. OPTIONS names the images: see tests/kubernetes/e2e/scylla/run --help.
 e2e-scylla: PROFILE = release
 e2e-scylla: images
-	tests/cluster/tools gitops
-	tests/cluster/up $(IMAGES)/group0-operator.tar $(ARCHIVES)
-	tests/cluster/engine run tests/e2e/scylla/run --program $(BUILT)/group0-operator $(OPTIONS) $(or $(STORIES),managed again plain synced routed drains lost)
+	tests/support/cluster/tools gitops
+	tests/support/cluster/up $(IMAGES)/group0-operator.tar $(ARCHIVES)
+	tests/support/cluster/engine run tests/kubernetes/e2e/scylla/run --program $(BUILT)/group0-operator $(OPTIONS) $(or $(STORIES),managed again plain synced routed drains lost)
 
 .PHONY: clean
 clean: ## remove build output and what the demo left

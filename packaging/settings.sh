@@ -2,7 +2,7 @@
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 ROOT=$(dirname "$HERE")
 VERSION=$(sed -n '/^version/{s/.*"\(.*\)"/\1/p;q}' "$ROOT/Cargo.toml")
-# tests/cluster/tools builds helm into this folder.
+# tests/support/cluster/tools builds helm into this folder.
 PATH=$PATH:${GROUP0_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/group0}/cluster/bin
 
 die() { printf 'packaging: %s\n' "$*" >&2; exit 1; }

@@ -1,5 +1,5 @@
 //! The Rust paths of the releases `e0b12b8` and `dc952efb`, for programs that were written against
-//! them. New code must not use this file. `tests/released` checks each path and signature.
+//! them. New code must not use this file. `tests/project/released` checks each path and signature.
 //!
 //! Most names are aliases. A type whose shape has changed stays here as it was, with conversions.
 #![allow(

@@ -51,7 +51,10 @@ pub fn program() -> Result<PathBuf, Why> {
     if program.exists() {
         return Ok(program);
     }
-    Err(format!("{} does not exist; get it with: tests/cluster/tools etcd", program.display()))
+    Err(format!(
+        "{} does not exist; get it with: tests/support/cluster/tools etcd",
+        program.display()
+    ))
 }
 
 impl Etcd {

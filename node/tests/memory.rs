@@ -13,7 +13,7 @@ use tokio::process::Child;
 const TABLES: usize = 10_000;
 /// The memory limit of the container, in KiB.
 const MEMORY: u64 = 512 << 10;
-const ADDRESS: &str = "127.23.1.1";
+const ADDRESS: &str = "127.26.1.1";
 
 fn start(workdir: &Path) -> Child {
     running::node(&[env!("CARGO_BIN_EXE_group0-node")], ADDRESS, workdir)

@@ -38,7 +38,7 @@ fn says(output: &Output, code: i32, text: &str) {
 #[test]
 fn mistakes_in_the_configuration_are_code_2() {
     let quiet = "{api_port: 0, prometheus_port: 0, storage_port: 0, admin_port: 0, workdir: \
-                 WORKDIR, listen_address: 127.23.0.1";
+                 WORKDIR, listen_address: 127.26.0.1";
     says(&run("storage_port: many"), 2, "Bad configuration: storage_port");
     let text =
         "Bad configuration: consistent_cluster_management requires schema commit log to be enabled";
@@ -53,11 +53,11 @@ fn mistakes_in_the_configuration_are_code_2() {
 
 #[test]
 fn a_port_that_is_taken_is_named() {
-    let taken = TcpListener::bind("127.23.0.2:0").expect("a port");
+    let taken = TcpListener::bind("127.26.0.2:0").expect("a port");
     let port = taken.local_addr().expect("bound").port();
     let output =
-        run(&format!("{{listen_address: 127.23.0.2, api_port: {port}, workdir: WORKDIR}}"));
-    says(&output, 1, &format!("cannot listen on 127.23.0.2:{port} (api_address and api_port)"));
+        run(&format!("{{listen_address: 127.26.0.2, api_port: {port}, workdir: WORKDIR}}"));
+    says(&output, 1, &format!("cannot listen on 127.26.0.2:{port} (api_address and api_port)"));
 }
 
 /// If another process occupies the CQL port, a new node must report the conflict before it founds a
@@ -65,14 +65,14 @@ fn a_port_that_is_taken_is_named() {
 /// ring, when it starts to listen for CQL clients.
 #[test]
 fn a_port_of_clients_that_is_taken_is_named_before_the_node_founds_anything() {
-    let taken = TcpListener::bind("127.23.0.5:0").expect("a port");
+    let taken = TcpListener::bind("127.26.0.5:0").expect("a port");
     let port = taken.local_addr().expect("bound").port();
-    let config = "api_port: 0, prometheus_port: 0, listen_address: 127.23.0.5";
+    let config = "api_port: 0, prometheus_port: 0, listen_address: 127.26.0.5";
     let output = run(&format!("{{{config}, native_transport_port: {port}, workdir: WORKDIR}}"));
     says(
         &output,
         1,
-        &format!("cannot listen on 127.23.0.5:{port} (rpc_address and native_transport_port)"),
+        &format!("cannot listen on 127.26.0.5:{port} (rpc_address and native_transport_port)"),
     );
     assert!(!String::from_utf8_lossy(&output.stderr).contains("in the ring"), "{output:?}");
 }
@@ -83,7 +83,7 @@ fn a_damaged_database_says_what_to_do() {
     std::fs::write(directory.path().join("group0.redb"), "no database".repeat(1000))
         .expect("written");
     let config = format!(
-        "{{api_port: 0, prometheus_port: 0, listen_address: 127.23.0.3, workdir: '{}'}}",
+        "{{api_port: 0, prometheus_port: 0, listen_address: 127.26.0.3, workdir: '{}'}}",
         directory.path().display()
     );
     says(&run(&config), 1, "is corrupt");
@@ -106,10 +106,10 @@ async fn a_program_that_is_gone_cannot_begin_anew_and_says_so() {
     // start would fail with "Text file busy".
     let copy = Command::new("cp").arg(PROGRAM).arg(&program).status();
     assert!(copy.expect("cp runs").success());
-    let mut process = running::node(&[&program], "127.23.0.4", directory.path());
+    let mut process = running::node(&[&program], "127.26.0.4", directory.path());
     let process = process.stderr(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("it starts");
     let (mut client, status) =
-        timeout(Duration::from_secs(20), admin("127.23.0.4")).await.expect("it starts in time");
+        timeout(Duration::from_secs(20), admin("127.26.0.4")).await.expect("it starts in time");
     fs::remove_file(&program).expect("removed");
     let order = RestartRequest { generation: status.generation, ..RestartRequest::default() };
     client.restart(order).await.expect("it drains");
@@ -120,10 +120,10 @@ async fn a_program_that_is_gone_cannot_begin_anew_and_says_so() {
 #[tokio::test]
 async fn more_is_logged_when_it_is_asked_for() {
     let directory = tempfile::tempdir().expect("a directory");
-    let mut command = running::node(&[PROGRAM], "127.23.0.5", directory.path());
+    let mut command = running::node(&[PROGRAM], "127.26.0.5", directory.path());
     let _process = command.stderr(Stdio::null()).spawn().expect("it starts");
     let ask = async |method: &str, path: &str| {
-        let (api, path) = (([127, 23, 0, 5], 10_000).into(), format!("/system/logger{path}"));
+        let (api, path) = (([127, 26, 0, 5], 10_000).into(), format!("/system/logger{path}"));
         eventually(async || http::ask(method, api, &path).await).await
     };
     assert!(ask("GET", "").await.contains(r#""raft_group0","raft_group0_upgrade""#));
@@ -140,8 +140,8 @@ async fn more_is_logged_when_it_is_asked_for() {
 #[tokio::test]
 async fn the_metrics_port_changes_nothing_and_the_log_names_who_began_a_recovery() {
     let directory = tempfile::tempdir().expect("a directory");
-    let at = |port| SocketAddr::from(([127, 23, 0, 8], port));
-    let mut command = running::node(&[PROGRAM], "127.23.0.8", directory.path());
+    let at = |port| SocketAddr::from(([127, 26, 0, 8], port));
+    let mut command = running::node(&[PROGRAM], "127.26.0.8", directory.path());
     let mut process = command.stderr(Stdio::piped()).spawn().expect("it starts");
     let mut client = eventually(async || CqlClient::connect(at(9042)).await).await;
     for path in ["/storage_service/drain/", "/system/logger/cql?level=off"] {

@@ -196,7 +196,7 @@ impl<W: World> Site for Simulated<'_, W> {
     }
 }
 
-/// `tests/recover` has replacements that fail.
+/// `tests/scylla/recover` has replacements that fail.
 impl<W> Replacements for Simulated<'_, W> {
     fn awaits_successor(&self, _: HostId) -> bool {
         false

@@ -40,7 +40,8 @@ mod tests {
 
     #[test]
     fn a_stored_object_is_written_again_byte_for_byte() {
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/12507bff/objects");
+        let folder =
+            Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/project/released/12507bff/objects");
         for file in fs::read_dir(folder).unwrap() {
             let text = fs::read_to_string(file.unwrap().path()).unwrap();
             let stored = &text[text.find("apiVersion:").unwrap()..];

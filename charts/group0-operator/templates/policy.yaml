@@ -1,6 +1,6 @@
 {{- /*
 The operator acts with its own rights on whatever a Group0Upgrade names. This policy demands the same
-rights of the author. tests/operator/authors.rs tests it on a real API server.
+rights of the author. tests/kubernetes/operator/authors.rs tests it on a real API server.
 
 A check of the authorizer costs 350,000 units. An expression may cost 1,000,000 and the policy
 10,000,000, so each check has its own expression. A request needs at most 24 of the 28 possible checks.

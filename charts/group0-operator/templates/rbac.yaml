@@ -1,4 +1,4 @@
-{{- /* Exactly the permissions that the operator uses. tests/operator/rights.rs checks this with the same files. */}}
+{{- /* Exactly the permissions that the operator uses. tests/kubernetes/operator/rights.rs checks this with the same files. */}}
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -1,7 +1,7 @@
 //! Tests those Admin service requests that change a node. Valid requests must reach the state
 //! machine unchanged, and invalid ones must be refused before they reach it.
 
-use crate::toy::Toy;
+use crate::loopback::toy::Toy;
 use group0_api::v1::{
     ClaimEpochRequest, ProceedRequest, RestartRequest, RetryUpgradeRequest,
     admin_client::AdminClient,

@@ -1,7 +1,7 @@
 //! Tests the REST routes that change a node. Also tests that clients can inject errors only if the
 //! configuration permits it.
 
-use crate::{show, toy::Toy};
+use crate::loopback::{show, toy::Toy};
 use group0_core::{
     ids::{Generation, HostId},
     io::{AdminReply, AdminRequest, Apply, Effects, InjectedFault, Input, Reply},

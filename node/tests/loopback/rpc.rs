@@ -1,7 +1,7 @@
 //! Tests gRPC communication between two nodes that run scripted state machines. Calls and messages
 //! must arrive unchanged, and every call must end with the specified outcome.
 
-use crate::toy::{Replies, Toy, header, silent};
+use crate::loopback::toy::{Replies, Toy, header, silent};
 use bytes::Bytes;
 use group0_core::{
     gossip::{Endpoint, RingStatus},

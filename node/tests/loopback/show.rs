@@ -1,6 +1,6 @@
 //! Tests how a node presents its status: REST, metrics and the Admin service.
 
-use crate::{rest::get, toy::Toy};
+use crate::loopback::{rest::get, toy::Toy};
 use group0_api::v1::{GetStatusRequest, WatchStatusRequest, admin_client::AdminClient};
 use group0_core::{
     cql::frame::Event,

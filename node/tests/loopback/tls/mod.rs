@@ -3,7 +3,7 @@
 
 mod log;
 
-use crate::toy::{ANY_CQL_PORT, Replies, Toy, header, silent};
+use crate::loopback::toy::{ANY_CQL_PORT, Replies, Toy, header, silent};
 use bytes::Bytes;
 use group0_api::{
     tls::{Client, Files, Pem, SERVER_NAME},

@@ -1,4 +1,4 @@
-//! The file of `roll` and `upgrade`. Every later release must read it, which `tests/released` checks.
+//! The file of `roll` and `upgrade`. Every later release must read it, which `tests/project/released` checks.
 
 use crate::{
     model::{

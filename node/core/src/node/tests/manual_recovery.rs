@@ -51,7 +51,7 @@ fn recover_manually(world: &mut World, live: &[usize], lost: &[usize]) {
 
 /// One host is lost during the upgrade, and a person recovers the survivors with CQL statements.
 /// The survivors must then complete the upgrade. When the lost host returns, they must ignore it.
-/// See scenarios 46 and 50 in `tests/scenarios.md`.
+/// See scenarios 46 and 50 in `tests/node/scenarios.md`.
 #[test]
 fn a_stalled_upgrade_completes_after_a_manual_recovery() {
     let mut world = with_keyspace(3);
@@ -75,7 +75,7 @@ fn a_stalled_upgrade_completes_after_a_manual_recovery() {
 
 /// Three of five hosts are lost after the upgrade, and a person recovers the other two with CQL
 /// statements. These two survivors must be able to remove the lost hosts and to form a new group 0.
-/// See scenario 49 in `tests/scenarios.md`.
+/// See scenario 49 in `tests/node/scenarios.md`.
 #[test]
 fn two_of_five_hosts_form_a_new_group_after_a_manual_recovery() {
     let mut world = upgraded(5);
@@ -92,7 +92,7 @@ fn two_of_five_hosts_form_a_new_group_after_a_manual_recovery() {
 /// Three of five hosts are lost, and a person names one survivor as `recovery_leader`. That
 /// survivor must found a new group 0. The other survivor stays in the old group until it restarts.
 /// It must then join the new group and adopt the founder's newer schema. See scenario 47 in
-/// `tests/scenarios.md`.
+/// `tests/node/scenarios.md`.
 #[test]
 fn the_recovery_leader_founds_a_group_and_the_others_join_it() {
     let mut world = upgraded(5);
@@ -185,7 +185,7 @@ fn a_host_rejoins_neither_of_two_groups_that_it_has_forgotten() {
 
 /// A host has founded a new group 0 as `recovery_leader` and has completed the upgrade. Later it
 /// enters and leaves recovery. The host must then continue at the upgrade state `synchronize`, and
-/// not begin the upgrade anew. See scenario 74 in `tests/scenarios.md`.
+/// not begin the upgrade anew. See scenario 74 in `tests/node/scenarios.md`.
 #[test]
 fn the_recovery_leader_keeps_its_upgrade_state_over_a_later_recovery() {
     let mut world = upgraded(5);
@@ -356,7 +356,7 @@ fn discovery_continues_after_its_table_was_truncated() {
 /// After a manual recovery, the survivors must form a new group 0 without waiting for a host that
 /// was lost during the upgrade. They still remember that host from their search for the old
 /// group 0, because the person who recovers them does not truncate `system.discovery`. See scenario
-/// 50 in `tests/scenarios.md`.
+/// 50 in `tests/node/scenarios.md`.
 #[test]
 fn a_lost_host_that_discovery_remembers_does_not_block_a_new_group() {
     for (lost, point) in
@@ -464,7 +464,7 @@ fn led_by_the_first(world: &mut World, live: [usize; 2]) {
 
 /// A person chooses the host with the older schema as `recovery_leader`, and this host founds the
 /// new group. The new group must keep the changes that the other survivor has applied, even if that
-/// survivor crashes during the recovery. See scenario 48 in `tests/scenarios.md`.
+/// survivor crashes during the recovery. See scenario 48 in `tests/node/scenarios.md`.
 #[test]
 fn applied_changes_are_kept_although_the_recovery_leader_lacks_them() {
     for crash in [

@@ -28,7 +28,7 @@ fn ends_final_with(world: &mut World, tables: &[&str]) {
 /// other hosts. When the host leaves recovery, it must continue at the upgrade state `synchronize`,
 /// not at `use_pre_raft_procedures`. Its change must then reach all hosts.
 ///
-/// Covers scenarios 35, 57 and 74 of `tests/scenarios.md`.
+/// Covers scenarios 35, 57 and 74 of `tests/node/scenarios.md`.
 #[test]
 fn changes_made_in_recovery_reach_the_upgraded_cluster() {
     let mut world = upgraded(3);
@@ -72,7 +72,7 @@ fn rows_pushed_by_a_node_in_recovery_go_through_the_log() {
 
 /// A host must be able to return from recovery while another member is dead.
 ///
-/// Covers scenario 58 of `tests/scenarios.md`.
+/// Covers scenario 58 of `tests/node/scenarios.md`.
 #[test]
 fn a_host_returns_from_recovery_while_another_member_is_down() {
     let mut world = upgraded(3);
@@ -92,7 +92,7 @@ fn a_host_returns_from_recovery_while_another_member_is_down() {
 /// requests recovery on both, and then the third host returns. The upgrade must not overwrite the
 /// stored `recovery` state of the two hosts.
 ///
-/// Covers scenario 65 of `tests/scenarios.md`.
+/// Covers scenario 65 of `tests/node/scenarios.md`.
 #[test]
 fn no_step_of_the_upgrade_overwrites_the_stored_recovery_state() {
     let mut world = with_keyspace(3);

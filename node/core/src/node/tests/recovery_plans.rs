@@ -139,7 +139,7 @@ impl Plan {
 /// Before the loss, the cluster acknowledged a client's schema change. Only one survivor has the
 /// log entry of that change, and this survivor has not learned that the entry is committed.
 ///
-/// Covers scenario 62 of `tests/scenarios.md`.
+/// Covers scenario 62 of `tests/node/scenarios.md`.
 pub(super) fn with_an_entry_that_nobody_left_knows_to_be_committed() -> (World, Plan) {
     let mut world = upgraded(5);
     let leader = world.leader().unwrap();
@@ -205,7 +205,7 @@ fn an_acknowledged_change_in_the_log_of_one_survivor_is_kept() {
 /// change that it acknowledged before it lost hosts. The plan is withdrawn because the lost hosts,
 /// which it excludes, return before the survivors have deleted their group 0.
 ///
-/// Covers scenario 78 of `tests/scenarios.md`.
+/// Covers scenario 78 of `tests/node/scenarios.md`.
 #[test]
 fn a_recovery_plan_can_be_withdrawn_when_the_lost_hosts_return() {
     let (mut world, plan) = with_an_entry_that_nobody_left_knows_to_be_committed();
@@ -476,7 +476,7 @@ fn recovery_steps_out_of_order_are_refused() {
 /// (step `Fence`). When the lost hosts return, only the other survivor talks to them. After the
 /// plan is withdrawn (step `LiftFence`), all hosts must have the same schema again.
 ///
-/// Covers scenario 63 of `tests/scenarios.md`.
+/// Covers scenario 63 of `tests/node/scenarios.md`.
 #[test]
 fn a_fence_on_only_one_survivor_can_be_lifted() {
     let mut world = upgraded(5);
@@ -521,7 +521,7 @@ fn a_plan_can_be_withdrawn_although_one_survivor_must_stay_in_recovery() {
 /// As part of a recovery plan, the survivors have deleted their old group 0 and have no new one
 /// yet. Then the lost hosts return and report the old group. The survivors must not join it again.
 ///
-/// Covers scenario 64 of `tests/scenarios.md`.
+/// Covers scenario 64 of `tests/node/scenarios.md`.
 #[test]
 fn survivors_do_not_rejoin_the_group_that_they_have_deleted() {
     let (mut world, plan) = with_an_entry_that_nobody_left_knows_to_be_committed();
@@ -544,7 +544,7 @@ fn survivors_do_not_rejoin_the_group_that_they_have_deleted() {
 /// The lost hosts return after a recovery plan was made. Together with one survivor they commit a
 /// schema change, and then they are lost again. The recovery must keep that change.
 ///
-/// Covers scenario 77 of `tests/scenarios.md`.
+/// Covers scenario 77 of `tests/node/scenarios.md`.
 #[test]
 fn a_change_committed_after_the_plan_was_made_is_kept() {
     let mut world = upgraded(5);

@@ -1,5 +1,5 @@
 //! Tests individual rules of a node's behaviour. A test of a whole upgrade would seldom notice if
-//! one of these rules were broken. The patches in `tests/mutants` break some of these rules on
+//! one of these rules were broken. The patches in `tests/project/mutants` break some of these rules on
 //! purpose, and a test of this module must then fail.
 
 use super::{

@@ -1,0 +1,7 @@
+//! Runs each command against clusters of real node processes.
+
+mod encrypted;
+mod local;
+mod membership;
+mod restart;
+mod steer;

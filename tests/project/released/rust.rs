@@ -1,0 +1,53 @@
+//! Tests that programs written against a former release still compile, and still work.
+
+use crate::released::{d7c5a0f7, dc952efb, e0b12b8, r45e9e290, r12507bff, release::Release};
+use group0_testkit::{
+    binary::cargo,
+    cluster::{Cluster, Start},
+};
+use std::process::Command;
+
+#[test]
+fn every_released_rust_path_resolves_with_its_signature() {
+    // The script runs Cargo, which needs the same environment as outside a test.
+    let (cargo, mut check) = (cargo(), Command::new("python3"));
+    for (name, _) in cargo.get_envs() {
+        check.env_remove(name);
+    }
+    check.current_dir(env!("CARGO_MANIFEST_DIR")).args(["tests/project/released/api.py", "check"]);
+    let output = check
+        .args(Release::all().iter().map(|release| release.path("")))
+        .output()
+        .expect("python3 runs");
+    let text = [output.stdout, output.stderr].concat();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&text));
+}
+
+#[tokio::test]
+async fn the_programs_of_each_release_work() {
+    let mut cluster = Cluster::new(1);
+    cluster.start(&Start::default()).await;
+    let address = (cluster.node(0).address(), 7001).into();
+    let first = e0b12b8::admin::status(address).await.expect("the node answers");
+    let second = dc952efb::admin::status(address).await.expect("the node answers");
+    assert_eq!(first.host, second.host);
+
+    let (node, scylla) = (e0b12b8::crd::upgrade().spec, dc952efb::crd::upgrade().spec);
+    let observed = dc952efb::planner::observation(second);
+    assert_eq!(e0b12b8::planner::phase(&node, &observed), "Preflight");
+    let status = dc952efb::planner::status(&node, &observed);
+    assert_eq!(status.nodes[0].host_id, Some(first.host.to_string()));
+    assert_eq!(dc952efb::planner::status(&scylla, &observed).blocked_by, "ClusterNotReady");
+
+    let third = d7c5a0f7::admin::status(address).await.expect("the node answers");
+    let status = d7c5a0f7::planner::status(&d7c5a0f7::crd::upgrade().spec, third);
+    assert_eq!(status.nodes[0].host_id, Some(first.host.to_string()));
+
+    let fourth = r45e9e290::admin::status(address).await.expect("the node answers");
+    let status = r45e9e290::planner::status(&r45e9e290::crd::upgrade().spec, fourth);
+    assert_eq!(status.nodes[0].host_id, Some(first.host.to_string()));
+
+    let fifth = r12507bff::admin::status(address).await.expect("the node answers");
+    let status = r12507bff::planner::status(&r12507bff::crd::upgrade().spec, fifth);
+    assert_eq!(status.nodes[0].host_id, Some(first.host.to_string()));
+}

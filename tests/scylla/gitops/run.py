@@ -1,0 +1,69 @@
+#!/usr/bin/env python3
+"""Tests the operator beside Flux and drains, on a real API server with simulated ScyllaDB nodes.
+
+    run.py PROGRAM [STORY...]
+
+STORY is any part of a story's name. A failed story prints the end of its log. LOGS=FOLDER keeps all logs.
+Needs `tests/support/cluster/tools kube helm gitops`.
+"""
+import os
+import queue
+import shutil
+import sys
+import threading
+import time
+import traceback
+from collections.abc import Callable
+
+sys.dont_write_bytecode = True
+import evictions  # noqa: E402
+import moves  # noqa: E402
+import recoveries  # noqa: E402
+import roles  # noqa: E402
+from plane import Plane, control_plane  # noqa: E402
+from sandbox import Sandbox  # noqa: E402
+
+# The longest stories come first.
+STORIES = moves.STORIES + recoveries.STORIES + evictions.STORIES + roles.STORIES
+# A story needs the most processor time for its setup.
+SECONDS_BETWEEN_STARTS = 4
+# With more stories on two busy cores, the API server answers too late for the operators to keep their Leases.
+SLOTS = threading.Semaphore(7)
+
+
+def play(plane: Plane, story: Callable[[Sandbox], None], results: queue.Queue[bool]) -> None:
+    name, began, failure = story.__name__.replace("_", "-"), time.monotonic(), ""
+    try:
+        with Sandbox(plane, name) as box:
+            story(box)
+            box.check()
+    except Exception:
+        log = plane.folder / f"{name}.log"
+        failure = "\n".join(["", *(log.read_text().splitlines()[-40:] if log.exists() else []), traceback.format_exc()])
+    print(f"test {story.__name__} ... {'FAILED' if failure else 'ok'} ({time.monotonic() - began:.0f} s){failure}", flush=True)
+    SLOTS.release()
+    results.put(not failure)
+
+
+def main() -> int:
+    names, began = sys.argv[2:], time.monotonic()
+    if len(sys.argv) < 2 or not all(any(name in it.__name__ for it in STORIES) for name in names):
+        sys.exit(f"{__doc__}\nStories: {' '.join(it.__name__ for it in STORIES)}")
+    chosen = [it for it in STORIES if not names or any(name in it.__name__ for name in names)]
+    results: queue.Queue[bool] = queue.Queue()
+    with control_plane(sys.argv[1]) as plane:
+        for story in chosen:
+            SLOTS.acquire()
+            threading.Thread(target=play, args=(plane, story, results), daemon=True).start()
+            time.sleep(SECONDS_BETWEEN_STARTS)
+        failed = sum(not results.get() for _ in chosen)
+        if kept := os.environ.get("LOGS"):
+            os.makedirs(kept, exist_ok=True)
+            for log in plane.folder.glob("*.log"):
+                shutil.copy(log, kept)
+    print(f"test result: {'FAILED' if failed else 'ok'}. {len(chosen) - failed} passed; {failed} failed; gitops in {time.monotonic() - began:.0f} s")
+    return bool(failed)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

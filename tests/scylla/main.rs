@@ -1,0 +1,10 @@
+//! Tests the commands and the operator on recorded and simulated ScyllaDB clusters.
+
+mod check;
+mod recover;
+mod recovery_plan;
+mod scenes;
+mod sim;
+
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

@@ -1,0 +1,44 @@
+"""Runs the commands of the runbooks for machines, as their pages have them."""
+import json
+import os
+import re
+import subprocess
+from pathlib import Path
+
+import journey
+
+PAGES = Path(__file__).parents[3] / "docs/scylladb"
+
+
+def commands(page):
+    blocks = re.findall(r"```sh\n(.*?)```", (PAGES / f"{page}.md").read_text(), re.DOTALL)
+    return "".join(blocks).splitlines()
+
+
+def follow(user):
+    first, cluster = journey.found(user, 3, has_login=False), user.cluster
+    journey.publish(user, user.programs.new)
+    journey.use_apt(user)
+    options = [it.split() for it in " ".join(user.command("", hosts=[first])).split(" --")[1:]]
+    contexts = cluster.folder / "contexts.yaml"
+    contexts.write_text(json.dumps({"contexts": {"prod": {it[0]: [*it, True][1] for it in options}}}))
+    environment = os.environ | {"GROUP0_CONTEXTS": str(contexts), "PATH": f"{user.programs.binaries}:{os.environ['PATH']}"}
+
+    def run(line, code=0):
+        user.say(f"$ {line}")
+        assert subprocess.run(["sh", "-c", line], input="yes\n", cwd=cluster.folder, env=environment, text=True, check=False).returncode == code
+
+    check, plan, most, *rest = commands("upgrade")
+    run(check, 1)
+    back = [it for it in commands("rollback") if "# after roll" not in it]
+    for line in [plan, most, *back, most, *rest]:
+        run(line)
+
+    lost = ",".join(it.rest("GET", "/storage_service/hostid/local") for it in cluster.nodes[1:])
+    for node in cluster.nodes[1:]:
+        node.switch_off()
+    user.expect(1, "NoAnswer", "QuorumLost")
+    find, *rest = commands("recover")
+    run(find, 2)
+    for line in rest:
+        run(re.sub("HOST_ID[,A-Z_]*", lost, line))

@@ -1,0 +1,40 @@
+//! Runs `recover` as a process against simulated nodes of ScyllaDB 2026.1 on loopback. `stories.py` has
+//! the stories, and `nodes.py` the nodes.
+
+#![expect(clippy::unwrap_used, reason = "a panic reports the failure of a test")]
+
+use group0_testkit::subnet::Subnet;
+use std::process::Command;
+
+fn tell(story: &str) {
+    let (subnet, folder) = (Subnet::take(), tempfile::tempdir().unwrap());
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/scylla/recover/stories.py");
+    let arguments =
+        ["-B", script, env!("CARGO_BIN_EXE_group0-operator"), &subnet.host(0).to_string(), story];
+    let output = Command::new("python3").args(arguments).current_dir(&folder).output().unwrap();
+    assert!(
+        output.status.success(),
+        "{}",
+        String::from_utf8_lossy(&[output.stdout, output.stderr].concat())
+    );
+}
+
+#[test]
+fn a_kill_after_each_write_repeats_no_replacement_and_no_finished_repair() {
+    tell("kills");
+}
+
+#[test]
+fn each_failed_replacement_ends_with_the_command_that_goes_on() {
+    tell("setbacks");
+}
+
+#[test]
+fn a_removal_fills_no_survivor() {
+    tell("room");
+}
+
+#[test]
+fn a_newer_release_needs_its_option() {
+    tell("newer");
+}

@@ -1,0 +1,363 @@
+//! An administrator runs `upgrade`, `roll` and `recover`, each again after a kill.
+
+use super::{MOMENTS, Moment, Trap, Upgrade};
+use crate::sim::{
+    kubernetes::pod_name,
+    recorder,
+    server::{
+        Family, Host, Millis, SECOND, Topology,
+        leader::KEY,
+        machine::{self, GOSSIP_KEY, RAFT_KEY},
+    },
+    world::World,
+};
+use futures::FutureExt as _;
+use group0_operator::{
+    cli::simulation,
+    dialect::scylla::ScyllaNode,
+    engine::act::Platform as _,
+    model::{
+        act::Failure,
+        journal::{Action, DatabaseTask, MaintenanceTask, Write},
+        observe::{Home, HostId, InEffect, Inspection, Mishap, Part, PodName, Service, Traffic},
+    },
+};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use serde_json::Value;
+use std::{collections::BTreeMap, future::pending, sync::mpsc::channel, time::Duration};
+
+pub const SETTING: &str = "compaction_static_shares";
+pub const ROLL: &str = "roll --yes --set compaction_static_shares=100";
+pub const INSTALL: &str = "upgrade --yes --to 2026.2 --install $RELEASE --pause 5s";
+
+impl simulation::World for World<Upgrade> {
+    fn time(&self) -> Timestamp {
+        self.now()
+    }
+
+    fn wait(&mut self, pause: Duration) {
+        let pause = Millis::try_from(pause.as_millis()).unwrap();
+        self.pass(if pause < 100 { SECOND } else { pause.clamp(6 * SECOND, 30 * SECOND) });
+    }
+
+    fn look(&mut self) -> BTreeMap<PodName, (Part<ScyllaNode>, Home)> {
+        self.note_returns();
+        let is_stranded =
+            self.survivors().any(|it| it.group().is_none() && it.machine.error.is_some());
+        self.arm([(Trap::Stranded, is_stranded)]);
+        let home = |it: &Host| Home {
+            host: Some(HostId(it.id)),
+            wants_replacement: self.lost.contains(&it.id),
+            traffic: Some(self.story.errors.ok_or_else(|| "no metrics".into()).map(|errors| {
+                Traffic {
+                    millis: 5_000,
+                    requests: 100,
+                    errors: [(
+                        "invalid".into(),
+                        if it.machine.loaded.contains_key(SETTING) { errors } else { 2 },
+                    )]
+                    .into(),
+                    ..Traffic::default()
+                }
+            })),
+            ..Home::default()
+        };
+        self.cluster
+            .hosts
+            .iter()
+            .enumerate()
+            .filter(|it| it.1.has_pod)
+            .map(|(of, it)| (pod_name(of), (self.shown(of), home(it))))
+            .collect()
+    }
+
+    fn inspect(&self, node: &PodName) -> Inspection {
+        let of = node.ordinal as usize;
+        let host @ Host { machine, .. } = &self.cluster.hosts[of];
+        if self.is_lost(of) {
+            return Inspection {
+                fault: Some("no route".into()),
+                configuration: Some(Err("no route".into())),
+                ..Inspection::default()
+            };
+        }
+        let service = match machine.error {
+            Some(error) => Service::Ended(error.into()),
+            None if host.ended.is_some() => Service::Busy,
+            None => Service::Runs(self.precondition(of)),
+        };
+        let row = machine
+            .loaded
+            .get(SETTING)
+            .map_or(["default", "float", "0"], |it| ["config", "float", it]);
+        let in_effect = host.is_normal(self.now).then(|| InEffect {
+            started: self.started(of),
+            rows: [(SETTING.into(), row.map(Into::into))].into(),
+        });
+        let mishap = machine.crashed_at.map(|at| Mishap {
+            at: self.now() - SignedDuration::from_millis(self.now - at),
+            is_crash: true,
+            text: "it has crashed".into(),
+        });
+        Inspection {
+            service: Some(service),
+            in_effect,
+            mishap,
+            shows_crashes_since: machine.booted_at.or(Some(Timestamp::MIN)),
+            claim: Some(self.claim(of)),
+            ..machine::inspection(&machine.file)
+        }
+    }
+
+    async fn apply(&mut self, action: &Action) -> Result<(), Failure> {
+        let of = action.pod().unwrap().ordinal as usize;
+        match action {
+            Action::RemoveForcedGossip { .. } => self.configure(of, GOSSIP_KEY, None),
+            Action::EnableRaftSchema { .. } => self.configure(of, RAFT_KEY, Some(&"true".into())),
+            Action::UpgradeTopology { .. } => self.move_topology(of),
+            Action::Maintain { task: MaintenanceTask::CompareMetadata, .. }
+                if self.story.loses_role =>
+            {
+                return Err(Failure::Refused("role app is missing".into()));
+            }
+            Action::Maintain { task: MaintenanceTask::CompareViews, .. }
+                if self.story.loses_view =>
+            {
+                return Err(Failure::Refused("view shop.by_item is not listed as built".into()));
+            }
+            Action::Maintain { task, .. } => self.maintain(of, task),
+            Action::RecoverDatabase { task, .. } => self.recover(of, task),
+            other => self.cluster.harm.push(format!("no machine can {other}")),
+        }
+        self.survive(|| format!("{action:?}")).await;
+        Ok(())
+    }
+
+    async fn store(&mut self, journal: Value) {
+        let recovery = journal.pointer("/status/journal/databaseRecovery").unwrap_or(&journal);
+        let step =
+            self.story.killed_after.as_ref().map(|_| {
+                recovery.to_string().replace(|it: char| it.is_ascii_digit() || it == '.', "")
+            });
+        // The command has said that it is complete, so nobody would run it again.
+        let has_ended = journal["isOpen"] == false;
+        recorder::keep(&journal);
+        self.story.journal = journal;
+        if !has_ended {
+            self.survive(|| step.unwrap_or_default()).await;
+        }
+    }
+}
+
+impl World<Upgrade> {
+    /// Never returns if the program is killed after this write.
+    async fn survive(&mut self, write: impl FnOnce() -> String) {
+        let is_new = self.story.killed_after.as_mut().is_some_and(|seen| seen.insert(write()));
+        if is_new
+            || (self.story.is_rough && self.dice.chance(20_000))
+            || !self.cluster.harm.is_empty()
+        {
+            self.arm([(Trap::Killed, true)]);
+            pending::<()>().await;
+        }
+    }
+
+    pub(super) fn maintain(&mut self, of: usize, task: &MaintenanceTask) {
+        match task {
+            MaintenanceTask::RaiseLogins { statement } => {
+                self.arm([(Trap::Logins, true)]);
+                self.judge(
+                    task,
+                    &[(!statement.contains("'dc1': 3"), "that is no replication of 3")],
+                );
+                (self.cluster.auth_copies, self.cluster.has_empty_auth) = (3, true);
+            }
+            MaintenanceTask::CompareMetadata | MaintenanceTask::CompareViews => {
+                let release = self.cluster.hosts[of].machine.release.unwrap_or(self.cluster.family);
+                let has_moved = self.cluster.has_moved_views(self.now);
+                self.judge(
+                    task,
+                    &[(release >= Family::V6_2 && !has_moved, "the views still move")],
+                );
+                self.story.has_compared_views |= has_moved;
+            }
+            MaintenanceTask::RepairLogins => self.cluster.has_empty_auth = false,
+            MaintenanceTask::VersionSchema => self.cluster.lacks_schema_version = false,
+            MaintenanceTask::SaveSchema { .. } => {
+                // The install gives each node a new turn.
+                if !std::mem::replace(&mut self.story.has_saved_schema, true)
+                    && self.cluster.has_raft_feature.is_some()
+                {
+                    self.story.stopped.clear();
+                }
+            }
+            MaintenanceTask::Prepare(work) => {
+                for (key, value) in &work.settings {
+                    self.configure(of, key, value.as_ref());
+                }
+                self.story.without_hints.extend(work.hinted.first().map(|_| of));
+                self.story.snapshots.extend(work.snapshot.then_some(of));
+            }
+            MaintenanceTask::Restart { nodes, install, .. } => {
+                self.request(
+                    &nodes.iter().map(|(node, it)| (node.ordinal as usize, it.clone())).collect(),
+                    install.as_ref().map(|it| Family::of(&it.release)),
+                );
+            }
+            other => self.cluster.harm.push(format!("no machine knows {other:?}")),
+        }
+    }
+
+    fn recover(&mut self, of: usize, task: &DatabaseTask) {
+        let lacks_key = self.cluster.has_raft_feature.is_none()
+            && !self.cluster.hosts[of].machine.file.contains_key(KEY);
+        match task {
+            DatabaseTask::Configure { key, value } => self.configure(of, key, value.as_ref()),
+            DatabaseTask::RestartPod { .. } => {
+                self.judge(task, &[(lacks_key, "that strands the survivor")]);
+                self.cycle(of, true);
+            }
+            DatabaseTask::Write { write, group } => {
+                self.judge(
+                    task,
+                    &[(
+                        *write == Write::ForgetMembership && lacks_key,
+                        "a crash would strand the survivor",
+                    )],
+                );
+                let facts = self.cluster.answer(of, self.now, false).unwrap().unwrap().facts;
+                for statement in write.statements_for(&facts, group.0) {
+                    self.cluster.execute(of, &statement);
+                }
+                self.has_written();
+            }
+            DatabaseTask::RemoveHost { host, .. } => {
+                let _ = self.cluster.remove(of, host.0, &[], SECOND, self.now);
+            }
+            DatabaseTask::Exclude { hosts } => {
+                self.cluster.excluded.extend(hosts.iter().map(|it| it.0));
+            }
+            DatabaseTask::Replace { host, .. } if self.is_lost(of) => {
+                let rack = self.cluster.hosts[of].machine.rack;
+                self.cluster.settings.insert("replace_node_first_boot".into(), host.0);
+                self.cluster.empty_disk(of, SECOND, self.now);
+                self.cluster.hosts[of].machine.rack = rack;
+            }
+            DatabaseTask::Repair { .. }
+            | DatabaseTask::RepairTable { .. }
+            | DatabaseTask::Refill { .. } => {}
+            other => self.cluster.harm.push(format!("{other:?} is not expected")),
+        }
+    }
+
+    /// Runs a command once. Returns its exit code unless it is killed, and its events.
+    pub(super) fn run(&mut self, line: &str) -> (Option<u8>, String) {
+        let mut words: Vec<_> = line.split(' ').chain(["--hosts", "db-0", "--ssh"]).collect();
+        words.extend((self.story.is_parallel && words[0] != "recover").then_some("--parallel"));
+        let ((sender, events), journal) = (channel(), self.story.journal.clone());
+        let code = Box::pin(simulation::run(&words, journal, self, sender))
+            .now_or_never()
+            .map(Result::unwrap);
+        (code, events.try_iter().map(|it| it.to_string()).collect::<Vec<_>>().join("\n"))
+    }
+
+    /// Runs a command until it says that it is complete, and demands that every member shows its effect then.
+    pub(super) fn complete(&mut self, line: &str, shows: impl Fn(&Host) -> bool) {
+        (self.story.stopped, self.story.readings) = Default::default();
+        let mut consent = "";
+        while self.cluster.harm.is_empty() {
+            match self.run(&[line, consent].concat()) {
+                (Some(0), _) => break,
+                (None, _) => self.pass(SECOND),
+                (Some(1 | 2), events) if self.story.excuses > 0 && !events.contains("audit") => {
+                    self.story.excuses -= 1;
+                    if events.contains("--accept crash") {
+                        consent = " --accept crash";
+                    }
+                    self.repair_machines();
+                }
+                (Some(code), events) => {
+                    self.cluster.harm.push(format!("{line} has ended with {code}: {events}"));
+                }
+            }
+        }
+        let is_shown = self.cluster.members().all(|it| shows(it.1));
+        self.judge(&line, &[(!is_shown, "a node lacks its effect at the end")]);
+        // The person corrects the source of the other writer.
+        self.plan.clear();
+        self.story.restored_after_write.clear();
+        self.cluster.hosts.iter_mut().for_each(|it| it.machine.restored_in_stop = None);
+        if line.starts_with("recover") {
+            self.story.journal = Value::Null;
+        }
+    }
+
+    pub(super) fn move_to_raft(&mut self) {
+        self.complete("upgrade --yes", |it| {
+            it.machine.file.is_empty() && it.machine.loaded.is_empty()
+        });
+        let has_rested =
+            matches!(self.cluster.topology, Topology::Done(at) if self.now - at >= 60 * SECOND);
+        self.judge(
+            &"the end",
+            &[(!has_rested || self.cluster.lacks_schema_version, "the move is unfinished")],
+        );
+    }
+
+    pub(super) fn roll_setting(&mut self) {
+        self.complete(ROLL, |it| {
+            it.machine.file.contains_key(SETTING) && it.machine.loaded.contains_key(SETTING)
+        });
+    }
+
+    /// Loses most voters. Returns the command that recovers the cluster.
+    pub(super) fn lose_majority(&mut self) -> String {
+        // The story `leader` has the crashes of a recovery.
+        self.story.crashes = 0;
+        self.repair_machines();
+        for of in 0..=self.cluster.hosts.iter().filter(|it| it.votes()).count() / 2 {
+            self.lose(of, self.now);
+        }
+        self.pass(60 * SECOND);
+        self.arm([(Trap::Loss, true)]);
+        let lost: Vec<_> = self.lost.iter().map(ToString::to_string).collect();
+        let (code, events) = self.run(INSTALL);
+        self.judge(
+            &events,
+            &[(
+                code != Some(1) || lost.iter().any(|it| !events.contains(it)),
+                "the upgrade must name the recovery",
+            )],
+        );
+        self.story.journal = Value::Null;
+        format!("recover --yes --lost {}", lost.join(","))
+    }
+
+    pub(super) fn lose_and_recover(&mut self) {
+        let line = self.lose_majority();
+        if self.story.is_rough {
+            let moment = if self.dice.coin() { Moment::InStop } else { self.dice.pick(&MOMENTS) };
+            self.story.reverts = [(self.story.changes, moment)].into();
+        }
+        self.complete(&line, |it| {
+            it.key.is_none() && !it.machine.file.contains_key(KEY) && it.log.is_deleted
+        });
+        self.pass(30 * SECOND);
+    }
+
+    pub(super) fn journey(&mut self, has_setting: bool, has_loss: bool) {
+        self.move_to_raft();
+        if has_setting {
+            self.story.errors = Some(2);
+            self.roll_setting();
+            self.story.errors = None;
+            if self.dice.coin() {
+                self.undo_setting();
+            }
+        }
+        if has_loss && self.cluster.harm.is_empty() {
+            self.lose_and_recover();
+        }
+        self.complete(INSTALL, |it| it.machine.release == Some(Family::V2026_2));
+    }
+}

@@ -1,0 +1,100 @@
+"""The builds and suites. tests/README.md says what each shows. Of two that could start, the upper one goes first."""
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from job import Build, Depth, Job, Slot, Tests
+
+QUICK, CI, ALL = Depth
+# Suites of real processes mostly wait, and have deadlines. All other work runs beside them at a low priority.
+WAITS, COMPUTES = Slot("waits", 3), Slot("computes", 2)
+# Cargo locks the folder of each profile.
+DEV, FAST = Slot("dev"), Slot("fast")
+# Two of these suites at once would make each other miss their deadlines on two cores.
+HEAVY = Slot("heavy")
+
+
+def build(name: str, profile: Slot, arguments: str, after: Sequence[str] = ()) -> Job:
+    return Job(name, None, Build(f"{arguments} --profile {profile.name}"), after, [profile], niceness=10)
+
+
+def waits(name: str, depth: Depth, work: Tests | str, *after: str, slots: Sequence[Slot] = (), needs: str = "") -> Job:
+    return Job(name, depth, work, after, [WAITS, *slots], needs=needs)
+
+
+def computes(name: str, depth: Depth, work: Tests | str, *after: str, slots: Sequence[Slot] = (COMPUTES,)) -> Job:
+    return Job(name, depth, work, after, slots, niceness=19)
+
+
+def given(job: Job, **env: str) -> Job:
+    return replace(job, env=env)
+
+
+# With another selection than --workspace, dependencies have other features and are built again.
+TESTS = "test --no-run --workspace"
+EACH_SCENE = ["scenes::each_scene", "scenes::health::each_scene", "scenes::screens::each_scene", "scenes::properties::"]
+SEEDED = [f"sim::story::{it}" for it in ("leader::lost_majorities", "recovery::lost_majorities", "topology::clusters_move", "upgrade::clusters_reach")]
+# The node's simulator is no libtest program.
+COUNTED = "{sim}; echo 'test result: ok. 1 passed; 0 failed'"
+WHOLE_NODES, CRASHES = "node::tests::", "node::tests::crashes::"
+API, MIXED = "released::rust::every_released", "released::mixed::"
+DEV_TESTS = "build", "build-tests"
+FAST_TESTS = "build-fast", "build-fast-scylla"
+DEEP_TESTS = "build-fast", "build-fast-node"
+
+JOBS = [
+    build("build", DEV, "build --workspace --bins --examples"),
+    build("build-tests", DEV, f"{TESTS} --lib --bins --test scylla --test plan --test sim", ["build"]),
+    build("build-project", DEV, f"{TESTS} --test project", ["build"]),
+    build("build-fast", FAST, "build --workspace --bins --test operator"),
+    build("build-fast-scylla", FAST, f"{TESTS} --test scylla"),
+    build("build-fast-node", FAST, f"{TESTS} --test node --test shell --test sim"),
+    # With --workspace, this would compile the unit tests of all other crates, too.
+    build("build-fast-core", FAST, "test --no-run --package group0-core --lib"),
+
+    # ScyllaDB and Kubernetes.
+    given(waits("ssh-1", CI, "tests/scylla/ssh/run.py {group0-operator}", "build"), HALF="0"),
+    given(waits("ssh-2", CI, "tests/scylla/ssh/run.py {group0-operator}", "build"), HALF="1"),
+    waits("gitops", CI, "tests/scylla/gitops/run.py {group0-operator}", "build", slots=[HEAVY], needs="operator"),
+    waits("operator", CI, Tests("operator"), "build-fast", slots=[HEAVY], needs="operator"),
+    given(waits("scenes", QUICK, Tests("scylla", ["scenes::"], ["scenes::properties::"]), *DEV_TESTS), GROUP0_SCENES="sample"),
+    waits("upgrade-and-recovery", QUICK, Tests("scylla", ["recovery_plan::"]), *DEV_TESTS),
+    waits("every-scene", CI, Tests("scylla", EACH_SCENE), *FAST_TESTS),
+    waits("commands", CI, Tests("scylla", ["check::", "recover::"]), *FAST_TESTS),
+    computes("scylla-sim", CI, Tests("scylla", ["sim::"]), *FAST_TESTS),
+    given(computes("scylla-sim-sample", QUICK, Tests("scylla", SEEDED), *DEV_TESTS), GROUP0_SCYLLA_FIRST_SEED="300", GROUP0_SCYLLA_SEEDS="10"),
+
+    # The whole project.
+    waits("unit", QUICK, Tests("unit", skip=[WHOLE_NODES]), *DEV_TESTS),
+    computes("tidy", CI, Tests("project", ["tidy::"]), "build-project"),
+    computes("lint-scripts", CI, "make --keep-going format shellcheck python"),
+    computes("runner", CI, "tests/support/runner/test.py"),
+    computes("charts", CI, "make charts"),
+    replace(computes("deny", CI, "make deny"), needs="deny", is_optional=True),
+    computes("clippy", CI, "make lint", "build", slots=[DEV]),
+    computes("rustdoc", CI, "make doc", "build", slots=[DEV]),
+    computes("rust-api", CI, Tests("project", [API]), "build-project", slots=[DEV]),
+    waits("stored", CI, Tests("project", ["released::"], [API, MIXED]), "build", "build-project"),
+    Job("build-releases", None, "tests/project/released/build", ["build"], [DEV], niceness=10, needs="released"),
+    waits("mixed-releases", ALL, Tests("project", [MIXED]), "build", "build-project", "build-releases", slots=[HEAVY]),
+    computes("doctests", ALL, "cargo test --workspace --doc", "build", slots=[DEV]),
+
+    # group0-node.
+    computes("plan", QUICK, Tests("plan", skip=["property::"]), *DEV_TESTS),
+    computes("plan-properties", CI, Tests("plan", ["property::"]), *DEV_TESTS),
+    computes("node-sim-sample", QUICK, f"for seed in 1001 1002 1003; do SEED=$seed {COUNTED}; done", *DEV_TESTS),
+    computes("node-sim", ALL, COUNTED, *DEEP_TESTS),
+    computes("whole-nodes", CI, Tests("unit", [WHOLE_NODES], [CRASHES]), "build-fast-core"),
+    computes("whole-nodes-crashes", ALL, Tests("unit", [CRASHES]), "build-fast-core"),
+    computes("operator-models", ALL, Tests("node", ["roll_model::", "recovery_model::"]), *DEEP_TESTS),
+    computes("node-model", ALL, Tests("node", ["model::"]), *DEEP_TESTS),
+    waits("shell", ALL, Tests("shell", skip=["failing_disk::"]), *DEEP_TESTS, slots=[HEAVY], needs="descriptors"),
+    waits("failing-disk", ALL, Tests("shell", ["failing_disk::"]), *DEEP_TESTS, needs="failing_disk"),
+    waits("processes", ALL, Tests("node", ["processes::", "standin::"]), *DEEP_TESTS, slots=[HEAVY]),
+    waits("crash", ALL, Tests("node", ["crash::"]), *DEEP_TESTS),
+    waits("linear", ALL, Tests("node", ["linear::"]), *DEEP_TESTS),
+    waits("clients", ALL, Tests("node", ["clients::"]), *DEEP_TESTS, slots=[HEAVY], needs="clients"),
+
+    Job("kind", CI, "make e2e PROFILE=dev", ["build"], needs="kind", is_optional=True, is_last=True),
+]
