@@ -3,15 +3,21 @@ on:
   push:
     branches: [main]
   pull_request:
+  # These two run all suites, as `make test-all` does.
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
 permissions:
   contents: read
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 150
+    env:
+      DEPTH: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 'ci' || 'all' }}
     steps:
       - uses: actions/checkout@v4
         with:
@@ -20,5 +26,15 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v5
         with: {go-version: stable, cache: false}
+      - id: rust
+        run: echo "version=$(rustc --version | cut -d' ' -f2)" >>"$GITHUB_OUTPUT"
+      - uses: actions/cache@v4
+        with:
+          path: |
+            ~/.cache/group0
+            ~/.cargo/registry
+          key: ${{ env.DEPTH }}-${{ steps.rust.outputs.version }}-${{ hashFiles('Cargo.*', 'tests/support/cluster/**') }}
       # The test machines need root, for their namespaces.
-      - run: sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" "CARGO_HOME=$HOME/.cargo" .ci/run
+      - run: sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" "CARGO_HOME=$HOME/.cargo" "GROUP0_CACHE=$HOME/.cache/group0" .ci/run "$DEPTH"
+      - name: Let the cache read what root has built
+        run: sudo chown -R "$USER" ~/.cache/group0 ~/.cargo
