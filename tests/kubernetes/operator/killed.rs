@@ -8,13 +8,31 @@ use crate::{
     scene::Scene,
 };
 use serde_json::json;
-use std::{env, time::Duration};
+use std::{
+    env,
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
 use tokio::time::timeout;
 
-/// Selects the write requests after which the operator is killed. The operator's write requests are
-/// numbered from 1. `GROUP0_KILLS` overrides this list. For example, `GROUP0_KILLS=1-` selects
-/// every write.
-const SAMPLE: [usize; 4] = [1, 6, 13, 23];
+/// A write request of the operator.
+#[derive(Clone, Copy, Debug)]
+enum Write {
+    /// Counted from 1. The count of a whole run varies, so a late number may never come.
+    Number(usize),
+    /// The first whose path ends so.
+    To(&'static str),
+}
+
+/// The writes after which the operator is killed. `GROUP0_KILLS` overrides this list with numbers.
+/// For example, `GROUP0_KILLS=1-` selects every write.
+const SAMPLE: [Write; 5] = [
+    Write::Number(1),
+    Write::Number(6),
+    Write::To("/eviction"),
+    Write::Number(13),
+    Write::To("/Proceed"),
+];
 /// No run has this many writes.
 const WRITES_MAX: usize = 200;
 
@@ -28,14 +46,14 @@ const WRITE_MAX: Duration = Duration::from_mins(1);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_next_operator_finishes_a_run_killed_after_a_write() {
-    let (numbers, least) = asked();
+    let (writes, least) = asked();
     let mut kills = 0;
-    for number in numbers {
-        let Killed::After(write) = killed_after(number).await else {
-            eprintln!("the run has ended before write {number}");
+    for wanted in writes {
+        let Killed::After(write) = killed_after(wanted).await else {
+            eprintln!("the run has ended before {wanted:?}");
             break;
         };
-        eprintln!("killed after write {number}: {write}");
+        eprintln!("killed after {wanted:?}: {write}");
         kills += 1;
     }
     assert!(kills >= least, "the operator was killed {kills} times, and not {least} times");
@@ -47,16 +65,31 @@ enum Killed {
 }
 
 /// Returns the selected writes, and how many of them a run must reach. A range may go past the last write.
-fn asked() -> (Vec<usize>, usize) {
+fn asked() -> (Vec<Write>, usize) {
     let Ok(range) = env::var("GROUP0_KILLS") else { return (SAMPLE.into(), SAMPLE.len()) };
     let (first, last) = range.split_once('-').unwrap_or((&range, &range));
-    ((first.parse().unwrap_or(1)..=last.parse().unwrap_or(WRITES_MAX)).collect(), 1)
+    (
+        (first.parse().unwrap_or(1)..=last.parse().unwrap_or(WRITES_MAX))
+            .map(Write::Number)
+            .collect(),
+        1,
+    )
 }
 
-async fn killed_after(number: usize) -> Killed {
+async fn killed_after(wanted: Write) -> Killed {
     let scene = Scene::new(1).await;
+    let write = Arc::new(OnceLock::new());
+    let unanswered = write.clone();
     let rule = move |asked: &crate::proxy::Asked| {
-        if asked.write == number { Fate::Unanswered } else { Fate::Passed }
+        let is_wanted = match wanted {
+            Write::Number(number) => asked.write == number,
+            Write::To(end) => asked.text.ends_with(end),
+        };
+        if is_wanted && unanswered.set(asked.text.clone()).is_ok() {
+            Fate::Unanswered
+        } else {
+            Fate::Passed
+        }
     };
     let mut proxy =
         Proxy::start(scene.client.clone(), scene.host(), scene.folder.path(), Box::new(rule)).await;
@@ -69,10 +102,10 @@ async fn killed_after(number: usize) -> Killed {
         _ = scene.complete() => return Killed::Never,
     }
     first.kill().await;
-    let write = proxy.writes()[number - 1].clone();
+    let write = write.get().unwrap().clone();
     let second = scene.operator(0);
     scene.complete().await;
-    assert_eq!(scene.starts(1), [2], "killed after write {number}, {write}");
+    assert_eq!(scene.starts(1), [2], "killed after {wanted:?}, {write}");
     second.terminate().await;
     Killed::After(write)
 }
