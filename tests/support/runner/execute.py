@@ -5,6 +5,7 @@ import contextlib
 import json
 import os
 import shlex
+import shutil
 import signal
 import subprocess
 import sys
@@ -31,6 +32,11 @@ class Executor:
     def __init__(self, all_jobs: Sequence[Job], may_skip: bool) -> None:
         if cache := os.environ.get("GROUP0_CACHE"):
             os.environ.setdefault("CARGO_TARGET_DIR", f"{cache}/target")
+        # Tests that Cargo starts inherit this. Without it, rustup obeys the toolchain file of each dependency that they build.
+        if shutil.which("rustup") and "RUSTUP_TOOLCHAIN" not in os.environ:
+            active = subprocess.run(["rustup", "show", "active-toolchain"], capture_output=True, text=True, check=False)
+            if active.returncode == 0 and active.stdout:
+                os.environ["RUSTUP_TOOLCHAIN"] = active.stdout.split()[0]
         self.logs = Path(os.environ.get("CARGO_TARGET_DIR", "target")) / "test-logs"
         self.logs.mkdir(parents=True, exist_ok=True)
         self.is_interrupted = False
