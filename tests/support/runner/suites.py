@@ -15,8 +15,8 @@ DEV, FAST = Slot("dev"), Slot("fast")
 HEAVY = Slot("heavy")
 
 
-def build(name: str, profile: Slot, arguments: str, after: Sequence[str] = ()) -> Job:
-    return Job(name, None, Build(f"{arguments} --profile {profile.name}"), after, [profile], niceness=10)
+def build(name: str, profile: Slot, arguments: str, after: Sequence[str] = (), niceness: int = 10) -> Job:
+    return Job(name, None, Build(f"{arguments} --profile {profile.name}"), after, [profile], niceness=niceness)
 
 
 def waits(name: str, depth: Depth, work: Tests | str, *after: str, slots: Sequence[Slot] = (), needs: str = "") -> Job:
@@ -37,7 +37,7 @@ EACH_SCENE = ["scenes::each_scene", "scenes::health::each_scene", "scenes::scree
 SEEDED = [f"sim::story::{it}" for it in ("leader::lost_majorities", "recovery::lost_majorities", "topology::clusters_move", "upgrade::clusters_reach")]
 # The node's simulator is no libtest program.
 COUNTED = "{sim}; echo 'test result: ok. 1 passed; 0 failed'"
-WHOLE_NODES, CRASHES = "node::tests::", "node::tests::crashes::"
+WHOLE_NODES = "node::tests::"
 API, MIXED = "released::rust::every_released", "released::mixed::"
 DEV_TESTS = "build", "build-tests"
 FAST_TESTS = "build-fast", "build-fast-scylla"
@@ -47,7 +47,8 @@ JOBS = [
     build("build", DEV, "build --workspace --bins --examples"),
     build("build-tests", DEV, f"{TESTS} --lib --bins --test scylla --test plan --test sim", ["build"]),
     build("build-project", DEV, f"{TESTS} --test project", ["build"]),
-    build("build-fast", FAST, "build --workspace --bins --test operator"),
+    # The longest chain of CI begins here. Late suites would wait beside idle cores.
+    build("build-fast", FAST, "build --workspace --bins --test operator", niceness=7),
     build("build-fast-scylla", FAST, f"{TESTS} --test scylla"),
     build("build-fast-node", FAST, f"{TESTS} --test node --test shell --test sim"),
     # With --workspace, this would compile the unit tests of all other crates, too.
@@ -82,11 +83,10 @@ JOBS = [
 
     # group0-node.
     computes("plan", QUICK, Tests("plan", skip=["property::"]), *DEV_TESTS),
-    computes("plan-properties", CI, Tests("plan", ["property::"]), *DEV_TESTS),
+    computes("plan-properties", ALL, Tests("plan", ["property::"]), *DEV_TESTS),
     computes("node-sim-sample", QUICK, f"for seed in 1001 1002 1003; do SEED=$seed {COUNTED}; done", *DEV_TESTS),
     computes("node-sim", ALL, COUNTED, *DEEP_TESTS),
-    computes("whole-nodes", CI, Tests("unit", [WHOLE_NODES], [CRASHES]), "build-fast-core"),
-    computes("whole-nodes-crashes", ALL, Tests("unit", [CRASHES]), "build-fast-core"),
+    computes("whole-nodes", ALL, Tests("unit", [WHOLE_NODES]), "build-fast-core"),
     computes("operator-models", ALL, Tests("node", ["roll_model::", "recovery_model::"]), *DEEP_TESTS),
     computes("node-model", ALL, Tests("node", ["model::"]), *DEEP_TESTS),
     waits("shell", ALL, Tests("shell", skip=["failing_disk::"]), *DEEP_TESTS, slots=[HEAVY], needs="descriptors"),
