@@ -208,7 +208,7 @@ impl Namespace {
             remedies.extend(remedy.map(|it| (set.name_any(), it)));
         }
         obstacles.extend(refusal::replaced(remedies));
-        keep_strangers_out(&mut nodes);
+        keep_strangers_out(&mut nodes, &sampler.own_hosts);
         let Found { nodes: mut remote, mut routes, .. } =
             Found::of_machines(find::others(sampler, &nodes).await);
         for node in &mut remote {

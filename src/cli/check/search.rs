@@ -130,7 +130,7 @@ impl Search {
     /// the nodes that the caller has read itself, which the result leaves out.
     pub fn finish(mut self, known: &[&Facts]) -> Vec<(Node, Address)> {
         let given = self.given.iter().filter_map(|address| self.facts(address));
-        let cluster = main_cluster(known.iter().copied().chain(given));
+        let cluster = main_cluster(known.iter().copied().chain(given), &BTreeSet::new());
         let mut read: BTreeSet<_> = known.iter().map(|facts| facts.host_id).collect();
         let mut members: BTreeSet<_> = known.iter().flat_map(|facts| facts.member_ids()).collect();
         let mut answering = Vec::new();

@@ -40,9 +40,11 @@ use crate::{
 use futures::{StreamExt as _, stream};
 use k8s_openapi::jiff::SignedDuration;
 use std::{
+    collections::BTreeSet,
     path::{Path, PathBuf},
     time::Duration,
 };
+use uuid::Uuid;
 
 pub(crate) use super::saved::Cluster;
 
@@ -74,6 +76,8 @@ pub(crate) struct Source {
     pub ssh: Option<Ssh>,
     /// Set by a command that reads often.
     pub sessions: Option<Sessions>,
+    /// The hosts that the journal of a `Group0Upgrade` knows to be of the cluster.
+    pub own_hosts: BTreeSet<Uuid>,
     pub warnings: Warnings,
     /// Decides which advice `health` gives, and so what it must read.
     pub stuck_after: SignedDuration,
@@ -121,6 +125,7 @@ impl Source {
             gap: arguments.gap,
             stuck_after: STUCK_AFTER,
             sessions: None,
+            own_hosts: BTreeSet::new(),
             save: None,
         }
         .saving(arguments.save.as_deref())
@@ -144,6 +149,7 @@ impl Source {
             gap: GAP,
             stuck_after: STUCK_AFTER,
             sessions: None,
+            own_hosts: BTreeSet::new(),
             save: None,
         }
     }
@@ -230,6 +236,7 @@ impl Source {
             _ => Depth::AllViews,
         };
         let mut sampler = Sampler::new(&self.settings.access, depth);
+        sampler.own_hosts.clone_from(&self.own_hosts);
         sampler.sessions.clone_from(&self.sessions);
         let all = match &self.place {
             Place::File(path) => return saved::read(path),

@@ -78,7 +78,9 @@ pub(super) async fn source(
     };
     let sets = reference.map(|reference| reference.stateful_sets.clone());
     let namespace = Namespace::new(cluster.client.clone(), &cluster.namespace, sets);
-    Ok(Source::of_namespace(namespace.by(&cluster.choice), access))
+    let mut source = Source::of_namespace(namespace.by(&cluster.choice), access);
+    source.own_hosts = object.map(Group0Upgrade::own_hosts).unwrap_or_default();
+    Ok(source)
 }
 
 /// Returns the usual ports, without a login.

@@ -35,7 +35,7 @@ pub(super) fn report(plan: &Plan, observed: &Observation) -> ClusterReport {
             .map(|(name, view)| (name.clone(), node(plan, view, in_roll(plan, name))))
             .collect(),
         done: observed.answers().filter(|node| is_final(plan, node)).count(),
-        has_quorum: has_quorum(observed),
+        has_quorum: has_quorum(plan, observed),
         has_group: observed.every(|node| node.facts.group.is_some()),
         is_schema_on_raft: observed.every(|node| node.facts.schema == Migration::Raft),
         is_flagged: false,
@@ -58,9 +58,9 @@ fn page(why: &Blocker) -> Option<&'static str> {
 }
 
 /// A voter that the operator cannot read counts if a node sees it up.
-fn has_quorum(observed: &Observation) -> Option<bool> {
+fn has_quorum(plan: &Plan, observed: &Observation) -> Option<bool> {
     let all = || observed.all_answers().map(|node| &node.facts);
-    let cluster = main_cluster(all());
+    let cluster = main_cluster(all(), &plan.journal.own_hosts);
     let own = observed.all_answers().filter(|it| belongs(&it.facts, &cluster));
     let mut survey = Survey::default();
     for ScyllaNode { facts, api, samples, .. } in own {

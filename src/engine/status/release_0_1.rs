@@ -57,6 +57,7 @@ pub(super) fn journal<'a>(
         backed_up_at: at(status.backed_up_at.as_ref()),
         point_of_no_return_at: at(status.point_of_no_return_at.as_ref()),
         completed_at: at(status.completed_at.as_ref()),
+        own_hosts: [].into(),
         cancelled_at: at(status.cancelled_at.as_ref()),
         intents: status.intents.iter().filter_map(|stored| intent(stored, &member)).collect(),
         failed_action: None,

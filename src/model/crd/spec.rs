@@ -127,6 +127,14 @@ pub struct Group0UpgradeSpec {
     pub eviction: Option<super::EvictionSpec>,
 }
 
+impl Group0Upgrade {
+    /// Returns the hosts that the journal knows to be of the ScyllaDB cluster.
+    pub(crate) fn own_hosts(&self) -> std::collections::BTreeSet<uuid::Uuid> {
+        let journal = self.status.as_ref().and_then(|status| status.journal.as_ref());
+        journal.map(|journal| journal.own_hosts.clone()).unwrap_or_default()
+    }
+}
+
 impl Group0UpgradeSpec {
     /// A spec for this cluster, with all other fields at their defaults.
     pub fn new_for(cluster_ref: ClusterRef) -> Self {

@@ -38,7 +38,7 @@ use super::observe::{GroupId, HostId, PodName};
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The times at which stages of the run began, choices that must not change, and actions that are
 /// under way.
@@ -84,6 +84,10 @@ pub struct Journal {
     /// The journal's record of each node.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub nodes: BTreeMap<PodName, KnownNode>,
+    /// The hosts of `nodes` that have answered as members of the ScyllaDB cluster. They tell it from a
+    /// cluster that a node with an empty disk has founded.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub own_hosts: BTreeSet<uuid::Uuid>,
     /// The newest version of each StatefulSet that was observed. A cache with an older version is
     /// outdated.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]

@@ -9,13 +9,17 @@ use group0_operator::{
         blocker::Blocker,
         crd::{ConfirmedDead, Group0UpgradeSpec, Phase},
         journal::{Action, DatabaseRecovery, DatabaseTask, Journal, Write},
-        observe::{GroupId, HostId},
+        observe::{GroupId, HostId, Part, PodName},
         plan::Plan,
     },
 };
-use group0_testkit::{observed::scylla_spec, screen};
+use group0_testkit::{
+    observed::{known, scylla_spec},
+    screen,
+};
 use k8s_openapi::jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
+use uuid::Uuid;
 
 /// The hosts that were lost in the recorded recoveries.
 const LOST: [&str; 2] =
@@ -161,4 +165,60 @@ fn a_user_sees_each_step_of_the_recovery() {
     let all =
         before.iter().chain(&during).flat_map(|(name, text)| ["=== ", name, "\n", text, "\n"]);
     expect_test::expect_file!["scylla_recovery.txt"].assert_eq(&all.collect::<String>());
+}
+
+/// Returns the recovered cluster with its one survivor in `db-2`. With `has_stranger`, a node with an
+/// empty disk has founded a cluster of the same size in `db-0`.
+fn recovered_in_the_last_pod(has_stranger: bool) -> Observation {
+    let mut observed = in_the_last_pod("r5-recovered");
+    let mut stranger = observed.nodes[&pod(2)].node.known().unwrap().clone();
+    let (facts, id) = (&mut stranger.facts, Uuid::max());
+    (facts.host_id, facts.group, facts.voters) = (id, Some(id), [id].into());
+    facts.removed.clear();
+    facts.members.iter_mut().for_each(|member| member.host_id = Some(id));
+    if has_stranger {
+        observed.nodes.get_mut(&pod(0)).unwrap().node = known(stranger);
+    }
+    observed
+}
+
+fn pod(ordinal: u32) -> PodName {
+    PodName::new(0, "db", ordinal)
+}
+
+fn in_the_last_pod(state: &str) -> Observation {
+    let mut observed = lost(state);
+    let mut views: Vec<_> = observed.nodes.into_values().collect();
+    views.sort_by_key(|view| view.node.known().is_some());
+    observed.nodes = (0..).map(pod).zip(views).collect();
+    observed
+}
+
+#[test]
+fn the_journal_tells_the_only_survivor_from_an_empty_cluster() {
+    let stranger = |observed: &Observation, journal: &Journal| {
+        let planned = plan(&scylla_spec(), observed, journal, now());
+        let findings = planned.report.health.unwrap().findings;
+        let found = findings.into_iter().find(|it| it.code == "Stranger");
+        (found.map(|it| it.message).unwrap_or_default(), planned.journal)
+    };
+    let (_, before) = stranger(&in_the_last_pod("r0-majority-lost"), &journal());
+    let mut both = recovered_in_the_last_pod(true);
+    let (text, after) = stranger(&both, &before);
+    assert!(text.starts_with("db-0: ") && text.contains("the cluster of db-2"), "{text}");
+
+    // A new object cannot know. It names both, and does not remember its guess.
+    let (text, new) = stranger(&both, &journal());
+    assert!(text.contains("db-0") && text.contains("db-2") && !text.contains("replace"), "{text}");
+    assert!(new.own_hosts.is_empty());
+
+    // The stranger stays one while the survivor restarts.
+    both.nodes.get_mut(&pod(2)).unwrap().node = Part::Unknown("it restarts".into());
+    let (text, after) = stranger(&both, &after);
+    assert!(text.starts_with("db-0: "), "{text}");
+
+    // With another host in the survivor's pod, the former cluster is gone.
+    let moved = both.nodes.insert(pod(0), both.nodes[&pod(2)].clone()).unwrap();
+    both.nodes.insert(pod(2), moved);
+    assert_eq!(stranger(&both, &after).0, "");
 }

@@ -83,6 +83,8 @@ pub(crate) struct Sampler<'a> {
     pub access: &'a Access,
     /// Without these, each connection closes after its use.
     pub sessions: Option<Sessions>,
+    /// The hosts that a journal knows to be of the cluster.
+    pub own_hosts: BTreeSet<Uuid>,
     depth: Depth,
     began: Instant,
     notes: Mutex<Notes>,
@@ -90,7 +92,14 @@ pub(crate) struct Sampler<'a> {
 
 impl<'a> Sampler<'a> {
     pub fn new(access: &'a Access, depth: Depth) -> Self {
-        Self { access, sessions: None, depth, began: Instant::now(), notes: Mutex::default() }
+        Self {
+            access,
+            sessions: None,
+            own_hosts: BTreeSet::new(),
+            depth,
+            began: Instant::now(),
+            notes: Mutex::default(),
+        }
     }
 
     fn notes(&self) -> MutexGuard<'_, Notes> {
@@ -207,7 +216,7 @@ impl<'a> Sampler<'a> {
             survey.probes.extend(probe.map(|probe| (node.name.clone(), probe)));
             survey.nodes.push(node);
         }
-        keep_strangers_out(&mut survey.nodes);
+        keep_strangers_out(&mut survey.nodes, &self.own_hosts);
         let answering: BTreeSet<_> = survey.nodes.iter().filter_map(|node| node.host_id).collect();
         survey.vitals.retain(|host, _| answering.contains(host));
         survey.at = Timestamp::now();

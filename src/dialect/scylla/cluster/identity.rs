@@ -16,9 +16,15 @@ fn ties(facts: &Facts) -> BTreeSet<Uuid> {
 }
 
 /// Returns the host ids of the cluster that these nodes stand for, and the id of its group 0. Nodes
-/// that know a common host belong together. If they form several clusters, the one with the most
-/// members is chosen.
-pub(crate) fn main_cluster<'a>(nodes: impl Iterator<Item = &'a Facts>) -> BTreeSet<Uuid> {
+/// that know a common host belong together.
+///
+/// `own` has the hosts that a journal knows to be ours. If it has any, only a cluster with one of them
+/// counts, even if that leaves none. Of several clusters, the one with the most members is chosen.
+/// That is a guess, so no advice may cost the data of another.
+pub(crate) fn main_cluster<'a>(
+    nodes: impl Iterator<Item = &'a Facts>,
+    own: &BTreeSet<Uuid>,
+) -> BTreeSet<Uuid> {
     // For each cluster: its ids, its largest list of members, and the number of its nodes.
     let mut clusters: Vec<(BTreeSet<Uuid>, (usize, usize))> = Vec::new();
     for facts in nodes {
@@ -30,6 +36,7 @@ pub(crate) fn main_cluster<'a>(nodes: impl Iterator<Item = &'a Facts>) -> BTreeS
         }
         clusters.push((ids, size));
     }
+    clusters.retain(|(ids, _)| own.is_empty() || !ids.is_disjoint(own));
     clusters.into_iter().rev().max_by_key(|(_, size)| *size).unwrap_or_default().0
 }
 
@@ -39,8 +46,8 @@ pub(crate) fn belongs(facts: &Facts, cluster: &BTreeSet<Uuid>) -> bool {
 }
 
 /// Replaces the facts of each node of another cluster by [`ReadFailure::Stranger`].
-pub(crate) fn keep_strangers_out(nodes: &mut [Node]) {
-    let cluster = main_cluster(nodes.iter().filter_map(|node| node.answer.as_ref().ok()));
+pub(crate) fn keep_strangers_out(nodes: &mut [Node], own: &BTreeSet<Uuid>) {
+    let cluster = main_cluster(nodes.iter().filter_map(|node| node.answer.as_ref().ok()), own);
     for node in nodes {
         if let Some(facts) = node.answer.as_ref().ok().filter(|it| !belongs(it, &cluster)) {
             let why = ReadFailure::Stranger { host: facts.host_id, cluster: facts.cluster.clone() };

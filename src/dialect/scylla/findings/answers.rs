@@ -13,7 +13,7 @@ use crate::{
         survey::Survey,
         view::View,
     },
-    model::finding::Code,
+    model::{finding::Code, text::listed},
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -63,10 +63,17 @@ fn cause(
             named(Code::UnusedAddress, vec![], message)
         }
         (ReadFailure::Stranger { .. }, _) => {
+            let judged = survey.nodes.iter().filter(|it| it.answer.is_ok());
+            let judged: Vec<_> = judged.map(|it| &it.name).collect();
+            let ours = if judged.is_empty() {
+                "No node of the known cluster answers".into()
+            } else {
+                format!("The check covers the cluster of {}", listed(&judged))
+            };
             let message = format!(
-                "The node is kept out of this check: {why}. If it came back with an empty \
-                     disk, it has founded a group 0 of its own: keep clients away from it, and \
-                     replace the former member. Otherwise check its cluster separately."
+                "The node is kept out of this check: {why}. {ours}. A node that starts with an \
+                 empty disk as its own seed founds a new cluster. See which of the two has your \
+                 tables and rows, and keep clients away from the other. Delete no disk before that."
             );
             named(Code::Stranger, vec![], message)
         }

@@ -61,7 +61,7 @@ pub(in crate::dialect::scylla) fn nodes(input: &PlanInput<'_>) -> Vec<Node> {
         )
     };
     let mut nodes: Vec<_> = input.observed.nodes.iter().map(of_pod).collect();
-    keep_strangers_out(&mut nodes);
+    keep_strangers_out(&mut nodes, &input.journal.own_hosts);
     let without_pod = |host: HostId| {
         let remote = cluster.remote.get(&host);
         let answer = remote.map_or(Err("it was not asked yet".into()), remote_answer);

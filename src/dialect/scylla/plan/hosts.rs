@@ -14,9 +14,17 @@ use std::collections::BTreeSet;
 
 pub(in crate::dialect::scylla) fn record(observed: &Observation, journal: &mut Journal) {
     let mut answers: Vec<_> = observed.all_answers().map(|it| &it.facts).collect();
-    let cluster = main_cluster(answers.iter().copied());
+    // Once other hosts have answered in all their pods, the cluster was created anew.
+    let in_pods: BTreeSet<_> = journal.nodes.values().filter_map(|it| Some(it.host?.0)).collect();
+    journal.own_hosts.retain(|host| in_pods.contains(host));
+    let cluster = main_cluster(answers.iter().copied(), &journal.own_hosts);
     answers.retain(|it| belongs(it, &cluster));
     let members: BTreeSet<_> = answers.iter().flat_map(|it| it.member_ids()).map(HostId).collect();
+    // A cluster with fewer members than pods may be the stranger, while ours is silent.
+    if !journal.own_hosts.is_empty() || members.len() >= observed.nodes.len() {
+        let answering = answers.iter().map(|it| it.host_id);
+        journal.own_hosts.extend(answering.filter(|host| in_pods.contains(host)));
+    }
     let open = observed.reach.hosting.homes.iter().filter(|(name, _)| {
         observed.nodes.get(name).is_some_and(|it| it.node.known().is_none())
             && journal.node(name).host.is_none_or(|host| !members.contains(&host))

@@ -265,7 +265,10 @@ impl<'a> Context<'a> {
         let is_on_its_way =
             |facts: &Facts| matches!(facts.topology, Migration::Moving(_) | Migration::Raft);
         // A pod that came back with an empty disk may have founded a cluster of its own, on Raft.
-        let cluster = main_cluster(self.answering().map(|(_, node)| &node.facts));
+        let cluster = main_cluster(
+            self.answering().map(|(_, node)| &node.facts),
+            &self.input.journal.own_hosts,
+        );
         self.answering()
             .any(|(_, node)| is_on_its_way(&node.facts) && belongs(&node.facts, &cluster))
             || self.requested_until().is_some_and(|until| until > self.input.now)

@@ -119,6 +119,7 @@ impl Reader {
             );
         }
         let mut sampler = Sampler::new(&access, Depth::Down);
+        sampler.own_hosts = object.own_hosts();
         sampler.sessions = Some(self.sessions.clone());
         let mut survey = sampler.survey(nodes(&sampler, object, &mut routes).await);
         if !survey.is_quiet() {
@@ -157,7 +158,7 @@ async fn nodes(
     routes: &mut BTreeMap<String, Route>,
 ) -> Vec<Node> {
     let mut nodes = join_all(routes.values().map(|it| sampler.ask(it))).await;
-    keep_strangers_out(&mut nodes);
+    keep_strangers_out(&mut nodes, &sampler.own_hosts);
     let mut missing = unlisted(&nodes);
     // The journal knows which host has last answered in a silent pod.
     for (pod, known) in object.status.iter().flat_map(|it| &it.journal).flat_map(|it| &it.nodes) {
