@@ -8,6 +8,7 @@ use super::{
 use crate::model::{
     blocker::{Blocker, Ends},
     crd::{Dialect, Group0Upgrade, Group0UpgradeStatus, NodeStatus, Phase, UnresponsiveHostStatus},
+    journal::DatabaseRecovery,
 };
 use k8s_openapi::jiff::Timestamp;
 use serde::Serialize;
@@ -169,8 +170,13 @@ fn losses(object: &Group0Upgrade, now: Timestamp) -> Vec<Advice> {
 /// Suggests `confirm-alive` for hosts that are declared lost but answer. The declaration would
 /// turn their next outage into a permanent loss.
 fn mistaken_declarations(object: &Group0Upgrade, status: &Group0UpgradeStatus) -> Vec<Advice> {
+    // A recovery has removed these, so they are not silent. The status of their pods still has their ids.
+    let recovery = status.journal.iter().flat_map(|journal| &journal.database_recovery);
+    let removed: Vec<_> =
+        recovery.flat_map(DatabaseRecovery::settled_hosts).map(|host| host.to_string()).collect();
     let is_mistaken = |id: &String| {
         object.spec.recovery.confirm_dead.iter().any(|dead| dead.host_id == *id)
+            && !removed.contains(id)
             && status.silent.iter().all(|lost| lost.host_id != *id)
     };
     let nodes = status.nodes.iter().filter(|node| node.host_id.as_ref().is_some_and(is_mistaken));

@@ -18,6 +18,7 @@ use group0_testkit::{
     screen,
 };
 use k8s_openapi::jiff::Timestamp;
+use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
@@ -221,4 +222,23 @@ fn the_journal_tells_the_only_survivor_from_an_empty_cluster() {
     let moved = both.nodes.insert(pod(0), both.nodes[&pod(2)].clone()).unwrap();
     both.nodes.insert(pod(2), moved);
     assert_eq!(stranger(&both, &after).0, "");
+}
+
+#[test]
+fn the_nil_id_is_no_member_and_leaves_a_stored_journal() {
+    let row = json!({"peer": "10.0.0.9", "host_id": Uuid::nil(), "status": "BOOT", "up": false});
+    let observed = seen("a-legacy-healthy", |node| {
+        node.facts.members.push(serde_json::from_value(row.clone()).unwrap());
+    });
+    let mut stored = journal();
+    stored.unresponsive.entry(HostId(Uuid::nil())).or_default().since = Some(now());
+    assert_eq!(plan(&scylla_spec(), &observed, &stored, now()).journal.unresponsive, [].into());
+}
+
+#[test]
+fn a_removed_host_is_not_said_to_answer() {
+    let (spec, mut journal) = begun();
+    journal.nodes.entry(pod(0)).or_default().host = Some(HostId(LOST[0].parse().unwrap()));
+    let text = screen::after(180, &spec, &recovered_in_the_last_pod(false), &journal);
+    assert!(text.contains("step Done") && !text.contains("confirm-alive"), "{text}");
 }

@@ -23,6 +23,7 @@ pub struct Peer {
     /// Its address for clients. If that is unspecified (0.0.0.0), clients use `peer`.
     pub rpc_address: Option<IpAddr>,
     /// Its host id.
+    #[serde(default, deserialize_with = "known_host")]
     pub host_id: Option<Uuid>,
     /// Its data centre.
     #[serde(default, deserialize_with = "optional_name")]
@@ -38,12 +39,18 @@ pub struct Member {
     /// Its address. Unspecified (0.0.0.0) if the queried node reports none.
     pub peer: IpAddr,
     /// Its host id, if the queried node knows it.
+    #[serde(default, deserialize_with = "known_host")]
     pub host_id: Option<Uuid>,
     /// Its state in the ring. `NORMAL` once it has joined, empty if the queried node knows none.
     #[serde(deserialize_with = "name")]
     pub status: String,
     /// Whether the queried node reports it as up.
     pub up: bool,
+}
+
+/// 5.4 shows the nil id for a joining node whose id it does not know yet.
+fn known_host<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Uuid>, D::Error> {
+    Ok(Option::<Uuid>::deserialize(from)?.filter(|host| !host.is_nil()))
 }
 
 impl Member {

@@ -11,6 +11,7 @@ use crate::{
     },
 };
 use std::collections::BTreeSet;
+use uuid::Uuid;
 
 pub(in crate::dialect::scylla) fn record(observed: &Observation, journal: &mut Journal) {
     let mut answers: Vec<_> = observed.all_answers().map(|it| &it.facts).collect();
@@ -39,5 +40,7 @@ pub(in crate::dialect::scylla) fn record(observed: &Observation, journal: &mut J
     let mut gone =
         journal.database_recovery.as_ref().map(DatabaseRecovery::settled_hosts).unwrap_or_default();
     gone.extend(answers.iter().flat_map(|it| &it.removed).copied().map(HostId));
+    // Release 0.2 took the nil id for a host.
+    gone.insert(HostId(Uuid::nil()));
     journal.unresponsive.retain(|host, _| !gone.contains(host) || members.contains(host));
 }
