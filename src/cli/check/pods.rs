@@ -28,7 +28,7 @@ use crate::{
     },
     platform::kubernetes::{
         client_of, credentials,
-        homes::Network,
+        homes::{self, Network},
         inspection,
         kubeconfig::{self, Choice},
         scylla_operator::{self, CLUSTER_LABEL},
@@ -250,7 +250,11 @@ impl Namespace {
                     .iter()
                     .find(|it| it.name_any() == *pod)
                     .and_then(|it| it.spec.as_ref()?.node_name.clone());
-                all.insert(pod.clone(), PodFacts::new(machine, file.as_ref()));
+                let is_own_seed = homes::is_own_seed(set, &cluster, pod, file.as_ref());
+                all.insert(
+                    pod.clone(),
+                    PodFacts { is_own_seed, ..PodFacts::new(machine, file.as_ref()) },
+                );
             }
         }
         all

@@ -124,6 +124,7 @@ pub(crate) fn situation(
         none_lost: lost.is_some_and(|Lost(hosts)| hosts.is_empty()),
         obstacles: cluster.found.obstacles.clone(),
         is_in_pods: matches!(cluster.found.shell, Shell::Pod { .. }),
+        seeds: survey.pods.iter().filter(|it| it.1.is_own_seed).map(|it| it.0.clone()).collect(),
         is_assumed_down,
         ..RecoveryInput::default()
     }

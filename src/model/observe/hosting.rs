@@ -88,6 +88,8 @@ pub struct Home {
     pub fence: Option<Fence>,
     /// How the choice of seeds depends on this pod.
     pub seeding: Option<Seeding>,
+    /// Whether its template or its `scylla.yaml` names it as a seed.
+    pub is_own_seed: bool,
     /// The command that creates the pod, if it is missing, has its claims, and starts only after earlier pods.
     pub creation: Option<String>,
     /// The last inspection, unless the operator has changed the place since.

@@ -15,7 +15,7 @@ use crate::{
     model::{
         crd::{ATTENDED_UNTIL, ClusterRef, Group0Upgrade},
         error::api_error_text,
-        observe::{Claim, Fence, Home, HostId, Hosting, PodName, Seeding, Traces},
+        observe::{Claim, Configuration, Fence, Home, HostId, Hosting, PodName, Seeding, Traces},
         text::shell_word,
     },
 };
@@ -257,10 +257,30 @@ fn seeding(container: &Container, names: [&str; 2], lacks_address: bool) -> Opti
     if text.contains("--nodes-broadcast-address-type=podip") {
         return lacks_address.then_some(Seeding::NoAddress);
     }
-    values(&text, "seeds")
-        .flat_map(|it| it.split(','))
-        .any(|seed| seed.split('.').next().is_some_and(|it| names.contains(&it)))
-        .then_some(Seeding::InTemplate)
+    names_seed(values(&text, "seeds"), names).then_some(Seeding::InTemplate)
+}
+
+fn names_seed<'a>(lists: impl Iterator<Item = &'a str>, names: [&str; 2]) -> bool {
+    let mut seeds = lists.flat_map(|it| it.split(','));
+    seeds.any(|seed| seed.trim().split('.').next().is_some_and(|it| names.contains(&it)))
+}
+
+/// Whether a pod would be its own seed, as far as names show that. Arguments win over the file.
+/// scylla-operator chooses the seeds at each start.
+pub(crate) fn is_own_seed(
+    set: &StatefulSet,
+    cluster: &ClusterRef,
+    pod: &str,
+    file: Option<&Configuration>,
+) -> bool {
+    let text = container(set, cluster).map(command_text).unwrap_or_default();
+    let mut lists: Vec<_> = values(&text, "seeds").collect();
+    if lists.is_empty() {
+        let provider = file.and_then(|file| file.keys.get("seed_provider"));
+        lists.extend(provider.and_then(|it| it.pointer("/0/parameters/0/seeds")?.as_str()));
+    }
+    let service = set.spec.as_ref().and_then(|it| it.service_name.as_deref()).unwrap_or(pod);
+    !scylla_operator::manages(set) && names_seed(lists.into_iter(), [pod, service])
 }
 
 /// Whether a probe may fail while the CQL port is closed. A command or a named port could be anything.
@@ -273,6 +293,27 @@ fn needs_cql(probe: &Probe, cluster: &ClusterRef) -> bool {
 mod tests {
     use super::*;
     use serde_json::Value;
+
+    #[test]
+    fn the_arguments_or_else_the_file_name_a_pod_as_its_own_seed() {
+        let file = b"seed_provider:\n- parameters:\n  - seeds: 'db-10.db, db-1.db'\n";
+        let file = Configuration::new("scylla.yaml".into(), file.into());
+        let cluster = ClusterRef { container: "scylla".into(), ..ClusterRef::new(Vec::new()) };
+        for (arguments, seeds) in [
+            (json!(["--seeds", "db-0.db.prod.svc"]), [true, false]),
+            (json!(["--seeds=db-2.db"]), [false, false]),
+            (json!(["--seeds=db"]), [true, true]),
+            (json!([]), [false, true]),
+        ] {
+            let pod = json!({"spec": {"containers": [{"name": "scylla", "args": arguments}]}});
+            let set = json!({"spec": {"serviceName": "db", "selector": {}, "template": pod}});
+            let set = serde_json::from_str(&set.to_string()).unwrap();
+            assert_eq!(
+                ["db-0", "db-1"].map(|pod| is_own_seed(&set, &cluster, pod, Some(&file))),
+                seeds
+            );
+        }
+    }
 
     #[test]
     fn the_fence_takes_the_address_of_a_pod_that_still_shows_one() {

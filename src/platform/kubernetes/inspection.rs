@@ -2,6 +2,7 @@
 //! asks the API server.
 
 use super::{
+    homes::is_own_seed,
     observed::{Reader, container_of},
     settings::SharedFile,
 };
@@ -56,6 +57,10 @@ pub(super) async fn add(
             configuration: files.get(pod.rack).cloned().flatten(),
             ..Inspection::default()
         });
+        let set = spec.cluster_ref.stateful_sets.get(pod.rack).and_then(|it| reader.set(it).ok());
+        let file = home.inspection.as_ref().and_then(Inspection::file);
+        home.is_own_seed =
+            set.is_some_and(|set| is_own_seed(&set, &spec.cluster_ref, &pod.name, file));
     }
 }
 

@@ -10,6 +10,8 @@ pub(crate) struct PodFacts {
     pub machine: Option<String>,
     /// The `scylla.yaml` of its next start. `None` if that was not read.
     pub file: Option<NextFile>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_own_seed: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -34,6 +36,6 @@ impl PodFacts {
             enables_raft: it.flag(GossipKey::Schema.name()),
             invalid_line: it.invalid_line,
         });
-        Self { machine, file }
+        Self { machine, file, is_own_seed: false }
     }
 }

@@ -181,7 +181,11 @@ fn end(input: &PlanInput<'_>, situation: &RecoveryInput) -> Outcome {
         .database_recovery
         .iter_mut()
         .for_each(|it| it.ended_at = it.ended_at.or(Some(input.now)));
-    let namespace = Some(&*input.observed.object.namespace).filter(|it| !it.is_empty());
+    // The commands delete data, so they need the seeds of every pod.
+    let hosting = &input.observed.reach.hosting;
+    let is_read = |pod| hosting.inspection(pod).is_some_and(|it| it.unread().is_none());
+    let namespace = Some(&*input.observed.object.namespace)
+        .filter(|it| !it.is_empty() && input.observed.nodes.keys().all(is_read));
     let report = journal.database_recovery.as_ref().map(|recovery| {
         let loss = recovery.loss.as_deref();
         let lines = recovery.led.as_ref().map_or_else(
@@ -232,6 +236,12 @@ fn situation(input: &PlanInput<'_>, lost: BTreeSet<Uuid>) -> RecoveryInput {
         begun: input.journal.active_database_recovery().cloned(),
         is_in_pods: !hosting.is_on_machines,
         claims: BTreeMap::new(),
+        seeds: hosting
+            .homes
+            .iter()
+            .filter(|it| it.1.is_own_seed)
+            .map(|it| it.0.name.clone())
+            .collect(),
         has_impatient_probes: hosting.homes.values().any(|home| home.has_impatient_probe),
         is_assumed_down: hosting.homes.values().any(|home| home.is_assumed_down),
         to_replace: hosting

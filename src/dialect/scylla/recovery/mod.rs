@@ -35,6 +35,7 @@ use crate::model::{
     finding::RefusalCode,
     journal::{DatabaseRecovery, LeaderPlan, TableLoss},
     observe::{Claim, Configuration},
+    text::listed,
 };
 use leader::LeaderRecovery;
 use losses::ReplicaLoss;
@@ -67,6 +68,8 @@ pub struct RecoveryInput {
     pub is_in_pods: bool,
     /// The volume claims of each lost host whose pod is known.
     pub claims: BTreeMap<Uuid, Vec<Claim>>,
+    /// The pods that their own template or `scylla.yaml` names as a seed.
+    pub seeds: BTreeSet<String>,
     /// Whether Kubernetes would restart a node that keeps its CQL port closed for long.
     pub has_impatient_probes: bool,
     /// Whether the user vouches that the lost hosts are down, in case no survivor gives its view.
@@ -236,14 +239,36 @@ pub(crate) fn remaining(
     let answers = |host: &Uuid| survivors.iter().any(|node| node.facts.host_id == *host);
     let is_complete = survivors::members(&survivors).keys().all(answers)
         && survivors.iter().flat_map(|node| &node.facts.voters).all(answers);
-    let lost = situation.nodes.iter().find(|node| {
+    let lost = situation.nodes.iter().filter(|node| {
         let is_lost = node.host_id.is_none_or(|host| situation.lost.contains(&host));
-        is_lost && node.answer.is_err() && pods::is_pod(&node.name)
+        // A stranger may have taken writes since, or may be the true survivor.
+        let is_silent = !matches!(node.answer, Ok(_) | Err(ReadFailure::Stranger { .. }));
+        is_lost && is_silent && pods::is_pod(&node.name)
     });
-    let (true, Some((kubectl, namespace)), Some(Node { name, .. })) = (is_complete, place, lost)
+    let lost: Vec<_> = lost.map(|node| &node.name).collect();
+    let (true, Some((kubectl, namespace)), Some((name, later)), Some(survivor)) =
+        (is_complete, place, lost.split_first(), survivors.first())
     else {
         return (lines, Vec::new());
     };
+    let is_survivor = |pod: &str| survivors.iter().any(|node| node.name == pod);
+    if let Some(seed) = situation.seeds.iter().find(|pod| !is_survivor(pod)) {
+        lines.push(format!(
+            "Delete no PVC yet. The seeds name {seed}, which is no member: with an empty disk it \
+             founds a new, empty cluster. Run the command below, so that an edit restarts no pod. \
+             Then make {} the only seed, in the pod template or in scylla.yaml, and in Git. Read \
+             this plan again afterwards: it then has the commands for {}.",
+            survivor.name,
+            listed(&lost)
+        ));
+        return (lines, vec![pods::without_rollout(&kubectl, &namespace, seed)]);
+    }
+    if !later.is_empty() {
+        lines.push(format!(
+            "Once the new node in {name} has joined, read this plan again for {}.",
+            listed(later)
+        ));
+    }
     lines.push(format!(
         "The node in pod {name} is lost. Unless a new node is already starting in that pod, run \
          the commands below, which delete the data of the lost node. They assume that the volume \

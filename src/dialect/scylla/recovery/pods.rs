@@ -63,6 +63,13 @@ pub(crate) fn isolation_by(kubectl: &str, namespace: &str, pod: &str, claims: &[
     format!("{kubectl} apply -n {namespace} -f - <<<'{policy}'")
 }
 
+/// Returns the command after which a change of this pod's template restarts no pod.
+pub(super) fn without_rollout(kubectl: &str, namespace: &str, pod: &str) -> String {
+    const PATCH: &str = r#"{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}"#;
+    let set = pod.rsplit_once('-').map_or(pod, |(set, _)| set);
+    format!("{kubectl} patch -n {namespace} statefulset/{set} -p '{PATCH}'")
+}
+
 /// Returns the commands that start a new node in this pod. The NetworkPolicy that isolates the pod
 /// is deleted last, because the lost node can return as long as its volume claim exists.
 pub(super) fn replacement(kubectl: &str, namespace: &str, pod: &str) -> Vec<String> {

@@ -261,7 +261,20 @@ fn one_lost_pod_is_replaced_while_every_member_answers() {
     let down = recorded("r0-majority-lost").into_iter().filter(|node| node.answer.is_err());
     over.nodes.extend(down.zip(3..).map(|(node, n)| Node { name: format!("db-{n}"), ..node }));
     let text = left(&over);
-    assert!(text.contains("-n prod pvc/data-db-3 pod/db-3") && !text.contains("db-4"), "{text}");
+    assert!(
+        text.contains("-n prod pvc/data-db-3 pod/db-3") && !text.contains("pod/db-4"),
+        "{text}"
+    );
+    assert!(text.contains("again for db-4"), "{text}");
+    for seed in ["db-3", "db-4"] {
+        let text = left(&RecoveryInput { seeds: [seed.into()].into(), ..over.clone() });
+        assert!(text.contains("patch -n prod statefulset/db ") && !text.contains("pvc/"), "{text}");
+    }
+    over.seeds = [over.nodes[0].name.clone()].into();
+    assert_eq!(left(&over), text);
+    let answering = over.nodes.iter_mut().find(|node| node.name == "db-3").unwrap();
+    answering.answer = Err(ReadFailure::Stranger { host: Uuid::max(), cluster: "test".into() });
+    assert!(!left(&over).contains("pvc/data-db-3"));
     over.nodes[0].answer = over.nodes.last().unwrap().answer.clone();
     let text = left(&over);
     assert!(text.contains("Repair") && !text.contains("kubectl delete"), "{text}");
