@@ -102,6 +102,7 @@ codes! {
         BadConfiguration,
         SharedMachine,
         SchemaMoving,
+        TooFewNodes,
     }
 }
 

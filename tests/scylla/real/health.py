@@ -46,6 +46,14 @@ def healthy(user: User) -> None:
     user.say("healthy")
 
 
+def give_up_replicas(user: User) -> None:
+    """Runs the statements that `health` prints after lost nodes were removed."""
+    node = next(it for it in user.cluster.nodes if it.runs())
+    for it in health(user)["findings"]:
+        if it["code"] == "TooFewNodes" and it["severity"] == "problem":
+            node.cql(it["remedy"].partition("cqlsh: ")[2])
+
+
 def follow(user: User, finding: dict[str, Any]) -> None:
     """Runs the printed commands of a finding."""
     assert finding["commands"], finding

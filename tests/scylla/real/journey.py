@@ -8,7 +8,7 @@ import checkpoint
 import settings
 from cluster import record, until
 from driver import Application
-from health import healthy
+from health import give_up_replicas, healthy
 from packages import publish_deb, set_apt_up
 from upgrade import installing, run
 
@@ -153,6 +153,7 @@ def journey(user, is_late=False):
 def recover(user, printed):
     user.say(printed)
     assert subprocess.run(shlex.split(printed), input="yes\n", cwd=user.cluster.folder, text=True, timeout=3600, check=False).returncode == 0
+    give_up_replicas(user)
     assert run(user)[0] == 0
     healthy(user)
     user.expect(0)

@@ -95,3 +95,29 @@ fn text_of_a_server_stays_text() {
     let metric = r#"group0_health_status{cluster="a\"b\\\\n\\u{1b}[2J",status="healthy"} 1"#;
     assert!(replay.run("health", 1, &["-o", "prometheus"]).1.contains(metric));
 }
+
+#[test]
+fn replicas_in_a_data_center_without_nodes_are_a_problem_if_quorum_fails() {
+    for (name, gone, code) in [
+        ("6.0.4/founded-without-raft", "3", '1'),
+        ("5.4.9/without-raft", "3", '1'),
+        ("2026.2.5/healthy", "1", '0'),
+    ] {
+        let scene =
+            Scene::load(name).answer("system_schema.keyspaces", &[1, 2, 3, 4, 5], |answer| {
+                let mut columns = answer["columns"].as_array().unwrap().iter();
+                let place = columns.position(|it| it[0] == "replication").unwrap();
+                let mut row = answer["rows"][0].clone();
+                row[0] = json!("orders");
+                row[place] = json!({"class": "NetworkTopologyStrategy", "dc1": "3", "gone": gone});
+                answer["rows"].as_array_mut().unwrap().push(row);
+            });
+        let replay = scene.serve_both();
+        replay.expect(
+            "health",
+            code,
+            &["TooFewNodes", "0 nodes in gone", "\"orders\"", "'dc1': 3};"],
+        );
+        assert!(replay.requests().iter().all(|request| !request.contains("ALTER")));
+    }
+}

@@ -8,10 +8,12 @@ use super::{
 use crate::{
     dialect::scylla::cluster::{
         facts::Row,
+        placement::Replication,
         rows::{HOSTS_MAX, kept},
         states::{Standing, Work},
         survey::{Activity, TabletMove, TopologyRequest, Vitals, time_of},
     },
+    dialect::scylla::recovery::survivors::{Details, KEYSPACES},
     model::text::shortened,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -31,7 +33,10 @@ const KEPT_MAX: usize = 5 * HOSTS_MAX;
 impl Session {
     /// Reads the operations. Reads the tablets only while these vitals show an operation.
     pub(super) async fn activity(&mut self, vitals: &Vitals) -> Result<Activity, CqlFailure> {
-        let mut activity = Activity::default();
+        let mut activity = Activity {
+            keyspaces: self.keyspaces().await.unwrap_or_default(),
+            ..Activity::default()
+        };
         if vitals.topology_version.is_none() {
             return Ok(activity);
         }
@@ -94,6 +99,10 @@ impl Session {
             (activity.moves, activity.stepped) = (self.moves().await?, self.last_step().await);
         }
         Ok(activity)
+    }
+
+    async fn keyspaces(&mut self) -> Option<BTreeMap<String, Replication>> {
+        Some(Details::read(&self.answers(&[KEYSPACES]).await.ok()?).ok()?.keyspaces)
     }
 
     /// Reads the requests that are open, or have ended lately.

@@ -358,11 +358,13 @@ impl Poll {
         // Without a majority a barrier only waits, and fills the node's log.
         let is_up = |host| facts.members.iter().any(|it| it.host_id == Some(host) && it.up);
         let vitals = session.vitals(facts, api, quorum::count(facts, is_up).is_majority()).await;
-        let is_same = earlier.as_ref().is_some_and(|it| it.history == vitals.history);
+        let is_same = earlier.as_ref().is_some_and(|it| {
+            (it.history, it.schema_version) == (vitals.history, vitals.schema_version)
+        });
         let is_focus = self.shared.focus.get() == Some(facts.host_id);
         let activity = match self.samples.activity.take() {
             _ if api.leader != Some(facts.host_id) && !is_focus => None,
-            // Requests and tablets change only through group 0.
+            // Requests and tablets change only through group 0, and keyspaces with the schema.
             Some(known) if is_same => Some(known),
             _ => session.activity(&vitals).await.ok(),
         };

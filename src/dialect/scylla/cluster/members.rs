@@ -23,6 +23,9 @@ const START_MAX: SignedDuration = SignedDuration::from_mins(30);
 /// A new member opens its CQL port within this time after its join, unless it is known to wait for data.
 const JOINED_MAX: SignedDuration = SignedDuration::from_mins(1);
 
+/// Stands for a data centre or a rack that no node reports.
+pub(crate) const UNKNOWN_PLACE: &str = "?";
+
 /// The state of a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
@@ -187,8 +190,8 @@ impl<'a> Judge<'a> {
         let mut member = Member {
             host_id: host,
             node: named.map(|it| it.name.clone()).or(address).unwrap_or_else(|| host.to_string()),
-            data_center: data_center.unwrap_or("?").to_owned(),
-            rack: rack.unwrap_or("?").to_owned(),
+            data_center: data_center.unwrap_or(UNKNOWN_PLACE).to_owned(),
+            rack: rack.unwrap_or(UNKNOWN_PLACE).to_owned(),
             state: State::Joining,
             voter: self.reference.voters.contains(&host),
             leader: self.leader.map(|leader| leader == host),

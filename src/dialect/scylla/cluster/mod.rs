@@ -25,6 +25,7 @@ pub mod release;
 pub(crate) mod route;
 pub(crate) mod rows;
 mod safe_reading;
+pub(crate) mod shortfall;
 pub(crate) mod states;
 pub(crate) mod survey;
 pub(crate) mod view;

@@ -136,6 +136,9 @@ pub(crate) struct Activity {
     pub stepped: Option<Timestamp>,
     /// Whether a table is known to have tablets.
     pub has_tablets: bool,
+    /// The replication of each keyspace. Empty if it was not read.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub keyspaces: BTreeMap<String, super::placement::Replication>,
 }
 
 /// A request to change the topology.

@@ -26,7 +26,6 @@ use k8s_openapi::jiff::SignedDuration;
 use std::ops::Deref;
 
 pub(crate) use group0::RESET_STATE;
-pub(super) use replicas::{USUAL_COPIES, alter};
 pub(crate) use start::ANY_CHANGE;
 
 /// An operation that stands still for this time is a problem, unless the user gives another time. A
@@ -57,6 +56,7 @@ pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<ExplainedF
     let rule = releases::rule(view.survey);
     all.extend(rule.iter().flat_map(|_| cluster.group0()));
     all.extend(cluster.of_voters());
+    all.extend(cluster.shortfalls());
     all.extend(cluster.of_pods());
     all.extend(cluster.of_operations());
     all.extend(rule.iter().flat_map(|rule| cluster.metadata(*rule)));

@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
-        cluster::{members::Member, pod::NextFile},
+        cluster::{members::Member, pod::NextFile, shortfall::USUAL_COPIES},
         gossip_key::{GossipKey, disables_raft},
     },
     model::{finding::Code, text::counted},
@@ -110,6 +110,6 @@ impl Cluster<'_> {
         one.host_id != other.host_id
             && one.data_center == other.data_center
             && !self.reference.is_group0_node()
-            && (one.rack != other.rack || racks() < super::USUAL_COPIES)
+            && (one.rack != other.rack || racks() < USUAL_COPIES)
     }
 }

@@ -1,25 +1,39 @@
-//! Findings about keyspaces that the move to Raft reads from all their replicas. The move hangs if
-//! some of these replicas cannot exist.
+//! Findings about keyspaces whose replicas cannot all exist. Clients then fail, and the move to Raft
+//! hangs if it reads such a keyspace.
 
 use super::{
     Cluster,
-    finding::{Cure, ExplainedFinding},
+    finding::{Cure, ExplainedFinding, Grade},
     named,
 };
 use crate::{
-    dialect::scylla::cluster::facts::{Facts, Migration, Table},
-    model::{finding::Code, text::cql_string},
+    dialect::scylla::cluster::{
+        facts::{Facts, Migration, Table},
+        members::UNKNOWN_PLACE,
+        placement::WHOLE_CLUSTER,
+        shortfall::{self, Counts, alter, possible, usual},
+    },
+    model::finding::Code,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The key that `SimpleStrategy` uses instead of a data centre.
-const WHOLE_CLUSTER: &str = "replication_factor";
-/// The replication factor that is advised where the present one gives no hint.
-pub(crate) const USUAL_COPIES: usize = 3;
-
-type Counts<'a> = BTreeMap<&'a str, usize>;
-
 impl Cluster<'_> {
+    /// Checks the keyspaces of users. `group0-node` stores no rows.
+    pub(super) fn shortfalls(&self) -> Vec<ExplainedFinding> {
+        let Some(activity) = &self.survey.activity else { return Vec::new() };
+        if self.reference.is_group0_node() || !self.reference.unread.is_empty() {
+            return Vec::new();
+        }
+        let places =
+            self.members.iter().map(|it| Some(&*it.data_center).filter(|it| *it != UNKNOWN_PLACE));
+        let finding = |it: shortfall::Shortfall| {
+            let grade = if it.fails_quorum { Grade::Certain } else { Grade::Suspected };
+            let finding = ExplainedFinding::new(Code::TooFewNodes, it.message);
+            finding.remedy(it.remedy).graded(grade).cured_by(Cure::Change)
+        };
+        shortfall::of(&activity.keyspaces, places).into_iter().map(finding).collect()
+    }
+
     /// Checks the keyspaces whose content has not moved to Raft yet.
     pub(super) fn replicas(&self) -> Vec<ExplainedFinding> {
         let is_usable = |facts: &&Facts| !facts.unread.contains_key(&Table::Peers);
@@ -59,21 +73,6 @@ impl Cluster<'_> {
     }
 }
 
-/// Returns the replicas that can exist in each place. A place without any is left out, because
-/// ScyllaDB refuses the name of a data centre that is gone.
-fn possible<'a>(copies: &'a BTreeMap<String, usize>, nodes: &Counts<'_>) -> Counts<'a> {
-    let each = copies.iter().map(|(place, copies)| {
-        (place.as_str(), nodes.get(place.as_str()).map_or(0, |nodes| *copies.min(nodes)))
-    });
-    each.filter(|(_, copies)| *copies > 0).collect()
-}
-
-/// Returns a usual replication for the data centres that have nodes.
-fn usual<'a>(nodes: &Counts<'a>) -> Counts<'a> {
-    let places = nodes.iter().filter(|(place, _)| **place != WHOLE_CLUSTER);
-    places.map(|(place, nodes)| (*place, USUAL_COPIES.min(*nodes))).collect()
-}
-
 fn too_many(
     keyspace: &str,
     copies: &BTreeMap<String, usize>,
@@ -102,12 +101,4 @@ fn too_few(keyspace: &str, copies: &BTreeMap<String, usize>, nodes: &Counts<'_>)
             alter(keyspace, &usual(nodes))
         )
     })
-}
-
-pub(crate) fn alter(keyspace: &str, copies: &Counts<'_>) -> String {
-    let is_simple = copies.contains_key(WHOLE_CLUSTER);
-    let class = if is_simple { "SimpleStrategy" } else { "NetworkTopologyStrategy" };
-    let each = copies.iter().map(|(place, copies)| format!("{}: {copies}", cql_string(place)));
-    let each = each.collect::<Vec<_>>().join(", ");
-    format!("ALTER KEYSPACE {keyspace} WITH replication = {{'class': '{class}', {each}}};")
 }

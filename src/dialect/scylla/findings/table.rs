@@ -89,6 +89,8 @@ pub(crate) const fn policy(code: Code) -> Policy {
         C::OperationSlow                               => (Problem, Health,           No,      Lasting, Lasting, None),
         C::OperationBlocked                            => (Problem, Health,           No,      No,      No,      None),
         C::OperationFailed | C::AbandonedRequest       => (Note,    Health,           No,      No,      No,      None),
+        // The gate counts the replicas itself, and lets the user ignore a keyspace.
+        C::TooFewNodes                                 => (Problem, Health,           No,      No,      No,      None),
         // Remarks.
         C::VotersInOneDataCenter | C::VotersInOneRack  => (Risk,    Health,           No,      No,      No,      None),
         C::SharedMachine                               => (Risk,    Health,           No,      No,      No,      None),

@@ -30,6 +30,7 @@ mod tests;
 use super::cluster::{
     answer::{Node, ReadFailure},
     facts::Migration,
+    shortfall,
 };
 use crate::model::{
     finding::RefusalCode,
@@ -173,6 +174,7 @@ pub fn plan(situation: &RecoveryInput) -> Result<RecoveryPlan, Vec<Refusal>> {
         keyspaces.remove("system_auth");
     }
     let mut afterwards = steps::afterwards(procedure, &survivors, lost.len());
+    afterwards.extend(failing_clients(&survivors, &situation.lost));
     afterwards.extend(data.iter().flat_map(|data| exposure::to_restore(data)));
     let steps = if procedure == Procedure::LeaveRecovery {
         steps::leave_recovery(&survivors)
@@ -189,6 +191,16 @@ pub fn plan(situation: &RecoveryInput) -> Result<RecoveryPlan, Vec<Refusal>> {
         led: None,
         data,
     })
+}
+
+/// Says which requests fail once the lost hosts are removed, and no new node has come.
+fn failing_clients(survivors: &[Survivor<'_>], lost: &BTreeSet<Uuid>) -> Vec<String> {
+    let Some(newest) = leader::choose(survivors).or(survivors.first()) else { return Vec::new() };
+    let mut members = survivors::members(survivors);
+    members.retain(|host, _| !lost.contains(host));
+    let places = members.values().map(|at| at.data_center.as_deref());
+    let all = shortfall::of(&newest.details.keyspaces, places);
+    all.iter().map(|it| format!("{} {}", it.message, it.remedy)).collect()
 }
 
 /// Returns the distinct reasons why nodes cannot be read. An unreadable node is not necessarily
@@ -236,6 +248,7 @@ pub(crate) fn remaining(
     let is_on_raft = survivors.iter().all(|node| node.facts.stored_topology == Migration::Raft);
     let procedure = if is_on_raft { Procedure::RecoveryLeader } else { Procedure::RecoveryState };
     let mut lines = steps::afterwards(procedure, &survivors, situation.lost.len());
+    lines.extend(failing_clients(&survivors, &situation.lost));
     let answers = |host: &Uuid| survivors.iter().any(|node| node.facts.host_id == *host);
     let is_complete = survivors::members(&survivors).keys().all(answers)
         && survivors.iter().flat_map(|node| &node.facts.voters).all(answers);

@@ -19,16 +19,14 @@ use std::{
 };
 use uuid::Uuid;
 
+pub(crate) const KEYSPACES: Query = question(
+    Table::Keyspaces,
+    "SELECT keyspace_name, replication FROM system_schema.keyspaces",
+    false,
+);
+
 /// The statements whose answers only a recovery needs.
-pub const QUESTIONS: [Query; 3] = [
-    question(
-        Table::Keyspaces,
-        "SELECT keyspace_name, replication FROM system_schema.keyspaces",
-        false,
-    ),
-    tablets(),
-    RAFT_LOG,
-];
+pub const QUESTIONS: [Query; 3] = [KEYSPACES, tablets(), RAFT_LOG];
 
 /// The most keyspaces of a cluster.
 const KEYSPACES_MAX: usize = 5_000;

@@ -279,3 +279,15 @@ fn one_lost_pod_is_replaced_while_every_member_answers() {
     let text = left(&over);
     assert!(text.contains("Repair") && !text.contains("kubectl delete"), "{text}");
 }
+
+#[test]
+fn plan_and_ending_say_that_quorum_fails_without_new_nodes() {
+    let before = text::brief(&plan(&situation("r0-majority-lost")).unwrap());
+    let over = RecoveryInput { lost: LOST.into(), ..situation("r5-recovered") };
+    for text in [before, remaining(&over, None).0].map(|lines| lines.join("\n")) {
+        assert!(
+            text.contains("fail at ALL, QUORUM") && text.contains("'datacenter1': 1};"),
+            "{text}"
+        );
+    }
+}

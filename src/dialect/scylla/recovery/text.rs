@@ -145,6 +145,10 @@ pub(crate) fn brief(plan: &RecoveryPlan) -> Vec<String> {
         };
         lines.push(item(format!("{}. {}{remark}", index + 1, step.title)));
     }
+    if plan.procedure == Procedure::RecoveryState {
+        lines.push("These steps replace no node, and repair no data. Afterwards:".into());
+        lines.extend(plan.afterwards.iter().map(item));
+    }
     lines.push(summary(plan));
     lines
 }

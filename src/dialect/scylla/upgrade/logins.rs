@@ -8,7 +8,7 @@ use super::{
 use crate::{
     dialect::scylla::{
         cluster::facts::Migration,
-        findings::{USUAL_COPIES, alter},
+        cluster::shortfall::{USUAL_COPIES, alter},
         gate::{Gate, answer::Ground},
         placement::{AUTH, Replication, WHOLE_CLUSTER},
         procedure::runner::{self, Step, Task, Wait},

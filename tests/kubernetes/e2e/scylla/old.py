@@ -70,6 +70,10 @@ def move(database):
 def recover(database):
     outages.lose_machines(database)
     assert outages.recover(database)[0] == 0
+    left = "\n".join(database.get("g0u/db")["status"]["recovery"]["plan"])
+    with database.client() as client:
+        for statement in re.findall(r"ALTER KEYSPACE .*;", left):
+            client.cql(statement)
     expect_state(database, database.pods[2:], "use_post_raft_procedures")
     with database.client() as client:
         assert len(client.cql("SELECT id FROM shop.rows")) == ROWS
