@@ -23,14 +23,16 @@ pub(crate) const ARE_OFF: &str = "Is every lost node off, so that it can never s
 pub(crate) struct Recovery {
     remarks: Vec<String>,
     is_brief: bool,
+    /// Whether the command ends in place of its question.
+    is_dry_run: bool,
     watch: Watch,
     waits: Waits,
 }
 
 impl Recovery {
     /// `remarks` are further lines for the plan.
-    pub fn with(remarks: Vec<String>, is_brief: bool) -> Self {
-        Self { remarks, is_brief, ..Self::default() }
+    pub fn with(remarks: Vec<String>, is_brief: bool, is_dry_run: bool) -> Self {
+        Self { remarks, is_brief, is_dry_run, ..Self::default() }
     }
 
     pub fn show_plan(&self, console: &Console, whole: &[String], brief: &[String]) {
@@ -68,7 +70,9 @@ impl<S: Site + Replacements> Procedure<S> for Recovery {
         Ok(match plan.report.blockers.first() {
             Some(Blocker::AwaitingApproval { of: Approval::DatabaseRecovery { hash, .. } }) => {
                 self.show_plan(console, lines, &plan.report.guidance.brief);
-                if !console.confirms(ARE_OFF).await {
+                if self.is_dry_run {
+                    return Ok(Some(0));
+                } else if !console.confirms(ARE_OFF).await {
                     return Ok(Some(NOT_CONFIRMED));
                 }
                 site.object().spec.recovery.approved_plan_hash = Some(hash.clone());
@@ -91,6 +95,13 @@ impl<S: Site + Replacements> Procedure<S> for Recovery {
                 events.say("The recovery has stopped. The same command continues it.");
                 STOPPED
             }),
+            // No wait gives a role its rights.
+            Some(why @ Blocker::RecoveryRefused { code: RefusalCode::MissingRights, .. })
+                if begun.is_none() =>
+            {
+                events.say(why.to_string());
+                Some(STOPPED)
+            }
             _ => (gives_up() && begun.is_none() && shown.is_none()).then_some(STOPPED),
         })
     }

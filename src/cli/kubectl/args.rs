@@ -161,6 +161,9 @@ pub struct RecoverArguments {
     /// Approve without a question.
     #[arg(short, long, requires = "lost")]
     pub(super) yes: bool,
+    /// Only show the plan, or what forbids it. The loss is declared in the Group0Upgrade until this command ends.
+    #[arg(long)]
+    pub(super) dry_run: bool,
     /// Go on in spite of a risk that a refusal has named.
     #[arg(long, value_name = "RISK", value_parser = ["little-space"])]
     pub(super) accept: Option<String>,

@@ -113,8 +113,10 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
     let procedure = Recovery::with(
         remarks,
         !arguments.show_commands && arguments.cluster.output == Output::Text,
+        arguments.dry_run,
     );
-    let Some(file) = file.filter(|_| !arguments.dry_run) else {
+    // A recovery that has begun is past its question.
+    if arguments.dry_run && begun.is_some() {
         if let Ok(plan) = &outcome {
             procedure.show_plan(
                 &console,
@@ -123,7 +125,8 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
             );
         }
         return Ok(0);
-    };
+    }
+    let file = if arguments.dry_run { None } else { file };
     let (object, was_contradicted) =
         recovery_object(arguments, stored.clone().filter(|_| begun.is_some()), &lost);
     let mut site = machines((file, object), &source, cluster, hooks.clone(), events);
@@ -218,7 +221,7 @@ pub async fn move_topology(arguments: &MoveArguments) -> Result<u8, Error> {
     }
     let hooks = Hooks { unit: arguments.unit.clone(), only_reads: true, ..Hooks::default() };
     let mut site = machines(
-        (file, stored.unwrap_or_else(new_object)),
+        (Some(file), stored.unwrap_or_else(new_object)),
         &source,
         cluster,
         hooks,
@@ -229,7 +232,7 @@ pub async fn move_topology(arguments: &MoveArguments) -> Result<u8, Error> {
 
 /// Begins to poll the members of this cluster.
 fn machines(
-    mut journal: (JournalFile, Group0Upgrade),
+    mut journal: (Option<JournalFile>, Group0Upgrade),
     source: &Source,
     cluster: Cluster,
     hooks: Hooks,

@@ -131,6 +131,8 @@ async fn one_command_recovers_a_cluster_that_had_no_object() {
         scene.lose_machine(machine);
     }
     assert_eq!(person.group0("recover another").code, 2);
+    let dry = person.does("recover --dry-run --yes --lost db-1,db-2");
+    assert!(dry.contains("declared lost") && dry.contains("has changed no node"), "{dry}");
     let unconfirmed = person.group0("recover");
     assert_eq!(unconfirmed.code, 3, "{unconfirmed:?}");
     let recovery = scene.api::<Group0Upgrade>().get(SET).await.unwrap().spec.recovery;

@@ -22,10 +22,10 @@ def without_majority(box: Sandbox) -> World:
     return world
 
 
-def run_once(world: World, number: int) -> tuple[int, str]:
+def run_once(world: World, number: int, *options: str) -> tuple[int, str]:
     box = world.box
     output = box.plane.folder / f"{box.name}-{number}.txt"
-    process = box.spawn(["kubectl-group0", "-n", box.name, "recover", "--yes", "--lost", "db-0,db-1"], output)
+    process = box.spawn(["kubectl-group0", "-n", box.name, "recover", "--yes", "--lost", "db-0,db-1", *options], output)
     try:
         box.until("the end of recover", lambda: process.poll() is not None, 400)
     finally:
@@ -69,6 +69,9 @@ def resume_flux(world: World, screen: str) -> None:
 
 def recovery_with_each_sync(box: Sandbox) -> None:
     world = without_majority(box)
+    code, screen = run_once(world, RUNS_MAX, "--dry-run")
+    assert code == 0, screen
+    expect(screen, "declared lost", "has changed no node")
     progress = "50 of 100 percent of the vnodes are copied to db-0"
 
     def hold_the_replacement() -> None:

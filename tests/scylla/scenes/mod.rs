@@ -13,6 +13,7 @@ mod journey;
 mod liveness;
 mod manual;
 mod properties;
+mod recover;
 mod roll;
 mod saved;
 mod scene;

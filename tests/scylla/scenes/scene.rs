@@ -253,7 +253,11 @@ impl Replay {
 
     /// Returns the ids of the hosts that do not answer, with commas.
     pub fn lost(&self) -> String {
-        let (_, report) = self.report("check", 1, &[]);
+        self.lost_as_seen_by(1)
+    }
+
+    pub fn lost_as_seen_by(&self, node: u8) -> String {
+        let (_, report) = self.report("check", node, &[]);
         let lost = report["nodes"].as_array().unwrap().iter().filter(|it| it["release"].is_null());
         lost.map(|node| node["hostId"].as_str().unwrap()).collect::<Vec<_>>().join(",")
     }

@@ -33,7 +33,7 @@ def given(job: Job, **env: str) -> Job:
 
 # With another selection than --workspace, dependencies have other features and are built again.
 TESTS = "test --no-run --workspace"
-EACH_SCENE = ["scenes::each_scene", "scenes::health::each_scene", "scenes::screens::each_scene", "scenes::properties::"]
+EACH_SCENE = ["scenes::each_scene", *(f"scenes::{it}::each_scene" for it in ("health", "recover", "screens")), "scenes::properties::"]
 SEEDED = [f"sim::story::{it}" for it in ("leader::lost_majorities", "recovery::lost_majorities", "topology::clusters_move", "upgrade::clusters_reach")]
 # The node's simulator is no libtest program.
 COUNTED = "{sim}; echo 'test result: ok. 1 passed; 0 failed'"

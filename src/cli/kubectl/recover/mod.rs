@@ -85,6 +85,11 @@ impl Run<'_> {
             let status = self.object.status.clone().unwrap_or_default();
             let recovery = status.recovery.unwrap_or_default();
             let next = next::of(&self.object, &self.arguments.lost);
+            if self.arguments.dry_run
+                && let Some(code) = self.end_dry_run(&next).await
+            {
+                return Ok(code);
+            }
             let is_degraded =
                 status.conditions.iter().any(|it| it.type_ == "Degraded" && it.status == "True");
             if !matches!(
@@ -175,6 +180,28 @@ impl Run<'_> {
         }
     }
 
+    /// Returns the exit code once a dry run has come to the question, or to any work after it.
+    async fn end_dry_run(&mut self, next: &Next) -> Option<u8> {
+        let status = self.object.status.clone()?;
+        if status.journal.is_some_and(|it| it.active_database_recovery().is_some()) {
+            terminal::write(&terminal::plan(
+                &status.recovery.unwrap_or_default().plan,
+                "",
+                text_width(),
+            ));
+            return Some(self.end("This recovery has begun. Continue it without --dry-run.", 0));
+        }
+        let first = match next {
+            Next::Approve => String::new(),
+            Next::Leave(due) => format!(" The real run first waits for this:{}", self.listed(due)),
+            _ => return None,
+        };
+        Some(match self.show_plan().await {
+            Ok(_) => self.end(&format!("This dry run has changed no node.{first}"), 0),
+            Err(why) => self.end(&format!("{why}."), REFUSED),
+        })
+    }
+
     async fn declare(&mut self, patch: &Value) -> Result<(), Error> {
         let spec = &self.object.spec;
         let undo = json!({"dryRun": spec.dry_run, "recovery": {
@@ -192,12 +219,10 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Shows the plan, and asks. Returns why it is not approved.
-    async fn approve(&mut self) -> Result<Option<String>, Error> {
-        let change = match decide(&self.object, &Request::Approve, Timestamp::now()) {
-            Ok(change) => change,
-            Err(refusal) => return Ok(Some(refusal.text().into())),
-        };
+    /// Shows the plan. Returns the change that approves it, or why there is none.
+    async fn show_plan(&self) -> Result<Change, String> {
+        let change = decide(&self.object, &Request::Approve, Timestamp::now())
+            .map_err(|refusal| refusal.text().to_owned())?;
         let mut follows = vec![
             "You vouch that the lost nodes are off or isolated, and stay so.".to_owned(),
             "The operator deletes the claims that the plan names, with their data.".into(),
@@ -216,7 +241,7 @@ impl Run<'_> {
             Ok(sentences) => follows.extend(sentences),
             Err(lines) => {
                 terminal::write(&terminal::plan(&lines, "", text_width()));
-                return Ok(Some("A disk may be too small".into()));
+                return Err("A disk may be too small".into());
             }
         }
         // `kubectl group0 plan` has the other commands.
@@ -235,6 +260,15 @@ impl Run<'_> {
             .collect();
         let change = Change { shown, follows, ..change };
         terminal::write(&write::announcement(&self.object, &change, text_width()));
+        Ok(change)
+    }
+
+    /// Shows the plan, and asks. Returns why it is not approved.
+    async fn approve(&mut self) -> Result<Option<String>, Error> {
+        let change = match self.show_plan().await {
+            Ok(change) => change,
+            Err(why) => return Ok(Some(why)),
+        };
         if !self.arguments.yes && !io::stdin().is_terminal() {
             return Ok(Some("Standard input is no terminal, so add --yes and --lost".into()));
         }

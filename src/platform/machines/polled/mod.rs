@@ -67,7 +67,8 @@ struct Machine {
 /// A cluster on machines.
 pub(crate) struct Machines {
     object: Group0Upgrade,
-    file: JournalFile,
+    /// `None` in a dry run, which stores nothing, takes no lock and carries out no action.
+    file: Option<JournalFile>,
     /// The connections for members that join later.
     pub ssh: Option<Ssh>,
     /// Whether the user vouches that the lost hosts are down.
@@ -96,7 +97,7 @@ pub(crate) struct Machines {
 impl Machines {
     /// Begins to poll these nodes, each with its name, its route and its host.
     pub fn new(
-        (file, object): (JournalFile, Group0Upgrade),
+        (file, object): (Option<JournalFile>, Group0Upgrade),
         access: Access,
         nodes: Vec<(String, Route, Option<Uuid>)>,
         hooks: Hooks,
@@ -219,7 +220,7 @@ impl Machines {
     }
 
     fn save(&self) -> Result<(), Failure> {
-        self.file.write(&self.object).map_err(Failure::Refused)
+        self.file.as_ref().map_or(Ok(()), |file| file.write(&self.object)).map_err(Failure::Refused)
     }
 
     /// Records that a replacement was begun. A command that runs twice could wipe the new node, so the
@@ -295,6 +296,9 @@ impl Site for Machines {
 
     async fn lock(&mut self) -> Result<(), Halt> {
         self.first_answers().await;
+        if self.file.is_none() {
+            return Ok(());
+        }
         let answering =
             self.survivors().into_iter().map(|it| (it.facts.host_id, it.route)).collect();
         self.lock.hold(answering).await.map_err(Halt::Locked)
@@ -410,6 +414,9 @@ impl Platform for Machines {
     async fn act(&mut self, action: &Action, _: &Order) -> Result<(), Failure> {
         // Only one process uses the journal, so no StatefulSet has to be claimed.
         let Some(node) = action.pod() else { return Ok(()) };
+        if self.file.is_none() {
+            return Err(Failure::Refused("this is a dry run".into()));
+        }
         let machine =
             self.all.get(node).ok_or_else(|| Failure::Refused(format!("{node} is no member")))?;
         let (route, answer) = (machine.route.clone(), machine.follow.last());
