@@ -37,9 +37,10 @@ impl Job {
             Action::RecoverDatabase { task, .. } => task,
             other => return Err(Failure::Refused(format!("ScyllaDB has no request to {other}"))),
         };
-        if matches!(task, DatabaseTask::Write { .. } | DatabaseTask::RemoveHost { .. }) {
+        if matches!(task, DatabaseTask::Write { .. }) {
             return access.recover(route, task).await;
         }
+        self.await_removal_before(action).await?;
         let (access, route, task) = (access.clone(), route.clone(), task.clone());
         self.follow(action, async move { access.recover(&route, &task).await }).await
     }
@@ -69,6 +70,24 @@ impl Job {
         self.follow(action, async move { access.compare_metadata(&routes).await }).await
     }
 
+    /// A removed host leaves the lists before its request ends, and until then the node refuses the next
+    /// removal. Fails after a wait, so that the planner checks that one again.
+    async fn await_removal_before(&mut self, next: &Action) -> Result<(), Failure> {
+        if let Some((running, request)) = &mut self.0
+            && matches!(
+                running,
+                Action::RecoverDatabase { task: DatabaseTask::RemoveHost { .. }, .. }
+            )
+            && running != next
+            && !request.is_finished()
+        {
+            drop(timeout(WAIT_MAX, request).await);
+            *self = Self::default();
+            return Err(Failure::Running);
+        }
+        Ok(())
+    }
+
     async fn follow(
         &mut self,
         action: &Action,
@@ -82,4 +101,26 @@ impl Job {
         self.0 = None;
         ended.unwrap_or_else(|error| Err(Failure::Unknown(error.to_string())))
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_long_removal_runs_on_and_the_next_one_waits_for_its_end() {
+    use crate::model::observe::{HostId, PodName};
+    let [first, second] = [1, 2].map(|host| Action::RecoverDatabase {
+        node: PodName::new(0, "db", 0),
+        task: DatabaseTask::RemoveHost {
+            host: HostId(uuid::Uuid::from_u128(host)),
+            ignore: [].into(),
+        },
+    });
+    let (mut job, (ends, mut has_ended)) = (Job::default(), tokio::sync::oneshot::channel());
+    let request = async {
+        tokio::time::sleep(WAIT_MAX * 3 / 2).await;
+        ends.send(()).unwrap();
+        Ok(())
+    };
+    assert_eq!(job.follow(&first, request).await, Err(Failure::Running));
+    assert_eq!(job.await_removal_before(&first).await, Ok(()));
+    assert_eq!(job.await_removal_before(&second).await, Err(Failure::Running));
+    assert_eq!((has_ended.try_recv(), job.await_removal_before(&second).await), (Ok(()), Ok(())));
 }

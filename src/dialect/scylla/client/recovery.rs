@@ -34,7 +34,7 @@ impl Access {
                     return Err(refused("the node does not run in recovery mode".into()));
                 }
                 let ignore: Vec<_> = ignore.iter().map(|host| host.0).collect();
-                let mut rest = self.loopback(route).await?;
+                let mut rest = self.loopback(route).await?.patient();
                 match rest.order(&removal_path(&host.0, &ignore)).await.map_err(Failure::from) {
                     Err(Failure::Refused(why)) if REMOVED.iter().all(|it| why.contains(it)) => {
                         Ok(())
