@@ -86,6 +86,17 @@ macro_rules! blockers {
         #[expect(missing_docs, reason = "the fields are explained by the text that shows them")]
         pub enum Blocker { $($(#[doc = $doc])+ $name $({ $($field: $type),+ })?,)+ }
 
+        /// The kind of a [`Blocker`], for those who read it from `status.blockedBy`.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub(crate) enum BlockerKind { $($name,)+ }
+
+        impl BlockerKind {
+            /// Returns `None` for no reason, and for one of a later release.
+            pub(crate) fn of(code: &str) -> Option<Self> {
+                match code { $(stringify!($name) => Some(Self::$name),)+ _ => None }
+            }
+        }
+
         impl Blocker {
             /// For the manual: code, who ends the wait, and what it means.
             pub const REFERENCE: &[(&str, Ends, &str)] = &[$((stringify!($name), Ends::$ends, concat!($($doc),+))),+];

@@ -16,7 +16,7 @@ use super::{
 use crate::{
     cli::terminal::{self, text_width},
     model::{
-        blocker::STEP_RUNS,
+        blocker::{BlockerKind, STEP_RUNS},
         crd::{DueCommand, Group0Upgrade, OtherWriter},
         error::Error,
         outline,
@@ -98,8 +98,8 @@ impl Run<'_> {
             ) {
                 (patient_since, has_followed) = (Instant::now(), true);
             }
-            let is_reverted =
-                matches!(next, Next::Refused(_)) && status.blocked_by == "ChangeReverted";
+            let is_reverted = matches!(next, Next::Refused(_))
+                && BlockerKind::of(&status.blocked_by) == Some(BlockerKind::ChangeReverted);
             let is_late = patient_since.elapsed() > if is_reverted { STATUS_LAG } else { PATIENCE };
             match next {
                 Next::Unseen if is_late => return Err(Error::failure(NO_OPERATOR)),

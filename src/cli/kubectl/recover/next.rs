@@ -2,6 +2,8 @@
 
 use crate::{
     cli::kubectl::change::lacks_quorum,
+    dialect::scylla::recovery::steps::StepKind,
+    model::blocker::BlockerKind as Kind,
     model::crd::{
         ConfirmedDead, DueCommand, Group0Upgrade, Group0UpgradeStatus, Phase,
         UnresponsiveHostStatus,
@@ -52,7 +54,7 @@ pub(super) fn of(object: &Group0Upgrade, named: &[String]) -> Next {
             .iter()
             .any(|it| it.type_ == "QuorumHealthy" && it.status == "True")
         {
-            true if recovery.step == "Done" => Next::Done,
+            true if recovery.step == StepKind::Done.name() => Next::Done,
             true => Next::NotNeeded,
             false => Next::Refused(status.message.clone()),
         };
@@ -60,15 +62,23 @@ pub(super) fn of(object: &Group0Upgrade, named: &[String]) -> Next {
     if let Some(next) = declaration(object, status, named, is_active) {
         return next;
     }
-    match (recovery.due.first(), status.blocked_by.as_str()) {
-        (_, "RecoveryStepFailed") => Next::Failed,
+    match (recovery.due.first(), Kind::of(&status.blocked_by)) {
+        (_, Some(Kind::RecoveryStepFailed)) => Next::Failed,
         (Some(it), _) if is_active && it.kind.is_run_by_plugin() => Next::Restart(it.clone()),
-        (Some(_), "AwaitingApproval" | "RecoveryNeedsCommand") => Next::Leave(recovery.due),
-        (_, "AwaitingApproval") if !recovery.plan_hash.is_empty() => Next::Approve,
-        (_, "ChangeReverted" | "RecoveryByHand" | "RecoveryDisabled" | "RecoveryNeedsCommand") => {
-            Next::Refused(status.message.clone())
+        (Some(_), Some(Kind::AwaitingApproval | Kind::RecoveryNeedsCommand)) => {
+            Next::Leave(recovery.due)
         }
-        (_, reason) if is_active || reason == "RecoveryStepRunning" => Next::Follow,
+        (_, Some(Kind::AwaitingApproval)) if !recovery.plan_hash.is_empty() => Next::Approve,
+        (
+            _,
+            Some(
+                Kind::ChangeReverted
+                | Kind::RecoveryByHand
+                | Kind::RecoveryDisabled
+                | Kind::RecoveryNeedsCommand,
+            ),
+        ) => Next::Refused(status.message.clone()),
+        (_, reason) if is_active || reason == Some(Kind::RecoveryStepRunning) => Next::Follow,
         _ if recovery.blocked_by.is_empty() => Next::Refused(status.message.clone()),
         _ => Next::Refused(recovery.blocked_by.join("\n")),
     }

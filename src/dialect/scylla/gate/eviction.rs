@@ -66,7 +66,7 @@ impl Eviction<'_> {
     }
 
     /// Returns the answer if the state of the container and the operator's own work decide it.
-    pub fn at_once(&self, is_running: bool) -> Option<Result<(), String>> {
+    pub fn at_once(&self, is_running: bool, now: Timestamp) -> Option<Result<(), String>> {
         if let Some((journal, recovery)) =
             self.journal().and_then(|it| Some((it, it.active_database_recovery()?)))
         {
@@ -86,14 +86,28 @@ impl Eviction<'_> {
         } else if !is_running {
             return Some(Ok(()));
         }
-        let (status, journal) = (self.object.status.as_ref()?, self.journal()?);
-        let moves = ["TopologyRequested", "TopologySettling"].contains(&status.blocked_by.as_str())
-            || journal.intents.iter().any(|it| matches!(it.action, Action::UpgradeTopology { .. }));
+        let journal = self.journal()?;
+        let moves = self.moves_topology(journal, now);
         let repairs = journal.logins.as_ref().is_some_and(|it| it.owes_repair);
         let work = moves
             .then_some("moves the topology to Raft")
             .or(repairs.then_some("repairs system_auth"))?;
-        Some(Err(format!("The operator {work}, which needs every node.")))
+        let cure =
+            if self.object.spec.paused { " It is paused: run kubectl group0 resume." } else { "" };
+        Some(Err(format!("The operator {work}, which needs every node.{cure}")))
+    }
+
+    /// Whether the request may be on its way, or the minute of rest runs. The nodes show the time between.
+    fn moves_topology(&self, journal: &Journal, now: Timestamp) -> bool {
+        let requested = journal.nodes.values().filter_map(|node| node.last_attempt_at).max();
+        let is_recent = |at| now.duration_since(at) < RESERVED_FOR;
+        // A paused operator does not record when the rest begins.
+        let is_unrecorded =
+            self.object.spec.paused && requested.is_some() && journal.gate_held_since.is_none();
+        let is_open = journal.point_of_no_return_at.is_some() && journal.completed_at.is_none();
+        (is_open
+            && (requested.max(journal.gate_held_since).is_some_and(is_recent) || is_unrecorded))
+            || journal.intents.iter().any(|it| matches!(it.action, Action::UpgradeTopology { .. }))
     }
 
     /// Returns the grant that must be stored, unless the pod has no node that works.
@@ -176,4 +190,35 @@ fn worded(objection: &Objection) -> String {
         LOWER_NEEDS,
         "spec.eviction.consistency or spec.eviction.ignoreKeyspaces of the Group0Upgrade",
     )
+}
+
+#[test]
+fn a_pause_does_not_lift_the_protection_of_the_move() {
+    use crate::model::{
+        crd::{ClusterRef, Group0UpgradeSpec},
+        observe::PodName,
+    };
+    let at = |second| Timestamp::from_second(second).unwrap();
+    let refuses = |journal: &Journal, paused, second| {
+        let spec =
+            Group0UpgradeSpec { paused, ..Group0UpgradeSpec::new_for(ClusterRef::new(Vec::new())) };
+        let mut object = Group0Upgrade::new("db", spec);
+        object.status.get_or_insert_default().journal = Some(journal.clone().into());
+        Eviction { object: &object, pod: "db-0" }
+            .at_once(true, at(second))
+            .is_some_and(|it| it.is_err())
+    };
+    let mut journal = Journal::default();
+    assert!(!refuses(&journal, true, 0));
+    journal.point_of_no_return_at = Some(at(0));
+    journal.nodes.entry(PodName::new(0, "db", 1)).or_default().last_attempt_at = Some(at(0));
+    assert!(
+        refuses(&journal, false, 59)
+            && refuses(&journal, true, 500)
+            && !refuses(&journal, false, 500)
+    );
+    journal.gate_held_since = Some(at(500));
+    assert!(refuses(&journal, true, 559) && !refuses(&journal, true, 700));
+    journal.completed_at = Some(at(560));
+    assert!(!refuses(&journal, false, 561));
 }

@@ -129,7 +129,7 @@ impl Webhook {
     ) -> Result<(), String> {
         let object = eviction.object;
         let is_running = pod::is_running(pod, &container_of(pod, &object.spec.cluster_ref));
-        if let Some(answer) = eviction.at_once(is_running) {
+        if let Some(answer) = eviction.at_once(is_running, k8s_openapi::jiff::Timestamp::now()) {
             return answer;
         }
         let reading = self.readers.read(&self.client, object, asked_at).await?;
