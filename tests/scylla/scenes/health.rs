@@ -121,3 +121,12 @@ fn replicas_in_a_data_center_without_nodes_are_a_problem_if_quorum_fails() {
         assert!(replay.requests().iter().all(|request| !request.contains("ALTER")));
     }
 }
+
+#[test]
+fn a_node_without_tokens_is_advised_only_where_the_release_has_one() {
+    for (release, words) in [("2026.1.11", "join_ring: false"), ("6.1.5", "!join_ring")] {
+        let scene =
+            Scene::load("2026.1.11/voters-in-one-dc-a").on_release(&[1, 2, 3, 4, 5, 6, 7], release);
+        scene.serve_both().expect("health", '0', &["VotersInOneDataCenter", words]);
+    }
+}

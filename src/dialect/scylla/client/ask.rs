@@ -135,7 +135,10 @@ impl Access {
             let cause = Tls::cause_of_close(self.tls.as_ref());
             if is_forwarded {
                 ReadFailure::Other(format!(
-                    "port {port} is closed in the pod, or hangs up (only then: {cause})"
+                    "port {port} is closed on the pod's loopback, to which a port-forward leads. If \
+                     the node runs, it may listen only on the pod's IP, as in ScyllaDB's image: \
+                     `group0-operator explain scylladb/connect` has the cure. Or it hangs up (only \
+                     then: {cause})"
                 ))
             } else {
                 ReadFailure::Refused(format!("port {port} is open, but {why}; {cause}"))

@@ -102,6 +102,12 @@ impl Release {
         matches!(self.series(), (6, 2) | (2025.., _))
     }
 
+    /// Whether a node can join without tokens, once the topology is on Raft. Before 6.2, `join_ring` is
+    /// unused (`db/config.cc`).
+    pub(crate) const fn has_arbiters(self) -> bool {
+        matches!(self.series(), (6, 2) | (2025.., _))
+    }
+
     /// Whether one of ScyllaDB's recovery procedures is known to apply to this release.
     pub(crate) fn can_recover(self) -> bool {
         self.rule().is_some() && !self.is_group0_node()

@@ -8,7 +8,7 @@ use crate::{
     dialect::scylla::cluster::{
         facts::{Facts, Migration},
         members::{Member, State},
-        release::Behavior,
+        release::{Behavior, Release},
         survey::{Barrier, Vitals},
         voters::{data_center, rack},
     },
@@ -110,10 +110,17 @@ impl Cluster<'_> {
                 self.reference.voters.len()
             );
             let other = if places.len() == 2 { "a third" } else { "another" };
-            let remedy = format!(
-                "While all nodes are up, add a node in {other} {noun}. With join_ring: false it \
-                 stores no data, and only votes."
-            );
+            let has_arbiters = self.facts().all(|it| {
+                it.topology == Migration::Raft
+                    && it.version.parse().is_ok_and(Release::has_arbiters)
+            });
+            let data = if has_arbiters {
+                "With join_ring: false it stores no data, and only votes."
+            } else {
+                "It will own tokens: a node that only votes needs 6.2 or 2025.1, and the topology \
+                 on Raft."
+            };
+            let remedy = format!("While all nodes are up, add a node in {other} {noun}. {data}");
             Some(about(&there, code, &message)?.remedy(remedy))
         };
         finding(Code::VotersInOneDataCenter, "data centre", data_center)

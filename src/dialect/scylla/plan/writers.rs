@@ -1,8 +1,12 @@
 //! Names the other writers of `scylla.yaml` in the plan of a roll or a recovery, and at its end.
 
 use crate::{
-    dialect::scylla::{cluster::release::Behavior, node::PlanInput, recovery::steps::StepKind},
+    dialect::scylla::{
+        cluster::release::Behavior, gossip_key::GossipKey, node::PlanInput,
+        recovery::steps::StepKind,
+    },
     model::{
+        blocker::Blocker,
         crd::{OtherWriter, Phase},
         outline,
         plan::Plan,
@@ -34,6 +38,7 @@ pub(in crate::dialect::scylla) fn report(
     );
     let rolls = input.spec.enabled_roll().is_some()
         && !matches!(report.phase, Phase::Complete | Phase::Cancelled | Phase::Recovering);
+    let is_changed = journal.changes.keys().any(|it| it.contains(key.name()));
     if is_led {
         report.other_writers = input.other_writers(Need::Suspension);
         let lines = report.other_writers.iter().flat_map(|it| {
@@ -42,7 +47,7 @@ pub(in crate::dialect::scylla) fn report(
         if let Some(plan) = recovery.filter(|_| !report.other_writers.is_empty()) {
             plan.lines.splice(0..0, ["Before you approve".to_owned()].into_iter().chain(lines));
         }
-    } else if rolls && (has_key || journal.changes.keys().any(|it| it.contains(key.name()))) {
+    } else if rolls && (is_changed || (has_key && may_change(key, &report.blockers))) {
         report.other_writers = input.other_writers(Need::Change(&key.change("scylla.yaml")));
         report.outlook.splice(0..0, report.other_writers.iter().map(OtherWriter::text));
     } else {
@@ -52,5 +57,31 @@ pub(in crate::dialect::scylla) fn report(
             .map(|_| format!(", once its source lacks {}", key.setting()))
             .unwrap_or_default();
         report.other_writers = input.other_writers(Need::Resumption(&first));
+    }
+}
+
+/// With the Raft flag in the file, any round of restarts begins the schema's move. So a person is asked for
+/// it only once no obstacle is left whose cure could be such a round.
+fn may_change(key: GossipKey, blockers: &[Blocker]) -> bool {
+    let is_formality = |why: &Blocker| {
+        matches!(
+            why,
+            Blocker::AwaitingApproval { .. }
+                | Blocker::OutsideWindow { .. }
+                | Blocker::NoProofOfLife { .. }
+        )
+    };
+    key == GossipKey::Topology || blockers.iter().all(is_formality)
+}
+
+#[test]
+fn the_raft_flag_is_not_advised_while_the_pods_need_other_restarts() {
+    let of = crate::model::blocker::Approval::Schema { run_id: "run".into() };
+    assert!(may_change(GossipKey::Schema, &[Blocker::AwaitingApproval { of }]));
+    for why in [
+        Blocker::StopNeedsChange { why: "pod IPs".into() },
+        Blocker::RollUnderWay { set: "db".into() },
+    ] {
+        assert!(!may_change(GossipKey::Schema, &[why]));
     }
 }

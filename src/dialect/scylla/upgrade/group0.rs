@@ -6,7 +6,12 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
-        cluster::{facts::Migration, release::Release},
+        cluster::{
+            facts::Migration,
+            members::Member,
+            release::Release,
+            voters::{data_center, rack},
+        },
         procedure::runner::{Step, Task, Wait},
     },
     model::{
@@ -18,6 +23,7 @@ use crate::{
         request::Target,
     },
 };
+use std::collections::BTreeMap;
 
 const NAME: &str = "awaitRaftSchema";
 
@@ -28,6 +34,25 @@ pub(super) struct FollowSchema<'a> {
 }
 
 impl FollowSchema<'_> {
+    /// Names the places whose loss will end the majority. On these releases every node votes.
+    fn new_dependence(&self) -> Option<String> {
+        let members = &self.context.view?.members;
+        let by = |noun: &str, place: fn(&Member) -> String| {
+            let mut sizes = BTreeMap::<_, usize>::new();
+            for member in members {
+                *sizes.entry(place(member)).or_default() += 1;
+            }
+            sizes.retain(|_, size| 2 * *size >= members.len() && *size < members.len());
+            let names = sizes.into_keys().reduce(|one, other| format!("{one} or {other}"))?;
+            Some(format!(
+                "Schema changes will need a majority of the {} nodes. The loss of the {noun} \
+                 {names} will end that majority.",
+                members.len()
+            ))
+        };
+        by("data centre", data_center).or_else(|| by("rack", rack))
+    }
+
     /// Returns the release whose install can begin the move.
     fn trigger(&self) -> Option<Target> {
         let is_other = |to: &Target| self.context.releases().any(|it| it.series() != to.series);
@@ -107,6 +132,7 @@ impl UpgradeStep for FollowSchema<'_> {
                  on."
                 .into(),
             ),
+            self.new_dependence(),
             untested.map(|(major, minor)| {
                 format!(
                     "This step is untested on release {major}.{minor}. Try a copy of the cluster \
@@ -121,11 +147,9 @@ impl UpgradeStep for FollowSchema<'_> {
     }
 
     fn outlook(&self) -> Option<String> {
-        Some(
-            "wait until each node has its schema on Raft. The last restart begins that move, and \
-             is the point of no return"
-                .into(),
-        )
+        let step = "wait until each node has its schema on Raft. The last restart begins that \
+                    move, and is the point of no return";
+        Some(self.new_dependence().map_or_else(|| step.into(), |cost| format!("{step}. {cost}")))
     }
 
     fn consent(&self) -> Consent {

@@ -134,3 +134,11 @@ fn pods_that_would_change_their_addresses_are_refused_before_the_approval() {
     world.story.broadcasts_pod_ips = false;
     assert!((0..200).any(|_| world.tend_pods().phase == Phase::Complete));
 }
+
+#[test]
+fn the_plan_names_the_rack_that_the_majority_will_depend_on() {
+    let mut world = without_raft();
+    assert!(!world.run("upgrade --dry-run").1.contains("end that majority"));
+    world.cluster.hosts[2].machine.rack += 1;
+    expect(&mut world, "upgrade --dry-run", 0, "The loss of the rack dc1/");
+}
