@@ -30,8 +30,10 @@ fn each_command_has_examples_a_man_page_and_an_explanation() {
 
 #[test]
 fn a_lost_majority_leads_to_a_short_plan_that_changes_nothing() {
-    let (replay, folder) =
-        (Scene::load("2026.1.11/majority-lost-a").serve(), tempfile::tempdir().unwrap());
+    let (replay, folder) = (
+        Scene::load("2026.1.11/majority-lost-a").with_superuser().serve(),
+        tempfile::tempdir().unwrap(),
+    );
     let screen = replay.run("health", 1, &[]).1;
     let printed = screen.lines().find(|it| it.ends_with("--dry-run")).unwrap();
     let journal = folder.path().join("journal");
@@ -49,12 +51,11 @@ fn a_lost_majority_leads_to_a_short_plan_that_changes_nothing() {
     );
     assert!(run(&[&line[..], &["--show-commands"]].concat()).1.contains("cqlsh"));
     assert_eq!(fs::read_dir(&folder).unwrap().count(), 0);
-    assert!(
-        replay
-            .requests()
+    assert!(replay.requests().iter().all(|it| {
+        ["SELECT ", "GET ", "read_barrier", "rehearsal' IF value = 'never'"]
             .iter()
-            .all(|it| ["SELECT ", "GET ", "read_barrier"].iter().any(|read| it.contains(read)))
-    );
+            .any(|read| it.contains(read))
+    }));
 }
 
 #[test]

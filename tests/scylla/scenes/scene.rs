@@ -145,6 +145,12 @@ impl Scene {
         )
     }
 
+    /// Accepts the statement that tests the right to write. Its condition never holds.
+    pub fn with_superuser(mut self) -> Self {
+        self.0["superuser"] = json!(true);
+        self
+    }
+
     /// Serves the second sample.
     pub fn serve(self) -> Replay {
         self.serve_with("--sample=2")
