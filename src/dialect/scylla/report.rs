@@ -32,9 +32,9 @@ pub(super) fn report(plan: &Plan, observed: &Observation) -> ClusterReport {
         nodes: observed
             .nodes
             .iter()
-            .map(|(name, view)| (name.clone(), node(plan, view, in_roll(plan, name))))
+            .map(|(name, view)| (name.clone(), node(view, in_roll(plan, name))))
             .collect(),
-        done: observed.answers().filter(|node| is_final(plan, node)).count(),
+        done: observed.answers().filter(|node| is_final(node)).count(),
         has_quorum: has_quorum(plan, observed),
         has_group: observed.every(|node| node.facts.group.is_some()),
         is_schema_on_raft: observed.every(|node| node.facts.schema == Migration::Raft),
@@ -90,13 +90,10 @@ fn in_roll(plan: &Plan, pod: &PodName) -> Option<&'static str> {
     })
 }
 
-fn node(plan: &Plan, view: &NodeView, in_roll: Option<&str>) -> NodeReport {
+fn node(view: &NodeView, in_roll: Option<&str>) -> NodeReport {
     let node = view.node.known();
     let in_roll = in_roll.filter(|it| node.is_some() || matches!(*it, "restarting" | "failed"));
-    let step = in_roll
-        .map(str::to_owned)
-        .or(node.map(|it| step(plan, it)))
-        .or(view.pod_step().map(str::to_owned));
+    let step = in_roll.map(str::to_owned).or(node.map(step)).or(view.pod_step().map(str::to_owned));
     NodeReport {
         step: step.unwrap_or_else(|| "unreachable".into()),
         since: None,
@@ -105,19 +102,18 @@ fn node(plan: &Plan, view: &NodeView, in_roll: Option<&str>) -> NodeReport {
     }
 }
 
-/// A run that has rolled a release without a topology on Raft ends with the schema.
-fn is_final(plan: &Plan, node: &ScyllaNode) -> bool {
-    node.facts.topology == Migration::Raft
-        || (plan.journal.roll.is_some() && node.has_moved_what_it_can())
+/// A release without a topology on Raft ends with the schema.
+fn is_final(node: &ScyllaNode) -> bool {
+    node.facts.topology == Migration::Raft || node.has_moved_what_it_can()
 }
 
-fn step(plan: &Plan, node: &ScyllaNode) -> String {
+fn step(node: &ScyllaNode) -> String {
     match (&node.api.mode, &node.facts.schema, &node.facts.topology) {
         (Some(mode), ..) if !node.is_normal() => mode.to_lowercase().chars().take(32).collect(),
         (_, Migration::Recovery, _) => "recovering".into(),
         (_, _, Migration::Moving(_)) => "moving".into(),
         _ if node.facts.is_schema_moving() => "moving".into(),
-        _ if is_final(plan, node) => "final".into(),
+        _ if is_final(node) => "final".into(),
         _ => "serving".into(),
     }
 }

@@ -150,7 +150,8 @@ fn history(
 fn run(plan: &Plan, now: Timestamp) -> Option<Run> {
     let journal = &plan.journal;
     let (result, ended_at) = match plan.report.phase {
-        Phase::Complete => ("Complete", journal.completed_at),
+        // Without that time, the run has found nothing to do, and may still get work.
+        Phase::Complete => ("Complete", Some(journal.completed_at?)),
         Phase::Cancelled => ("Cancelled", journal.cancelled_at),
         _ => return None,
     };

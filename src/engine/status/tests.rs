@@ -128,6 +128,7 @@ fn the_history_records_who_approved_a_run() {
         [("run".into(), "kubectl-patch".into()), ("another".into(), "helm".into())].into();
     let mut plan = plan(&spec, &observed, &journal, at(1));
     plan.report.phase = Phase::Complete;
+    plan.journal.completed_at = Some(at(1));
     let status = render(&plan, &observed, &Group0UpgradeStatus::default(), at(1));
     assert_eq!(
         status.history.iter().map(|run| run.approved_by.as_str()).collect::<Vec<_>>(),

@@ -296,7 +296,7 @@ fn the_status_of_a_hundred_nodes_is_small_enough() {
     });
     plan.journal.intents = intents.collect();
     let mut status = Group0UpgradeStatus::default();
-    plan.report.phase = Phase::Complete;
+    (plan.report.phase, plan.journal.completed_at) = (Phase::Complete, Some(case.now));
     for run in 0..12 {
         plan.journal.run_id = format!("{run:036}");
         status = status::render(&plan, &case.seen, &status, case.now);

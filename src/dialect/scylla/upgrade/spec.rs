@@ -24,8 +24,20 @@ pub(super) fn ended(input: &PlanInput<'_>, verdict: &Verdict) -> Option<Plan> {
     // A dry run stores nothing, so it could never finish the wait after a move.
     let has_moved = input.observed.answers().next().is_some()
         && input.observed.answers().all(NodeFacts::has_moved);
-    (input.journal.completed_at.is_some() || (input.spec.dry_run && has_moved))
-        .then(|| input.wait(Phase::Complete, blockers(verdict.findings.clone())))
+    (input.journal.completed_at.is_some()
+        || (input.spec.dry_run && has_moved)
+        || has_nothing_to_move(input))
+    .then(|| input.wait(Phase::Complete, blockers(verdict.findings.clone())))
+}
+
+/// Whether pods of a release without a topology on Raft have their schema there, and no roll of this object
+/// is to be finished. That is not stored, so the same object moves the topology on a later release.
+fn has_nothing_to_move(input: &PlanInput<'_>) -> bool {
+    let mut answers = input.observed.answers().peekable();
+    !input.observed.reach.hosting.is_on_machines
+        && input.journal.roll.is_none()
+        && answers.peek().is_some()
+        && answers.all(|node| node.facts.is_raft_optional() && node.has_moved_what_it_can())
 }
 
 pub(super) fn decide(context: Context<'_>) -> Plan {

@@ -130,13 +130,12 @@ impl Story for Move {
         let mut world = setup::world(seed, missing);
         while world.cluster.harm.is_empty() && world.now <= QUIET + PATIENCE {
             let pause = match world.reconcile() {
-                Some(Reconciled::Planned(_, status)) if status.phase == Phase::Complete => {
-                    return (world, true);
-                }
+                // A cluster of 5.4 is complete from the start, and must get no request later.
                 Some(Reconciled::Planned(_, status))
-                    if world.cluster.family == Family::V5_4 && world.now > QUIET + 60_000 =>
+                    if status.phase == Phase::Complete
+                        && (world.cluster.family != Family::V5_4 || world.now > QUIET + 60_000) =>
                 {
-                    return (world, status.message.contains("Upgrade to 6.0"));
+                    return (world, true);
                 }
                 Some(Reconciled::Planned(plan, _)) => world.until(plan.reconcile_at),
                 _ => 500,
@@ -210,7 +209,7 @@ impl Story for Move {
     fn write(world: &mut World<Self>, status: &Group0UpgradeStatus) {
         let now = world.now;
         let is_settled = matches!(world.cluster.topology, Topology::Done(at) if now - at >= 60_000);
-        if status.phase == Phase::Complete && !is_settled {
+        if status.phase == Phase::Complete && !is_settled && world.cluster.family != Family::V5_4 {
             world
                 .cluster
                 .harm

@@ -142,3 +142,26 @@ fn the_plan_names_the_rack_that_the_majority_will_depend_on() {
     world.cluster.hosts[2].machine.rack += 1;
     expect(&mut world, "upgrade --dry-run", 0, "The loss of the rack dc1/");
 }
+
+#[test]
+fn a_new_object_is_complete_on_5_4_with_raft_and_moves_the_topology_on_6_0() {
+    let mut world = without_raft();
+    world.complete("upgrade --yes", is_final);
+    world.story.is_in_pods = true;
+    let status = (0..30).map(|_| world.tend_pods()).last().unwrap();
+    assert_eq!((status.phase, &*status.progress), (Phase::Complete, "3/3"), "{}", status.message);
+    for name in ["Ready", "ReadyForNextRelease"] {
+        assert!(
+            status.conditions.iter().any(|it| it.type_ == name && it.status == "True"),
+            "{name}"
+        );
+    }
+    for host in &mut world.cluster.hosts {
+        host.machine.release = Some(Family::V6);
+    }
+    let status =
+        (0..200).map(|_| world.tend_pods()).find(|it| it.phase == Phase::Complete).unwrap();
+    assert!(matches!(world.cluster.topology, Topology::Done(_)));
+    assert_eq!(Some(&status.history[0].ended_at), status.completed_at.as_ref());
+    assert_eq!(world.cluster.harm, [""; 0]);
+}
