@@ -113,21 +113,25 @@ impl Access {
 
     async fn open_cql(&self, route: &Route) -> Result<Connection, ReadFailure> {
         let port = route.cql_port().unwrap_or(self.cql_port);
-        let attempt = async || {
-            let mut stream = self
-                .connect_cql(route, port)
-                .await
-                .map_err(|why| CqlFailure::Unreachable(why.to_string()))?;
+        let log_in = async |mut stream: Stream| {
             if let Some(tls) = &self.tls {
                 stream = tls.handshake(stream, &route.names(self.limit).await, self.limit).await?;
             }
             Connection::open(stream, self.login.as_ref(), self.limit).await
+        };
+        let attempt = async || {
+            let stream = self.connect_cql(route, port).await;
+            log_in(stream.map_err(|why| CqlFailure::Unreachable(why.to_string()))?).await
         };
         // A port-forward accepts a connection even if nothing listens in the pod.
         let is_forwarded = matches!(route, Route::Pod { .. });
         let opened = match attempt().await {
             // A node that stops closes its connections, too. Only one that runs does so twice.
             Err(CqlFailure::Broken(_)) if !is_forwarded => attempt().await,
+            closed @ Err(CqlFailure::Broken(_)) => match Box::pin(self.relay(route, port)).await {
+                Some(stream) => log_in(stream.map_err(unanswered)?).await,
+                None => closed,
+            },
             first => first,
         };
         opened.map_err(|failure| {
@@ -135,10 +139,7 @@ impl Access {
             let cause = Tls::cause_of_close(self.tls.as_ref());
             if is_forwarded {
                 ReadFailure::Other(format!(
-                    "port {port} is closed on the pod's loopback, to which a port-forward leads. If \
-                     the node runs, it may listen only on the pod's IP, as in ScyllaDB's image: \
-                     `group0-operator explain scylladb/connect` has the cure. Or it hangs up (only \
-                     then: {cause})"
+                    "port {port} is closed in the pod, or hangs up (only then: {cause})"
                 ))
             } else {
                 ReadFailure::Refused(format!("port {port} is open, but {why}; {cause}"))

@@ -18,6 +18,7 @@ mod metrics;
 mod placement;
 pub(crate) mod poll;
 pub mod recovery;
+mod relay;
 mod repair;
 pub mod rest;
 pub mod route;

@@ -304,7 +304,7 @@ mod tests {
             Request::Restart,
         ];
         expect_test::expect![[r#"
-            [exec][-it][-n][n $(s)][db-0][-c][scylla][--][cqlsh][127.0.0.1][9042][--username=-a $(b)][-e][SELECT '"$(id)`id`!';]
+            [exec][-it][-n][n $(s)][db-0][-c][scylla][--][bash][-c][exec cqlsh "$HOSTNAME" "$@"][cqlsh][9042][--username=-a $(b)][-e][SELECT '"$(id)`id`!';]
             [label][-n][n $(s)][service/db-0][--overwrite][internal.scylla-operator.scylladb.com/replacing-node-hostid=1a]
             [exec][-n][n $(s)][db-0][-c][scylla][--][bash][-c][until grep -qs '^ *recovery_leader:' /mnt/scylla-config/scylla.yaml; do sleep 2; done; nodetool drain; kill 1]
             [wait][-n][n $(s)][--for=condition=Ready=false][pod/db-0][--timeout=24h]

@@ -33,11 +33,13 @@ pub(super) fn command(options: &CqlOptions, target: &Target<'_>, statements: &[S
             format!(" --username=\"$({read} -o jsonpath={{.data.username}} | base64 -d)\"")
         }
     });
-    // Within the pod, the connection does not leave the loopback interface.
+    // Within the pod, the connection does not leave the network namespace.
     let (env, tls) = if options.has_tls { ("env SSL_VALIDATE=false ", " --ssl") } else { ("", "") };
     let terminal = if user.is_some() { " -it" } else { "" };
     let user = user.unwrap_or_default();
-    target.inside(terminal, &format!("{env}cqlsh 127.0.0.1 {port}{user}{tls} -e {script}"))
+    // ScyllaDB's image binds CQL to the address of this name, and not to the loopback address.
+    let cqlsh = r#"bash -c 'exec cqlsh "$HOSTNAME" "$@"' cqlsh"#;
+    target.inside(terminal, &format!("{env}{cqlsh} {port}{user}{tls} -e {script}"))
 }
 
 /// The same for a `cqlsh` on this machine.
