@@ -20,7 +20,7 @@
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [list]
-# To quote the error of a pod that has failed in a roll.
+# To see a crash under supervisord, and to quote the error of a pod that has failed in a roll.
 - apiGroups: [""]
   resources: [pods/log]
   verbs: [get]

@@ -34,7 +34,7 @@ use crate::{
         scylla_operator::{self, CLUSTER_LABEL},
     },
 };
-use futures::{StreamExt as _, stream};
+use futures::{StreamExt as _, future::join_all, stream};
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
     core::v1::{Pod, Secret},
@@ -221,13 +221,15 @@ impl Namespace {
         routes.extend(pods.iter().map(|pod| (pod.pod.clone(), self.route(&pod.pod))));
         let container = pods.first().map(|pod| pod.container.clone()).unwrap_or_default();
         let (namespace, options) = (self.name.clone(), self.options.clone());
+        let mut facts = self.facts(&pods, sets, running).await;
+        self.add_crashes(&mut facts, &nodes, &container).await;
         Found {
             nodes,
             shell: Shell::Pod { namespace, container: container.clone(), options },
             container,
             obstacles,
             routes,
-            pods: self.facts(&pods, sets, running).await,
+            pods: facts,
             config_maps: pods.into_iter().filter_map(|it| Some((it.pod, it.config_map?))).collect(),
         }
     }
@@ -258,6 +260,25 @@ impl Namespace {
             }
         }
         all
+    }
+
+    async fn add_crashes(
+        &self,
+        all: &mut BTreeMap<String, PodFacts>,
+        nodes: &[Node],
+        container: &str,
+    ) {
+        let pods = &Api::namespaced(self.client.clone(), &self.name);
+        let mut reads = Vec::new();
+        for (name, facts) in all {
+            if nodes.iter().any(|it| it.name == *name && it.answer.is_err()) {
+                reads.push(async move {
+                    facts.crash =
+                        inspection::crash(pods, name, container.into()).await.map(|it| it.text);
+                });
+            }
+        }
+        join_all(reads).await;
     }
 
     /// Returns its name.

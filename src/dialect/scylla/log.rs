@@ -1,6 +1,6 @@
 //! Finds in the log of a server why it has ended.
 
-use crate::model::text::shortened;
+use crate::model::{observe::Mishap, text::shortened};
 
 /// The first line of a server's log, and the signs of its end.
 pub(crate) const START: &str = "Scylla version";
@@ -40,4 +40,38 @@ pub(crate) fn last_end(lines: &[String]) -> Option<(&String, &[String])> {
     let at = ended.iter().position(|it| is_end(it))?;
     let around = &ended[at.saturating_sub(3)..];
     Some((&ended[at], &around[..around.len().min(QUOTED_MAX)]))
+}
+
+/// Returns the last end of the server that supervisord has not expected. Each line begins with Kubernetes' time.
+pub(crate) fn supervised_crash(log: &str) -> Option<Mishap> {
+    log.lines().rev().find_map(|line| {
+        let (at, text) = line.split_once(' ')?;
+        // The server's own lines begin with their level, and may quote a client.
+        let (_, end) =
+            text.strip_prefix(|it: char| it.is_ascii_digit())?.split_once(" exited: scylla (")?;
+        let how = shortened(end.strip_suffix("; not expected)")?, 100);
+        Some(Mishap {
+            at: at.parse().ok()?,
+            is_crash: true,
+            text: format!("its server has crashed under supervisord ({how})"),
+        })
+    })
+}
+
+#[test]
+fn only_an_unexpected_end_of_the_server_is_a_crash() {
+    let of = |line| {
+        supervised_crash(&format!("2026-01-01T00:00:07.5Z {line}\n2026-01-01T00:00:09Z more"))
+    };
+    let crash =
+        of("2026-01-01 00:00:07,499 WARN exited: scylla (exit status 1; not expected)").unwrap();
+    assert_eq!(crash.at.to_string(), "2026-01-01T00:00:07.5Z");
+    assert!(crash.text.ends_with("(exit status 1)"));
+    for harmless in [
+        "2026-01-01 00:00:07,499 INFO exited: scylla (exit status 0; expected)",
+        "2026-01-01 00:00:07,499 WARN exited: scylla-jmx (exit status 1; not expected)",
+        "WARN  cql - no table exited: scylla (exit status 1; not expected)",
+    ] {
+        assert_eq!(of(harmless), None);
+    }
 }

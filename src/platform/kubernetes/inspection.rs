@@ -11,16 +11,21 @@ use crate::{
     model::{
         crd::{ClusterRef, Group0Upgrade},
         journal::TurnStage,
-        observe::{Configuration, Hosting, Inspection},
+        observe::{Configuration, Fence, Hosting, Inspection, Mishap, PodName},
     },
 };
 use futures::future::join_all;
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Pod};
 use kube::{Api, Client, api::LogParams};
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
+use tokio::time::timeout;
 
 /// A start of the server logs about a thousand lines.
 const LOG_LINES: i64 = 5000;
+/// A node that is still silent this long after a crash counts as down anyway.
+const CRASH_SECONDS: i64 = 300;
+/// The kubelet of a silent pod may not answer either.
+const LOG_MAX: Duration = Duration::from_secs(2);
 
 /// Returns `None` if the file comes from no ConfigMap, or if that may not be read.
 pub(crate) async fn file(
@@ -62,6 +67,42 @@ pub(super) async fn add(
         home.is_own_seed =
             set.is_some_and(|set| is_own_seed(&set, &spec.cluster_ref, &pod.name, file));
     }
+}
+
+/// Adds the crashes of these pods, whose containers run while their nodes are silent.
+pub(super) async fn add_crashes(
+    client: &Client,
+    reader: &Reader,
+    cluster: &ClusterRef,
+    silent: &[&PodName],
+    hosting: &mut Hosting,
+) {
+    let pods = &Api::namespaced(client.clone(), &reader.namespace);
+    let mut reads = Vec::new();
+    for (name, home) in &mut hosting.homes {
+        if silent.contains(&name)
+            && !matches!(home.fence, Some(Fence::Machine(_)))
+            && let Some(seen) = &mut home.inspection
+            && let Ok(Some(pod)) = reader.caches.pods.get(Some(&reader.namespace), &name.name)
+        {
+            reads.push(async move {
+                seen.mishap = crash(pods, &name.name, container_of(&pod, cluster)).await;
+            });
+        }
+    }
+    join_all(reads).await;
+}
+
+/// Returns the last recent crash under supervisord, which no status of the pod shows.
+pub(crate) async fn crash(pods: &Api<Pod>, name: &str, container: String) -> Option<Mishap> {
+    let wanted = LogParams {
+        container: Some(container),
+        since_seconds: Some(CRASH_SECONDS),
+        tail_lines: Some(LOG_LINES),
+        timestamps: true,
+        ..LogParams::default()
+    };
+    log::supervised_crash(&timeout(LOG_MAX, pods.logs(name, &wanted)).await.ok()?.ok()?)
 }
 
 /// The official image starts a crashed server again in the same container. Another image ends with its server.

@@ -25,7 +25,7 @@ use crate::{
         crd::{Dialect, Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
         error::api_error_text,
         journal::{Action, DatabaseTask},
-        observe::{Claim, Object, Observation, Part, PodName, Reach},
+        observe::{Claim, Object, Observation, Part, PodName, PodState, Reach},
     },
 };
 use k8s_openapi::{
@@ -377,6 +377,19 @@ impl Platform for KubernetesPlatform {
                 hosting.copied = self.scylla.copied(&cached, upgrade).await;
                 hosting.lease = Some(self.lease.clone());
                 inspection::add(&self.client, &self.reader, upgrade, &mut hosting).await;
+                let silent = nodes.iter().filter(|(_, it)| {
+                    it.node.known().is_none()
+                        && it.pod.known().is_some_and(|it| it.state == PodState::Running)
+                });
+                let silent: Vec<_> = silent.map(|it| it.0).collect();
+                inspection::add_crashes(
+                    &self.client,
+                    &self.reader,
+                    &spec.cluster_ref,
+                    &silent,
+                    &mut hosting,
+                )
+                .await;
                 let (sets, reach) = (cached.sets.clone(), self.scylla.reach(&cached, hosting));
                 Observed::Scylla(Observation { object, sets, budgets, nodes, reach })
             }

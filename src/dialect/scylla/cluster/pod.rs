@@ -12,6 +12,9 @@ pub(crate) struct PodFacts {
     pub file: Option<NextFile>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_own_seed: bool,
+    /// How its server has crashed in the last minutes, although its container runs on.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub crash: Option<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -36,6 +39,6 @@ impl PodFacts {
             enables_raft: it.flag(GossipKey::Schema.name()),
             invalid_line: it.invalid_line,
         });
-        Self { machine, file, is_own_seed: false }
+        Self { machine, file, ..Self::default() }
     }
 }

@@ -195,6 +195,10 @@ pub(crate) struct Signs {
 }
 
 impl Survey {
+    pub(crate) fn crash(&self, pod: &str) -> Option<&String> {
+        self.pods.get(pod)?.crash.as_ref()
+    }
+
     /// Returns a survey of answers that were read once, without vitals.
     pub fn of(nodes: Vec<Node>) -> Self {
         Self { nodes, ..Self::default() }

@@ -28,6 +28,7 @@ use uuid::Uuid;
 enum Absence {
     Off,
     Starts,
+    Crashed,
     /// Its process runs, so `systemctl start` would do nothing.
     Withdrawn,
     Replaced,
@@ -72,6 +73,7 @@ impl Cluster<'_> {
     fn absence(&self, member: &Member) -> String {
         let (survey, host) = (self.survey, member.host_id);
         let mut signs: Vec<_> = member.failure.iter().map(ToString::to_string).collect();
+        signs.extend(survey.crash(&member.node).cloned());
         if let Some(Probe::Runs { mode, .. }) = survey.probes.get(&member.node) {
             signs.push(format!("its process is in the mode {mode}"));
         }
@@ -115,6 +117,7 @@ impl Cluster<'_> {
                     Absence::Excluded
                 }
                 (State::Excluded, _) => Absence::LeftBehind,
+                (State::Down, _) if self.survey.crash(&member.node).is_some() => Absence::Crashed,
                 (State::Down, None) => Absence::Off,
                 (State::Down, Some(Mode::Starting)) => Absence::Starts,
                 (State::Down, Some(Mode::Normal)) if is_young => Absence::Starts,
@@ -165,6 +168,11 @@ impl Cluster<'_> {
                 "The node is down.",
                 &format!("Start it. If it is permanently lost, {if_lost}"),
                 Remedy::Start,
+            ),
+            Absence::Crashed => down(
+                "The node's server has crashed, although its container runs.",
+                &format!("Read its log. If it is permanently lost, {if_lost}"),
+                Remedy::Log,
             ),
             Absence::Starts => down(
                 "The node is down, although its process is starting.",

@@ -108,7 +108,13 @@ pub(in crate::dialect::scylla) fn survey(input: &PlanInput<'_>) -> Survey {
     let hosting = &input.observed.reach.hosting;
     for (name, home) in hosting.homes.iter().filter(|_| !hosting.is_on_machines) {
         let file = home.inspection.as_ref().and_then(Inspection::file);
-        survey.pods.insert(name.name.clone(), PodFacts::new(home.machine.clone(), file));
+        let crash = home.inspection.as_ref().and_then(|it| Some(it.mishap.as_ref()?.text.clone()));
+        let facts = PodFacts {
+            crash,
+            is_own_seed: home.is_own_seed,
+            ..PodFacts::new(home.machine.clone(), file)
+        };
+        survey.pods.insert(name.name.clone(), facts);
     }
     // A container that has just started stands for the REST API of a node that starts.
     for (name, view) in &input.observed.nodes {
