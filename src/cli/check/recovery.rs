@@ -105,10 +105,6 @@ pub(crate) fn situation(
     is_assumed_down: bool,
 ) -> RecoveryInput {
     let (survey, mut details) = (&cluster.survey, cluster.details.clone());
-    for (host, details) in &mut details {
-        let both = survey.earlier.get(host).zip(survey.vitals.get(host));
-        details.is_at_rest = both.map(|(before, now)| before.position() == now.position());
-    }
     if let Some(furthest) = survey.furthest().and_then(|(host, _)| details.get_mut(&host)) {
         furthest.placement = cluster.placement.clone().ok().map(Arc::new);
     }
@@ -117,16 +113,13 @@ pub(crate) fn situation(
     let excluded = answers().flat_map(|facts| {
         facts.excluded.iter().filter(|host| facts.in_group().all(|it| it != *host))
     });
+    let hosts = lost.map_or_else(|| excluded.copied().collect(), |Lost(hosts)| hosts.clone());
     RecoveryInput {
-        nodes: survey.nodes.clone(),
-        details,
-        lost: lost.map_or_else(|| excluded.copied().collect(), |Lost(hosts)| hosts.clone()),
         none_lost: lost.is_some_and(|Lost(hosts)| hosts.is_empty()),
         obstacles: cluster.found.obstacles.clone(),
         is_in_pods: matches!(cluster.found.shell, Shell::Pod { .. }),
-        seeds: survey.pods.iter().filter(|it| it.1.is_own_seed).map(|it| it.0.clone()).collect(),
         is_assumed_down,
-        ..RecoveryInput::default()
+        ..RecoveryInput::of(survey, details, hosts)
     }
 }
 

@@ -285,7 +285,7 @@ impl Poll {
             under_way = session.work(&facts).await?;
         }
         let mut details = None;
-        if !self.is_brief && (suggest_recovery(&facts) || self.shared.focus.get().is_some()) {
+        if self.shared.focus.get().is_some() || (!self.is_brief && suggest_recovery(&facts)) {
             let answers = session.answers(&questions()).await.map_err(|why| why.to_string());
             match answers.and_then(|answers| Details::read(&answers)) {
                 Ok(read) => details = Some(self.complete(read, &mut session, &facts).await),

@@ -115,6 +115,11 @@ pub(in crate::dialect::scylla) fn decide(input: &PlanInput<'_>) -> Outcome {
         return proceed_without(input, Vec::new(), None);
     }
     let situation = situation(input, lost);
+    if let unread @ [_, ..] = situation.unread().as_slice() {
+        let step = format!("read the keyspaces and the Raft log of {}", listed(unread));
+        let reads = vec![Blocker::RecoveryStepRunning { step }];
+        return Outcome::Recover(input.wait(Phase::Recovering, reads));
+    }
     let is_led = journal.active_database_recovery().is_some_and(|it| it.led.is_some());
     let has_leader =
         situation.nodes.iter().flat_map(|it| &it.answer).any(|it| it.recovery_leader.is_some());
@@ -229,19 +234,12 @@ fn situation(input: &PlanInput<'_>, lost: BTreeSet<Uuid>) -> RecoveryInput {
     let of_pods = nodes.filter_map(|view| fresh(input.spec, &view.node).ok());
     let remote = input.observed.reach.remote.values();
     let databases = of_pods.chain(remote.filter_map(|it| answers::remote_answer(it).ok()));
-    // A node without details sees every member up, for example because it has recovered.
-    let databases = databases.map(|it| (it.facts.host_id, it.details.clone().unwrap_or_default()));
+    let details = databases.filter_map(|it| Some((it.facts.host_id, it.details.clone()?)));
+    let read = RecoveryInput::of(&answers::survey(input), details.collect(), lost);
     let hosting = &input.observed.reach.hosting;
     let mut situation = RecoveryInput {
         begun: input.journal.active_database_recovery().cloned(),
         is_in_pods: !hosting.is_on_machines,
-        claims: BTreeMap::new(),
-        seeds: hosting
-            .homes
-            .iter()
-            .filter(|it| it.1.is_own_seed)
-            .map(|it| it.0.name.clone())
-            .collect(),
         has_impatient_probes: hosting.homes.values().any(|home| home.has_impatient_probe),
         is_assumed_down: hosting.homes.values().any(|home| home.is_assumed_down),
         to_replace: hosting
@@ -250,11 +248,7 @@ fn situation(input: &PlanInput<'_>, lost: BTreeSet<Uuid>) -> RecoveryInput {
             .filter(|it| it.wants_replacement)
             .filter_map(|it| Some(it.host?.0))
             .collect(),
-        nodes: answers::nodes(input),
-        details: databases.collect(),
-        obstacles: obstacles::of(input, &lost),
-        lost,
-        none_lost: false,
+        obstacles: obstacles::of(input, &read.lost),
         skips_repair: input.spec.recovery.skip_repair,
         rolled_back: rolled_back(input).or_else(|| rescue::unbegun_replacement(input)),
         // A lost pod of scylla-operator learns its host from a label, not from the file.
@@ -266,6 +260,7 @@ fn situation(input: &PlanInput<'_>, lost: BTreeSet<Uuid>) -> RecoveryInput {
                 Some((name.name.clone(), home.inspection.as_ref()?.configuration.clone()?.ok()?))
             })
             .collect(),
+        ..read
     };
     let pods = situation.lost.iter().zip(recovery::names_of_the_lost(&situation));
     situation.claims = pods
@@ -342,24 +337,6 @@ fn follow(
     let hash = frozen.map(|it| it.plan_hash.clone()).or(group.map(|it| hash(it, &lost, plan)));
     let hash = hash.unwrap_or_default();
     let is_done = plan.steps.iter().all(RecoveryStep::is_done);
-    // The first answers to a new operator lack the details. Without keyspaces and logs, their steps look done.
-    let unread: Vec<_> = input
-        .observed
-        .nodes
-        .iter()
-        .filter(|(_, view)| {
-            view.node
-                .known()
-                .is_some_and(|it| it.details.is_none() && (is_done || it.facts.unread.is_empty()))
-        })
-        .map(|(name, _)| &name.name)
-        .collect();
-    if frozen.is_some() && !unread.is_empty() {
-        let reads = Blocker::RecoveryStepRunning {
-            step: format!("read the keyspaces and the Raft log of {}", listed(&unread)),
-        };
-        return Outcome::Recover(input.wait(Phase::Recovering, vec![reads]));
-    }
     if frozen.is_some() && is_done {
         return match task::reread(input) {
             Ok(()) => end(input, situation),

@@ -31,6 +31,7 @@ use super::cluster::{
     answer::{Node, ReadFailure},
     facts::Migration,
     shortfall,
+    survey::Survey,
 };
 use crate::model::{
     finding::RefusalCode,
@@ -83,6 +84,36 @@ pub struct RecoveryInput {
     pub rolled_back: Option<String>,
     /// The `scylla.yaml` with which each node would start, by its name, where that is known.
     pub configurations: BTreeMap<String, Arc<Configuration>>,
+}
+
+impl RecoveryInput {
+    /// Returns the input for one reading of a cluster. A node whose details are unread is no survivor, so nothing is
+    /// concluded from its keyspaces or its log.
+    pub(crate) fn of(
+        survey: &Survey,
+        mut details: BTreeMap<Uuid, Details>,
+        lost: BTreeSet<Uuid>,
+    ) -> Self {
+        for (host, details) in &mut details {
+            let both = survey.earlier.get(host).zip(survey.vitals.get(host));
+            details.is_at_rest = details
+                .is_at_rest
+                .or(both.map(|(before, now)| before.position() == now.position()));
+        }
+        let seeds =
+            survey.pods.iter().filter(|it| it.1.is_own_seed).map(|it| it.0.clone()).collect();
+        Self { nodes: survey.nodes.clone(), details, lost, seeds, ..Self::default() }
+    }
+
+    /// Returns the nodes that answer in full, but have not been asked for their details yet.
+    pub(crate) fn unread(&self) -> Vec<&String> {
+        let is_unread = |node: &&Node| {
+            node.answer
+                .as_ref()
+                .is_ok_and(|it| it.unread.is_empty() && !self.details.contains_key(&it.host_id))
+        };
+        self.nodes.iter().filter(is_unread).map(|node| &node.name).collect()
+    }
 }
 
 /// The procedure that fits the cluster. It follows from where the topology is stored.

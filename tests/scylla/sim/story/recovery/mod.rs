@@ -286,6 +286,8 @@ impl World<Recovery> {
     /// check, this function falsifies the answer so that the check passes.
     fn shown(&self, of: usize) -> Result<ScyllaNode, String> {
         let mut database = self.story.answers[of].1.clone()?;
+        // Once a host is declared lost, each poll reads the details.
+        database.details.get_or_insert_default().placement.get_or_insert_default();
         let facts = &mut database.facts;
         let is_lost = |id: Uuid| self.lost.contains(&id);
         match self.missing {
