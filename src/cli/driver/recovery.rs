@@ -35,7 +35,7 @@ impl Recovery {
         Self { remarks, is_brief, is_dry_run, ..Self::default() }
     }
 
-    pub fn show_plan(&self, console: &Console, whole: &[String], brief: &[String]) {
+    fn show_plan(&self, console: &Console, whole: &[String], brief: &[String]) {
         let lines = if self.is_brief { brief } else { whole };
         // The last line repeats the loss, so it stands right before the question.
         let (steps, summary) = lines.split_at(lines.len().saturating_sub(1));
@@ -62,6 +62,16 @@ impl<S: Site + Replacements> Procedure<S> for Recovery {
             return Ok(Some(0));
         }
         let begun = plan.journal.active_database_recovery();
+        // A recovery that has begun is past its question.
+        if self.is_dry_run && begun.is_some() {
+            if lines.is_empty() {
+                return Ok(
+                    (self.waits.show(events, plan, site.now()) >= GIVE_UP_AFTER).then_some(STOPPED)
+                );
+            }
+            self.show_plan(console, lines, lines);
+            return Ok(Some(0));
+        }
         self.watch.name_causes(events, plan);
         if self.watch.has_failed(events, plan, site).await {
             return Ok(Some(STOPPED));

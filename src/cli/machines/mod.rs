@@ -20,7 +20,7 @@ use super::{
     terminal::Output,
 };
 use crate::{
-    dialect::scylla::recovery::{self, RecoveryInput, text},
+    dialect::scylla::recovery::{self, RecoveryInput},
     model::{
         crd::{ConfirmedDead, Group0Upgrade},
         error::Error,
@@ -91,7 +91,7 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
                 })
         }
         // A survivor may be restarting.
-        Err(_) if begun.is_some() && !arguments.dry_run => Ok(Vec::new()),
+        Err(_) if begun.is_some() => Ok(Vec::new()),
         Err(refusals) => {
             Err(refuse(&events, refused(refusals, &source.commands(&cluster)), stored.as_ref()))
         }
@@ -115,24 +115,13 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
         !arguments.show_commands && arguments.cluster.output == Output::Text,
         arguments.dry_run,
     );
-    // A recovery that has begun is past its question.
-    if arguments.dry_run && begun.is_some() {
-        if let Ok(plan) = &outcome {
-            procedure.show_plan(
-                &console,
-                &text::status_lines(plan, &source.commands(&cluster)),
-                &text::brief(plan),
-            );
-        }
-        return Ok(0);
-    }
     let file = if arguments.dry_run { None } else { file };
     let (object, was_contradicted) =
         recovery_object(arguments, stored.clone().filter(|_| begun.is_some()), &lost);
     let mut site = machines((file, object), &source, cluster, hooks.clone(), events);
     (site.is_assumed_down, site.to_replace) = (arguments.assume_down, situation.to_replace);
     site.metrics_port = arguments.metrics_port;
-    if was_contradicted && !console.confirms(ARE_OFF).await {
+    if was_contradicted && !arguments.dry_run && !console.confirms(ARE_OFF).await {
         return Ok(NOT_CONFIRMED);
     }
     drive(&mut site, procedure, console, source.warnings).await
