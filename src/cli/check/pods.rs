@@ -25,6 +25,7 @@ use crate::{
     model::{
         crd::ClusterRef,
         error::{Error, api_error_text},
+        text::shell_word,
     },
     platform::kubernetes::{
         client_of, credentials,
@@ -185,7 +186,8 @@ impl Namespace {
         sets: &[&StatefulSet],
         running: &[Pod],
     ) -> Found {
-        let mut obstacles = obstacles(&pods, running);
+        let kubectl = format!("kubectl{} -n {}", self.options, shell_word(&self.name));
+        let mut obstacles = obstacles(&pods, running, &kubectl);
         let (pods, mut nodes): (Vec<_>, Vec<_>) = pods.into_iter().unzip();
         let network = if nodes.iter().any(|it| it.answer.is_err()) {
             let mut network = Network::read(&self.client, &self.name).await;
@@ -313,7 +315,7 @@ fn name_hosts(nodes: &mut [Node], remote: &mut Vec<Node>, network: &Network, run
 /// answers. One reason is that a restart would also apply a changed pod template. The other is that
 /// Kubernetes would not recreate the pod, because a pod with a lower ordinal is not ready. Neither
 /// holds under scylla-operator, where the plan restarts the container and keeps the pod.
-fn obstacles(asked: &[(Candidate, Node)], running: &[Pod]) -> Vec<Refusal> {
+fn obstacles(asked: &[(Candidate, Node)], running: &[Pod], kubectl: &str) -> Vec<Refusal> {
     let restarted = |(pod, node): &(Candidate, Node)| {
         let present = running.iter().find(|it| it.name_any() == pod.pod);
         let revisions =
@@ -327,7 +329,7 @@ fn obstacles(asked: &[(Candidate, Node)], running: &[Pod]) -> Vec<Refusal> {
             is_ordered: is_recreated && pod.ordered,
         }
     };
-    refusal::against_restarts(&asked.iter().map(restarted).collect::<Vec<_>>())
+    refusal::against_restarts(&asked.iter().map(restarted).collect::<Vec<_>>(), kubectl)
 }
 
 /// Returns one candidate pod for each replica of this StatefulSet, whether or not the pod exists.
@@ -434,7 +436,7 @@ mod tests {
         let running = json!({
             "metadata": {"name": "db-2", "labels": {REVISION_LABEL: revision}},
         });
-        let refusals = obstacles(&asked, &[serde_json::from_value(running).unwrap()]);
+        let refusals = obstacles(&asked, &[serde_json::from_value(running).unwrap()], "kubectl");
         refusals
             .into_iter()
             .map(|refusal| {

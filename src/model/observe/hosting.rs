@@ -90,6 +90,10 @@ pub struct Home {
     pub seeding: Option<Seeding>,
     /// Whether its template or its `scylla.yaml` names it as a seed.
     pub is_own_seed: bool,
+    /// The JSON pointer to the seeds among the arguments of its StatefulSet, and that argument.
+    pub seed_argument: Option<(String, String)>,
+    /// Whether its successor would differ from it in that argument at most.
+    pub differs_only_in_seeds: bool,
     /// The command that creates the pod, if it is missing, has its claims, and starts only after earlier pods.
     pub creation: Option<String>,
     /// The last inspection, unless the operator has changed the place since.

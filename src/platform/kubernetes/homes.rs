@@ -5,6 +5,7 @@ use super::{
     pod::OUT_OF_SERVICE,
     scylla_operator,
     settings::{command_text, container, place, values},
+    template,
 };
 use crate::{
     dialect::scylla::{
@@ -134,7 +135,13 @@ pub(super) fn hosting(
             set.spec.as_ref().and_then(|it| it.service_name.as_deref()).unwrap_or(&name.name);
         let machine = pod.as_deref().map(|it| machine(reader, it));
         let lacks_address = pod.as_deref().zip(machine.as_ref()).is_some_and(lacks_address);
+        let revision = pod.as_ref().and_then(|it| {
+            reader.caches.revisions.get(namespace, it.labels().get(REVISION)?).ok()?
+        });
         let home = Home {
+            seed_argument: template::seed_argument(&set),
+            differs_only_in_seeds: revision
+                .is_some_and(|it| template::differs_only_in_seeds(&set, &it)),
             claims: claims
                 .iter()
                 .filter_map(|it| Some(Claim { name: it.name_any(), uid: it.uid()? }))

@@ -42,11 +42,35 @@ pub fn of_set(set: &StatefulSet) -> String {
 /// template. A newer Kubernetes release may have added fields that this program does not know.
 /// Neither this function nor [`of_set`] includes such fields in the hash.
 pub fn of_revision(revision: &ControllerRevision) -> Option<String> {
+    stored(revision).map(hash)
+}
+
+/// Returns the JSON pointer to the value of `--seeds` in a StatefulSet, and the argument there.
+pub(super) fn seed_argument(set: &StatefulSet) -> Option<(String, String)> {
+    let containers = &set.spec.as_ref()?.template.spec.as_ref()?.containers;
+    containers.iter().enumerate().find_map(|(number, container)| {
+        let all = container.args.as_ref()?;
+        let name = all.iter().rposition(|it| it == "--seeds" || it.starts_with("--seeds="))?;
+        let at = name + usize::from(all[name] == "--seeds");
+        Some((format!("/spec/template/spec/containers/{number}/args/{at}"), all.get(at)?.clone()))
+    })
+}
+
+pub(super) fn differs_only_in_seeds(set: &StatefulSet, revision: &ControllerRevision) -> bool {
+    let with_present_seeds = seed_argument(set).and_then(|(pointer, argument)| {
+        let mut former = stored(revision)?;
+        *former.pointer_mut(pointer.strip_prefix("/spec/template")?)? = argument.into();
+        Some(hash(former))
+    });
+    with_present_seeds.is_some_and(|it| it == of_set(set))
+}
+
+fn stored(revision: &ControllerRevision) -> Option<Value> {
     let data = serde_json::to_value(revision.data.as_ref()?).ok()?;
     // As text, because the client has this parser. `from_value` would be compiled as a second one.
     let known: PodTemplateSpec =
         serde_json::from_str(&data.get("spec")?.get("template")?.to_string()).ok()?;
-    Some(hash(serde_json::to_value(known).ok()?))
+    serde_json::to_value(known).ok()
 }
 
 fn hash(mut template: Value) -> String {
@@ -125,6 +149,26 @@ mod tests {
         let revision = json!({"metadata": {"name": "db-1"}, "revision": 1, "data": {"spec": {"template": template}}});
         let revision = serde_json::from_value(revision).unwrap();
         assert_eq!(of_revision(&revision), Some(of_set(&set)));
+    }
+
+    #[test]
+    fn a_new_seed_hides_no_other_change() {
+        let with = |image, arguments: &str| {
+            let mut set = set(&json!([]), image);
+            set.spec.as_mut().unwrap().template.spec.as_mut().unwrap().containers[0].args =
+                Some(arguments.split(' ').map(Into::into).collect());
+            set
+        };
+        for name in ["--seeds ", "--seeds="] {
+            let former =
+                json!({"revision": 1, "data": with("a:1", &format!("{name}db-0 --smp 1"))});
+            let former = serde_json::from_value(former).unwrap();
+            let is_same = |image, rest| {
+                differs_only_in_seeds(&with(image, &format!("{name}{rest}")), &former)
+            };
+            assert!(is_same("a:1", "db-seed --smp 1"));
+            assert!(!is_same("a:2", "db-seed --smp 1") && !is_same("a:1", "db-seed --smp 2"));
+        }
     }
 
     #[test]

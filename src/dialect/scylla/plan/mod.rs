@@ -8,6 +8,7 @@ pub(super) mod hosts;
 mod obstacles;
 pub(super) mod recovery;
 mod rescue;
+mod seeds;
 pub(super) mod spec;
 pub(super) mod stall;
 mod task;

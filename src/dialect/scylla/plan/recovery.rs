@@ -248,7 +248,7 @@ fn situation(input: &PlanInput<'_>, lost: BTreeSet<Uuid>) -> RecoveryInput {
             .filter(|it| it.wants_replacement)
             .filter_map(|it| Some(it.host?.0))
             .collect(),
-        obstacles: obstacles::of(input, &read.lost),
+        obstacles: obstacles::of(input, &read),
         skips_repair: input.spec.recovery.skip_repair,
         rolled_back: rolled_back(input).or_else(|| rescue::unbegun_replacement(input)),
         // A lost pod of scylla-operator learns its host from a label, not from the file.

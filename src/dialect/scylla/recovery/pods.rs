@@ -70,6 +70,16 @@ pub(super) fn without_rollout(kubectl: &str, namespace: &str, pod: &str) -> Stri
     format!("{kubectl} patch -n {namespace} statefulset/{set} -p '{PATCH}'")
 }
 
+/// Returns the command that recreates a StatefulSet around its pods, because its policy is immutable. The file
+/// keeps the manifest in case the creation fails.
+pub(crate) fn parallel_start(kubectl: &str, set: &str) -> String {
+    const PATCH: &str = r#"{"spec":{"podManagementPolicy":"Parallel"}}"#;
+    format!(
+        "{kubectl} patch statefulset/{set} --dry-run=client -o yaml -p '{PATCH}' \
+         >{set}-parallel.yaml && {kubectl} replace --force --cascade=orphan -f {set}-parallel.yaml"
+    )
+}
+
 /// Returns the commands that start a new node in this pod. The NetworkPolicy that isolates the pod
 /// is deleted last, because the lost node can return as long as its volume claim exists.
 pub(super) fn replacement(kubectl: &str, namespace: &str, pod: &str) -> Vec<String> {

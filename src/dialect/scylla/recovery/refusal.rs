@@ -58,32 +58,48 @@ pub(crate) struct RestartedPod {
     pub is_ordered: bool,
 }
 
-/// Returns the reasons against recreating the pods of the survivors.
-pub(crate) fn against_restarts(pods: &[RestartedPod]) -> Vec<Refusal> {
-    let names = |holds: &dyn Fn(&RestartedPod) -> bool| {
-        pods.iter().filter(|pod| pod.answers && holds(pod)).map(|pod| pod.name.clone()).collect()
-    };
+/// Returns the reasons against recreating the pods of the survivors. `kubectl` has its options and the namespace.
+pub(crate) fn against_restarts(pods: &[RestartedPod], kubectl: &str) -> Vec<Refusal> {
     let is_blocked = |pod: &RestartedPod| {
         let is_before =
             |other: &&RestartedPod| other.place.0 == pod.place.0 && other.place.1 < pod.place.1;
         pod.is_ordered && pods.iter().filter(is_before).any(|other| !other.answers)
     };
-    of_pods(names(&|pod| pod.is_outdated), names(&is_blocked))
+    let of_set = |set: &String| {
+        let own = || pods.iter().filter(|pod| pod.answers && pod.place.0 == *set);
+        let name = |pod: &RestartedPod| pod.name.clone();
+        let outdated = own().filter(|pod| pod.is_outdated).map(name).collect();
+        of_set(outdated, own().filter(|pod| is_blocked(pod)).map(name).collect(), kubectl, set)
+    };
+    pods.iter()
+        .map(|pod| &pod.place.0)
+        .collect::<BTreeSet<_>>()
+        .into_iter()
+        .flat_map(of_set)
+        .collect()
 }
 
 /// Returns a refusal for each kind of pod that must not be restarted. Kubernetes would recreate the
 /// `outdated` pods from a changed template. It would not recreate the `blocked` pods at all.
 pub fn of_pods(outdated: Vec<String>, blocked: Vec<String>) -> Vec<Refusal> {
-    let outdated_message = "The template of the StatefulSet has changed since the pod was \
-                            created, so a restart would also change its release or settings. Undo \
-                            that change first (kubectl rollout undo statefulset NAME).";
-    let blocked_message = "The recovery must restart this pod, but Kubernetes would not recreate \
-                           it. A pod with a lower ordinal is lost, and the StatefulSet has \
-                           podManagementPolicy OrderedReady. Delete the StatefulSet but keep its \
-                           pods: kubectl delete statefulset NAME --cascade=orphan. Then create it \
-                           again with podManagementPolicy Parallel. scylla-operator would undo \
-                           that: for its pods, follow `group0-operator recovery-plan \
-                           --namespace`, which restarts containers and keeps the pods.";
+    of_set(outdated, blocked, "kubectl", "NAME")
+}
+
+fn of_set(outdated: Vec<String>, blocked: Vec<String>, kubectl: &str, set: &str) -> Vec<Refusal> {
+    let outdated_message = format!(
+        "The template of the StatefulSet has changed since the pod was created, so a restart \
+         would also change its release or settings. If only the seeds have changed, delete these \
+         pods one after the other, once no other refusal is left. Otherwise undo that change: \
+         {kubectl} rollout undo statefulset/{set}"
+    );
+    let blocked_message = format!(
+        "The recovery must restart this pod, but Kubernetes would not recreate it. A pod with a \
+         lower ordinal is lost, and the StatefulSet has podManagementPolicy OrderedReady. For the \
+         pods of scylla-operator, follow `group0-operator recovery-plan --namespace`, which \
+         restarts containers. Otherwise suspend Flux or Argo CD, and put Parallel into Git. Then \
+         recreate the StatefulSet, which keeps its pods and PVCs: {}",
+        super::pods::parallel_start(kubectl, set)
+    );
     [
         (RefusalCode::TemplatePending, outdated, outdated_message),
         (RefusalCode::OrderedPods, blocked, blocked_message),

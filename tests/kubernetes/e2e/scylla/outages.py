@@ -134,7 +134,7 @@ def seed_in_template(database):
         assert code == 3 and database.get("configmap/scylla-config")["data"]["scylla.yaml"] == database.settings
         return text
 
-    advice = re.findall(r"kubectl expose .*", refused())[-1]
+    advice = "; ".join(re.findall(r"kubectl (?:expose|edit) .*", refused())[-2:])
     editor = "sed -i -E -e 's/seeds=db-0[^ ]*/seeds=db-seed/' -e 's/type: RollingUpdate/type: OnDelete/' -e '/ (rollingUpdate|partition):/d'"
     say(f"person: {advice}")
     subprocess.run(["bash", "-c", advice], env=os.environ | {"KUBE_EDITOR": editor}, check=True)
