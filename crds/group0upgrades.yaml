@@ -360,6 +360,11 @@ spec:
                   The actions that the operator may take when nodes are permanently lost, or when a node was
                   left in recovery mode.
                 properties:
+                  addNodes:
+                    description: |-
+                      For ScyllaDB before 2025.2, or with its topology on gossip: give each lost pod an empty disk,
+                      and wait for its new node before the repair. Other ScyllaDB clusters always get new nodes.
+                    type: boolean
                   allowNewerRelease:
                     description: |-
                       For ScyllaDB clusters only: carry the plan out on a release that is newer than this operator

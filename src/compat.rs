@@ -690,7 +690,12 @@ pub mod quorum_loss {
 
     pub fn remaining_work(situation: &Situation, namespace: Option<&str>) -> Vec<String> {
         let place = namespace.map(|it| ("kubectl".into(), crate::model::text::shell_word(it)));
-        <[_; 2]>::from(today::remaining(situation, place)).concat()
+        <[_; 2]>::from(today::remaining(
+            situation,
+            place,
+            &crate::model::journal::Completion::default(),
+        ))
+        .concat()
     }
 
     pub mod refusal {
@@ -797,7 +802,7 @@ pub mod quorum_loss {
 
         pub fn lines(plan: &Plan, namespace: &str) -> Vec<String> {
             let steps = plan.steps.iter().map(Step::for_text).collect();
-            let plan = moved!(plan.clone() => today::RecoveryPlan { procedure, group, lost, losses, afterwards; steps, led: None, data: None });
+            let plan = moved!(plan.clone() => today::RecoveryPlan { procedure, group, lost, losses, afterwards; steps, led: None, completion: None, later_steps: Vec::new(), data: None });
             today::text::status_lines(
                 &plan,
                 &crate::dialect::scylla::procedure::commands::Commands::in_pods(

@@ -21,6 +21,7 @@ use crate::{
     model::{
         error::Error,
         finding::RefusalCode,
+        journal::Completion,
         outline::command,
         text::{printable, shell_word},
     },
@@ -52,7 +53,7 @@ pub async fn run(arguments: &RecoveryPlanArguments) -> Result<u8, Error> {
                     Some((format!("kubectl{options}"), shell_word(namespace)))
                 }
             };
-            let (tasks, commands) = remaining(&situation, place);
+            let (tasks, commands) = remaining(&situation, place, &Completion::default());
             text += "\nNo member of group 0 is lost. After a recovery, these tasks remain:\n";
             let lines = tasks.iter().cloned().chain(commands.iter().map(command));
             text += &terminal::plan(&lines.collect::<Vec<_>>(), "", WIDTH);

@@ -161,6 +161,9 @@ pub struct RecoverArguments {
     /// Approve without a question.
     #[arg(short, long, requires = "lost")]
     pub(super) yes: bool,
+    /// Give each lost pod an empty disk and a new node, on every release. From 2026.1 on, a topology on Raft implies this.
+    #[arg(long)]
+    pub(super) add_nodes: bool,
     /// Only show the plan, or what forbids it. The loss is declared in the Group0Upgrade until this command ends.
     #[arg(long)]
     pub(super) dry_run: bool,

@@ -35,6 +35,9 @@ pub struct RecoverArguments {
     /// lost nodes down. If one of them lives, the recovery splits the cluster. --yes does not imply this.
     #[arg(long)]
     pub(super) assume_down: bool,
+    /// Wait for a new node in the place of each lost one, before the repair. This works on every release.
+    #[arg(long)]
+    pub(super) add_nodes: bool,
     /// A lost host that gets a new node, even if the cluster could do without it. With --replace, that
     /// is the default for all.
     #[arg(long, value_name = "HOST_ID", value_delimiter = ',')]

@@ -156,6 +156,7 @@ pub(super) fn recovery_object(
     (object.spec.recovery.confirm_dead, object.spec.recovery.carry_out) =
         (lost.iter().map(declared).collect(), true);
     object.spec.recovery.skip_repair = arguments.skip_repair;
+    object.spec.recovery.add_nodes = arguments.add_nodes;
     object.spec.recovery.allow_newer_release |= arguments.allow_newer_release;
     let mut journal = object.status.as_mut().and_then(|it| it.journal.as_mut());
     // The person may have suspended another writer since.
@@ -184,7 +185,7 @@ fn to_replace(
     let by_default = situation
         .lost
         .difference(&removed)
-        .filter(|it| approved(**it).unwrap_or(arguments.replace.is_some()));
+        .filter(|it| approved(**it).unwrap_or(arguments.add_nodes || arguments.replace.is_some()));
     Ok(by_default.copied().chain(replaced).collect())
 }
 

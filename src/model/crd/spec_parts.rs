@@ -356,6 +356,10 @@ pub struct Recovery {
     /// For ScyllaDB clusters only: leave the final repair to another tool, such as ScyllaDB Manager.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub skip_repair: bool,
+    /// For ScyllaDB before 2025.2, or with its topology on gossip: give each lost pod an empty disk,
+    /// and wait for its new node before the repair. Other ScyllaDB clusters always get new nodes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub add_nodes: bool,
     /// For ScyllaDB clusters only: carry the plan out on a release that is newer than this operator
     /// knows. Compare it with the manual of that release first.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -377,6 +381,7 @@ impl Default for Recovery {
             carry_out: false,
             delete_lost_claims: false,
             skip_repair: false,
+            add_nodes: false,
             allow_newer_release: false,
             despite_dry_run: false,
         }

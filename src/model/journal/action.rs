@@ -402,6 +402,7 @@ fn write_task(f: &mut fmt::Formatter<'_>, node: &PodName, task: &DatabaseTask) -
         DatabaseTask::RepairTable { table, .. } => {
             write!(f, "repair {table}, by a request to {node}")
         }
+        DatabaseTask::AddNode { .. } => write!(f, "start a new node with an empty disk in {node}"),
         DatabaseTask::Refill { .. } => write!(f, "repair all vnodes of the new node {node}"),
         DatabaseTask::Repair { tablets: true } => {
             write!(f, "repair all tablets, by a request to {node}")

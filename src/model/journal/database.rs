@@ -77,6 +77,11 @@ pub enum DatabaseTask {
         /// The addresses of the lost hosts that are still members.
         ignore: Vec<IpAddr>,
     },
+    /// Give the pod of a removed host an empty disk, so that a new node joins.
+    AddNode {
+        /// The volume claims to delete.
+        claims: Vec<Claim>,
+    },
 }
 
 /// The start of the mark of a replacement.
@@ -165,6 +170,7 @@ impl DatabaseTask {
             | Self::RepairTable { .. }
             | Self::RemoveHost { .. }
             | Self::RestartPod { .. }
+            | Self::AddNode { .. }
             | Self::Exclude { .. }
             | Self::RemoveExcluded { .. } => return None,
         })
@@ -261,6 +267,8 @@ pub struct DatabaseRecovery {
     pub ended_at: Option<Timestamp>,
     /// The choices of the procedure with `recovery_leader`. `None` in the other procedure.
     pub led: Option<LeaderPlan>,
+    /// The rest of the other procedure. `None` if release 0.2 has begun it.
+    pub completion: Option<super::Completion>,
     /// The lost data, as it was before the first write. It later comes back empty.
     pub loss: Option<Vec<TableLoss>>,
     /// The tasks that are done, and whose effect no node shows.

@@ -7,6 +7,7 @@
 
 mod action;
 mod comparison;
+mod completion;
 mod database;
 mod hosts;
 mod job;
@@ -17,6 +18,7 @@ mod stall;
 
 pub use action::Action;
 pub use comparison::Comparison;
+pub use completion::Completion;
 pub use database::{
     Advance, Contradiction, DatabaseRecovery, DatabaseTask, Exposure, Fate, LastTask, LeaderPlan,
     LostRange, TableLoss, Write,

@@ -430,9 +430,10 @@ impl Platform for KubernetesPlatform {
             Action::RecoverDatabase { node, task: DatabaseTask::Configure { key, value } } => {
                 self.configure(node, key, value.as_deref()).await
             }
-            Action::RecoverDatabase { node, task: DatabaseTask::Replace { claims, .. } } => {
-                self.replace_database(node, claims).await
-            }
+            Action::RecoverDatabase {
+                node,
+                task: DatabaseTask::Replace { claims, .. } | DatabaseTask::AddNode { claims },
+            } => self.replace_database(node, claims).await,
             Action::ClaimEpoch { node }
             | Action::Restart { node, .. }
             | Action::Proceed { node }

@@ -178,6 +178,7 @@ async fn allowing_more_needs_the_right_to_approve_and_taking_it_back_does_not() 
         (json!({"recovery": {"carryOut": true}}), true),
         (json!({"recovery": {"deleteLostClaims": true}}), true),
         (json!({"recovery": {"skipRepair": true}}), true),
+        (json!({"recovery": {"addNodes": true}}), true),
         (json!({"recovery": {"replaceLostNodes": true}}), false),
         (json!({"mode": "Automatic"}), false),
         (json!({"mode": null}), false),

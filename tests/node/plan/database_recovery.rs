@@ -75,6 +75,7 @@ fn begun() -> (Group0UpgradeSpec, Journal) {
         last: None,
         ended_at: None,
         led: None,
+        completion: None,
         loss: None,
         done: [].into(),
         contradiction: None,

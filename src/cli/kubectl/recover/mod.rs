@@ -84,7 +84,7 @@ impl Run<'_> {
             }
             let status = self.object.status.clone().unwrap_or_default();
             let recovery = status.recovery.unwrap_or_default();
-            let next = next::of(&self.object, &self.arguments.lost);
+            let next = next::of(&self.object, &self.arguments.lost, self.arguments.add_nodes);
             if self.arguments.dry_run
                 && let Some(code) = self.end_dry_run(&next).await
             {
@@ -116,6 +116,7 @@ impl Run<'_> {
                     }
                 }
                 Next::Declare(patch) => self.declare(&patch).await?,
+                Next::AddNodes => self.add_nodes().await?,
                 Next::Approve if has_asked => {
                     return Ok(self
                         .end("The plan has changed. Run this command again to read it.", REFUSED));
@@ -205,6 +206,7 @@ impl Run<'_> {
     async fn declare(&mut self, patch: &Value) -> Result<(), Error> {
         let spec = &self.object.spec;
         let undo = json!({"dryRun": spec.dry_run, "recovery": {
+            "addNodes": spec.recovery.add_nodes.then_some(true),
             "carryOut": spec.recovery.carry_out,
             "despiteDryRun": spec.recovery.despite_dry_run,
             "confirmDead": spec.recovery.confirm_dead,
@@ -217,6 +219,13 @@ impl Run<'_> {
             self.edit(&json!({"dryRun": false})).await?;
         }
         Ok(())
+    }
+
+    async fn add_nodes(&mut self) -> Result<(), Error> {
+        self.declare(&json!({"recovery": {"addNodes": true}})).await?;
+        let dropped =
+            "--add-nodes needs the operator and the CRD of release 0.3. Upgrade the chart";
+        self.object.spec.recovery.add_nodes.then_some(()).ok_or_else(|| Error::failure(dropped))
     }
 
     /// Shows the plan. Returns the change that approves it, or why there is none.

@@ -17,6 +17,8 @@ pub(super) enum Next {
     Unseen,
     /// Changes `spec`, so that the operator makes a plan. No node is changed before the approval.
     Declare(Value),
+    /// Asks for a plan with new nodes.
+    AddNodes,
     Approve,
     /// Restarts a container, or prepares that, with the user's rights.
     Restart(DueCommand),
@@ -32,7 +34,7 @@ pub(super) enum Next {
 }
 
 /// `named` has the pods and hosts of `--lost`.
-pub(super) fn of(object: &Group0Upgrade, named: &[String]) -> Next {
+pub(super) fn of(object: &Group0Upgrade, named: &[String], adds_nodes: bool) -> Next {
     let seen = object
         .status
         .as_ref()
@@ -61,6 +63,9 @@ pub(super) fn of(object: &Group0Upgrade, named: &[String]) -> Next {
     }
     if let Some(next) = declaration(object, status, named, is_active) {
         return next;
+    }
+    if adds_nodes && !is_active && !object.spec.recovery.add_nodes {
+        return Next::AddNodes;
     }
     match (recovery.due.first(), Kind::of(&status.blocked_by)) {
         (_, Some(Kind::RecoveryStepFailed)) => Next::Failed,
@@ -153,9 +158,9 @@ mod tests {
 
     #[test]
     fn a_repeated_command_does_not_take_the_new_node_of_a_lost_pod_for_lost() {
-        assert_eq!(of(&under_way(), &[]), Next::Follow);
-        assert_eq!(of(&under_way(), &["db-0".into()]), Next::Follow);
-        assert!(matches!(of(&under_way(), &["a".into()]), Next::Declare(_)));
+        assert_eq!(of(&under_way(), &[], false), Next::Follow);
+        assert_eq!(of(&under_way(), &["db-0".into()], false), Next::Follow);
+        assert!(matches!(of(&under_way(), &["a".into()], false), Next::Declare(_)));
     }
 
     #[test]
@@ -169,6 +174,6 @@ mod tests {
         let status = object.status.as_mut().unwrap();
         status.blocked_by = "RecoveryNeedsCommand".into();
         status.recovery = Some(RecoveryStatus { due: due.clone(), ..RecoveryStatus::default() });
-        assert_eq!(of(&object, &[]), Next::Leave(due));
+        assert_eq!(of(&object, &[], false), Next::Leave(due));
     }
 }

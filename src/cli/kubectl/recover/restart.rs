@@ -5,6 +5,7 @@ use crate::{
     cli::kubectl::place::Cluster,
     dialect::scylla::{CONTAINER, recovery::pods::restart_script},
     model::{
+        blocker::BlockerKind,
         crd::{DueCommand, DueKind, Group0Upgrade},
         error::Error,
     },
@@ -97,7 +98,9 @@ pub(super) async fn run(
         while pods.get_opt(name).await?.as_ref().and_then(running) == running(&pod) {
             // The script would wait for a key that nobody puts back.
             let status = super::object::attend(cluster, object).await.ok().and_then(|it| it.status);
-            if status.is_some_and(|it| it.blocked_by == "ChangeReverted") {
+            if status.is_some_and(|it| {
+                BlockerKind::of(&it.blocked_by) == Some(BlockerKind::ChangeReverted)
+            }) {
                 return Ok(());
             }
             sleep(Duration::from_secs(1)).await;

@@ -31,7 +31,12 @@ pub(super) async fn check(
     let lost = Lost(object.spec.recovery.declared_dead().map(|it| it.0).collect());
     let mut why = "no pod answers".to_owned();
     for database in &mut all {
-        match recovery::plan(&situation(database, Some(&lost), false)) {
+        // The operator has judged the pods, and knows more about them.
+        let input = recovery::RecoveryInput {
+            obstacles: Vec::new(),
+            ..situation(database, Some(&lost), false)
+        };
+        match recovery::plan(&input) {
             Ok(plan) => return of_removals(&source, database, &plan, accepts_little_space).await,
             Err(refusals) => why = refusals.into_iter().next().map_or(why, |it| it.message),
         }

@@ -85,7 +85,13 @@ pub(super) fn is_harmless(
                     .filter_map(|host| is_doomed(host, true))
                     .any(|it| it.node == node.name)
         }
-        (_, None) | (DatabaseTask::Replace { .. } | DatabaseTask::RemoveHost { .. }, _) => false,
+        (_, None)
+        | (
+            DatabaseTask::Replace { .. }
+            | DatabaseTask::AddNode { .. }
+            | DatabaseTask::RemoveHost { .. },
+            _,
+        ) => false,
         (DatabaseTask::Write { write, group }, Some(own)) => {
             let position = |it: &ScyllaNode| it.facts.commit_index;
             let is_furthest = observed.answers().all(|it| position(it) <= position(leader));

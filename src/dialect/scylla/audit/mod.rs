@@ -1,5 +1,6 @@
 //! The safety rules for plans on ScyllaDB. They use none of the planner's conclusions.
 
+mod completion;
 mod leader;
 pub(super) mod maintenance;
 pub(super) mod recovery;

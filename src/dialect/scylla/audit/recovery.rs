@@ -40,7 +40,13 @@ pub(in crate::dialect::scylla) fn audit(
         return vec!["to recover the cluster without a recovery in the journal".into()];
     };
     let audit = Audit { spec, observed, recovery };
-    if super::leader::is_rescue(observed, recovery, node, task) {
+    if recovery.completion.as_ref().is_some_and(|it| it.has_begun) {
+        let is_harmless =
+            super::completion::is_harmless(spec, observed, &plan.journal, (node, task));
+        let harm = (!is_harmless)
+            .then(|| format!("to {}, although the cluster is not ready for it", plan.actions[0]));
+        return audit.approved().into_iter().chain(harm).collect();
+    } else if super::leader::is_rescue(observed, recovery, node, task) {
         // The silent node may be the only witness.
         return audit.approved().into_iter().chain(audit.lost_are_silent()).collect();
     }

@@ -122,7 +122,9 @@ fn rash(
     requests: usize,
 ) -> Option<String> {
     let is_approved = spec.approved_run_id.as_ref() == Some(&before.run_id);
-    if spec.cancel || (before.maintenance.is_none() && !is_approved) {
+    let recovered = super::completion::regrouped(observed, before).filter(|it| it.0.moves_topology);
+    let observed = recovered.as_ref().map_or(observed, |it| &it.1);
+    if recovered.is_none() && (spec.cancel || (before.maintenance.is_none() && !is_approved)) {
         return Some(
             "to move the topology to Raft without approval, or after spec.cancel was set".into(),
         );

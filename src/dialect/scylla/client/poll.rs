@@ -12,6 +12,7 @@ use crate::{
             cluster::{
                 answer::{Api, ReadFailure},
                 facts::{Facts, Table},
+                identity::{belongs, main_cluster},
                 quorum,
                 survey::Samples,
             },
@@ -92,7 +93,10 @@ impl Focus {
                 quorum::rank(&node.facts, node.details.as_ref().and_then(|it| it.history)),
             )
         };
-        let nodes: Vec<_> = nodes.collect();
+        let mut nodes: Vec<_> = nodes.collect();
+        let own = journal.map(|it| it.own_hosts.clone()).unwrap_or_default();
+        let cluster = main_cluster(nodes.iter().map(|it| &it.facts), &own);
+        nodes.retain(|it| belongs(&it.facts, &cluster));
         let rolls = object.spec.enabled_roll().is_some()
             && nodes.iter().any(|it| {
                 it.facts.disables_raft || (it.facts.forces_gossip && it.facts.is_on_gossip())

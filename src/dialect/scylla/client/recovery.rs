@@ -67,6 +67,7 @@ impl Access {
             }
             DatabaseTask::RestartPod { .. }
             | DatabaseTask::Configure { .. }
+            | DatabaseTask::AddNode { .. }
             | DatabaseTask::Replace { .. } => Err(refused("only its platform can do that".into())),
         }
     }

@@ -3,6 +3,7 @@
 mod absent;
 pub(super) mod addresses;
 pub(super) mod answers;
+mod completion;
 pub(super) mod due;
 pub(super) mod hosts;
 mod obstacles;

@@ -5,7 +5,7 @@
 //! The operator carries a plan out only if `spec.recovery.carryOut` is set and a person has approved
 //! it. Otherwise it shows the plan, and people carry it out by hand. [`task`] chooses each task.
 
-use super::{absent, addresses, answers, due, obstacles, rescue, task};
+use super::{absent, addresses, answers, completion, due, obstacles, rescue, task};
 use crate::{
     dialect::scylla::{
         cluster::{facts::Migration, release::Behavior, states::Work},
@@ -23,7 +23,7 @@ use crate::{
         blocker::{Approval, Blocker},
         crd::{Phase, RecoveryMode},
         finding::RefusalCode,
-        journal::{DatabaseRecovery, DatabaseTask, Journal, TableLoss, approval_hash},
+        journal::{Completion, DatabaseRecovery, DatabaseTask, Journal, TableLoss, approval_hash},
         observe::{GroupId, HostId, PodState},
         outline,
         plan::{DatabaseRecoveryReport, Plan},
@@ -120,6 +120,13 @@ pub(in crate::dialect::scylla) fn decide(input: &PlanInput<'_>) -> Outcome {
         let reads = vec![Blocker::RecoveryStepRunning { step }];
         return Outcome::Recover(input.wait(Phase::Recovering, reads));
     }
+    if journal
+        .active_database_recovery()
+        .and_then(|it| it.completion.as_ref())
+        .is_some_and(|it| it.has_begun)
+    {
+        return complete(input, &situation);
+    }
     let is_led = journal.active_database_recovery().is_some_and(|it| it.led.is_some());
     let has_leader =
         situation.nodes.iter().flat_map(|it| &it.answer).any(|it| it.recovery_leader.is_some());
@@ -137,7 +144,7 @@ pub(in crate::dialect::scylla) fn decide(input: &PlanInput<'_>) -> Outcome {
             };
             return Outcome::Recover(input.wait(Phase::Recovering, vec![waits]));
         }
-        return end(input, &situation);
+        return complete(input, &situation);
     }
     let outcome = match recovery::plan(&situation) {
         Ok(plan) => follow(input, &situation, &plan),
@@ -179,6 +186,27 @@ fn disabled(input: &PlanInput<'_>, mut report: DatabaseRecoveryReport) -> Outcom
     proceed_without(input, vec![Blocker::RecoveryDisabled], Some(report))
 }
 
+/// Group 0 works again by now. So a person may stop the rest, and a further loss is none of this recovery.
+fn complete(input: &PlanInput<'_>, situation: &RecoveryInput) -> Outcome {
+    let Some(active) = input.journal.active_database_recovery() else {
+        return end(input, situation);
+    };
+    let spec = &input.spec.recovery;
+    let goes_on = spec.carry_out
+        && spec.mode != RecoveryMode::Disabled
+        && active.lost.len() == situation.lost.len();
+    if goes_on && let Some(plan) = completion::plan(input, situation, active) {
+        return Outcome::Recover(plan);
+    }
+    // The ending leaves out what the journal calls done. It reads the topology from the nodes.
+    let done =
+        recovery::completion::wanted(active.completion.as_ref().filter(|_| goes_on), situation);
+    let completion =
+        active.completion.as_ref().map(|_| Completion { moves_topology: false, ..done });
+    let database_recovery = Some(DatabaseRecovery { completion, ..active.clone() });
+    end(&input.with(&Journal { database_recovery, ..input.journal.clone() }), situation)
+}
+
 /// Records the end of the recovery, and reports the work that is left for people.
 fn end(input: &PlanInput<'_>, situation: &RecoveryInput) -> Outcome {
     let mut journal = input.journal.clone();
@@ -196,9 +224,19 @@ fn end(input: &PlanInput<'_>, situation: &RecoveryInput) -> Outcome {
         let lines = recovery.led.as_ref().map_or_else(
             || {
                 let place = namespace.map(|it| ("kubectl".to_owned(), shell_word(it)));
-                let (tasks, commands) = recovery::remaining(situation, place);
+                let done = recovery.completion.clone().unwrap_or_default();
+                let (tasks, commands) = recovery::remaining(situation, place, &done);
                 let commands = commands.iter().map(outline::command).collect();
-                [tasks, commands, exposure::to_restore(loss.unwrap_or_default())].concat()
+                let settled = recovery.settled_hosts();
+                let further = situation.lost.iter().filter(|it| !settled.contains(&HostId(**it)));
+                let further = further.map(|host| {
+                    format!(
+                        "Host {host} was lost after the new group 0 had formed, and is still a \
+                         member. First do what `health` says about it."
+                    )
+                });
+                [further.collect(), tasks, commands, exposure::to_restore(loss.unwrap_or_default())]
+                    .concat()
             },
             |led| recovery::leader::afterwards(loss, led, input.spec.recovery.skip_repair),
         );
@@ -250,6 +288,13 @@ fn situation(input: &PlanInput<'_>, lost: BTreeSet<Uuid>) -> RecoveryInput {
             .collect(),
         obstacles: obstacles::of(input, &read),
         skips_repair: input.spec.recovery.skip_repair,
+        is_carried_out: input.spec.recovery.carry_out,
+        adds_nodes: input.spec.recovery.add_nodes,
+        pods: hosting
+            .homes
+            .iter()
+            .map(|(name, it)| (name.name.clone(), it.claims.clone()))
+            .collect(),
         rolled_back: rolled_back(input).or_else(|| rescue::unbegun_replacement(input)),
         // A lost pod of scylla-operator learns its host from a label, not from the file.
         configurations: hosting
@@ -348,9 +393,10 @@ fn follow(
         !step.is_done() && (active.is_none() || step.kind != StepKind::Isolate)
     };
     let step = plan.steps.iter().find(is_open);
-    let fates = plan.led.iter().flat_map(|led| led.fates.values()).filter(|_| active.is_none());
+    let replaced = plan.led.iter().flat_map(|led| led.fates.values()).map(|fate| &fate.node);
+    let emptied = replaced.chain(plan.completion.iter().flat_map(|it| it.pods.keys()));
     let mut report = DatabaseRecoveryReport {
-        due: due::fences(input, fates.map(|fate| fate.node.as_str())),
+        due: due::fences(input, emptied.filter(|_| active.is_none()).map(String::as_str)),
         to_restore: Vec::new(),
         step: step.map_or(StepKind::AwaitSurvivors, |step| step.kind).name(),
         lines: text::status_lines(plan, &commands(input, plan)),
@@ -451,6 +497,7 @@ fn begin(
         served: active.map(|it| it.served.clone()).unwrap_or_default(),
         retries: active.map_or(0, |it| it.retries),
         led: plan.led.clone(),
+        completion: plan.completion.clone(),
         loss: plan.data.as_deref().map(exposure::bounded),
         done: active.map(DatabaseRecovery::replacements).unwrap_or_default(),
         earlier_hosts,
@@ -491,7 +538,7 @@ fn only_by_hand(
 
 /// Returns the hash (SHA-256, in hexadecimal) by which a person approves a recovery plan. It covers
 /// the former group 0 and the lost hosts. With a leader it also covers that leader, the fate and the
-/// claims of each lost host, and the loss. It stays the same while the plan is carried out.
+/// claims of each lost host, and the loss. Without one it covers the new nodes, if any are wanted. It stays the same while the plan is carried out.
 fn hash(group: GroupId, lost: &BTreeSet<HostId>, plan: &recovery::RecoveryPlan) -> String {
     let lost: Vec<_> = lost.iter().map(ToString::to_string).collect();
     // Stored approvals of the procedure without a leader must stay valid.
@@ -504,6 +551,9 @@ fn hash(group: GroupId, lost: &BTreeSet<HostId>, plan: &recovery::RecoveryPlan) 
             .collect::<Vec<_>>()
     });
     let choices = plan.led.as_ref().map(|led| format!(" led {}", serde_json::json!([led, data])));
+    let added = plan.completion.as_ref().filter(|it| it.adds_nodes());
+    let choices =
+        choices.or(added.map(|it| format!(" adds {}", serde_json::json!([it.pods, it.nodes]))));
     approval_hash(&format!(
         "group {} without {}{}",
         group.0,

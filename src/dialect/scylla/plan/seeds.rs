@@ -38,13 +38,20 @@ pub(super) fn refusals(input: &PlanInput<'_>, read: &RecoveryInput, is_led: bool
         } else {
             // A node does not start with a seed whose name has no address.
             let runs = input.pod(name).is_some_and(|it| it.state == PodState::Running);
-            is_new && is_lost(name) && !runs
+            is_new && is_lost(name) && (!runs || input.spec.recovery.add_nodes)
         };
         match home.seeding {
             Some(Seeding::NoAddress) if is_led && left.len() == 1 && is_lost(name) => {
-                found.push(without_address(input, name, home))
+                found.push(without_address(input, name, home));
             }
             Some(Seeding::InTemplate) if is_bad => in_template.push(name),
+            None if !is_led && is_bad && home.is_own_seed && input.spec.recovery.add_nodes => {
+                let message = format!(
+                    "scylla.yaml names this pod as a seed. With an empty disk, it would found a \
+                     new cluster. Make {survivor} the only seed in that ConfigMap, and in Git."
+                );
+                found.push(Refusal::new(RefusalCode::NoSeed, vec![name.name.clone()], message));
+            }
             _ => {}
         }
     }
@@ -105,10 +112,10 @@ fn change_template(
 /// The patch fails if the argument has changed since it was read.
 fn patch((path, present): &(String, String), seed: &str) -> String {
     let name = if present.starts_with("--seeds=") { "--seeds=" } else { "" };
-    let patch = json!([
+    let operations = json!([
         {"op": "test", "path": path, "value": present},
         {"op": "replace", "path": path, "value": format!("{name}{seed}")},
         {"op": "add", "path": "/spec/updateStrategy", "value": {"type": "OnDelete"}},
     ]);
-    shell_word(&patch.to_string())
+    shell_word(&operations.to_string())
 }

@@ -51,9 +51,9 @@ const UNAPPROVED: &str = "a lost pod has a claim that the approved plan does not
                           the disk of a lost node, run the command in status.recovery.due";
 const NO_POD: &str =
     "nothing shows the pod of the next lost host, so replace it as status.recovery.plan says";
-const ON_A_DEAD_MACHINE: &str = "a lost pod ends only with its Node. Switch that machine off \
+pub(super) const ON_A_DEAD_MACHINE: &str = "a lost pod ends only with its Node. Switch that machine off \
                                  permanently, and run the command in status.recovery.due";
-const BY_A_PERSON: &str = "a lost pod needs an empty disk. Run the command in \
+pub(super) const BY_A_PERSON: &str = "a lost pod needs an empty disk. Run the command in \
                            status.recovery.due, or set spec.recovery.deleteLostClaims";
 
 /// Returns the action for a task.
@@ -183,11 +183,11 @@ fn unsynced(
     if is_synced { Err(Wait::on([input.reverted(action(node, &change))])) } else { Ok(()) }
 }
 
-fn running(step: impl Into<String>) -> Wait {
+pub(super) fn running(step: impl Into<String>) -> Wait {
     Wait::on([Blocker::RecoveryStepRunning { step: step.into() }])
 }
 
-fn by_a_person(why: &'static str) -> Wait {
+pub(super) fn by_a_person(why: &'static str) -> Wait {
     Wait::on([Blocker::RecoveryNeedsCommand { why }])
 }
 
@@ -373,32 +373,8 @@ impl Observed<'_> {
     }
 
     fn task(&self, node: &PodName, task: &DatabaseTask, advance: Option<&Advance>) -> Task {
-        let (input, action) = (self.input, action(node, task));
-        let failure =
-            input.journal.failed_action.as_ref().filter(|it| it.action == action.request());
-        let is_running = failure.is_some_and(|failed| failed.is_running);
-        let repeat_after = match task {
-            _ if self.needs_exec(node, task) => SignedDuration::ZERO,
-            DatabaseTask::RemoveHost { .. } if !is_idle(input, node) => REPEAT_REMOVAL_AFTER,
-            DatabaseTask::Exclude { .. } if failure.is_some() => ASK_AGAIN_AFTER,
-            // Another writer has reverted it.
-            DatabaseTask::Configure { .. }
-                if failure.is_none() && input.journal.changes.contains_key(&action.to_string()) =>
-            {
-                SignedDuration::ZERO
-            }
-            _ if is_running => ASK_AGAIN_AFTER,
-            _ => REPEAT_AFTER,
-        };
-        let meanwhile = match (failure.filter(|_| !is_running), advance) {
-            (Some(it), _) => {
-                Wait::on([Blocker::NotDone { action: action.clone(), why: it.error.clone() }])
-            }
-            (_, Some(advance)) => running(format!("{action}: {advance}")),
-            _ => running(action.to_string()),
-        };
-        let last = self.recovery.last.as_ref().filter(|it| it.node == *node && it.task == *task);
-        Task { action, begun: last.map(|it| Begun { at: it.at, repeat_after, meanwhile }) }
+        let paced = paced(self.input, self.recovery, node, task, advance);
+        if self.needs_exec(node, task) { paced.action.into() } else { paced }
     }
 
     /// Records the action. Fails if a person must carry it out.
@@ -459,6 +435,40 @@ impl Observed<'_> {
     }
 }
 
+/// Returns the task with the time after which it may be repeated.
+pub(super) fn paced(
+    input: &PlanInput<'_>,
+    recovery: &DatabaseRecovery,
+    node: &PodName,
+    task: &DatabaseTask,
+    advance: Option<&Advance>,
+) -> Task {
+    let action = action(node, task);
+    let failure = input.journal.failed_action.as_ref().filter(|it| it.action == action.request());
+    let is_running = failure.is_some_and(|failed| failed.is_running);
+    let repeat_after = match task {
+        DatabaseTask::RemoveHost { .. } if !is_idle(input, node) => REPEAT_REMOVAL_AFTER,
+        DatabaseTask::Exclude { .. } if failure.is_some() => ASK_AGAIN_AFTER,
+        // Another writer has reverted it.
+        DatabaseTask::Configure { .. }
+            if failure.is_none() && input.journal.changes.contains_key(&action.to_string()) =>
+        {
+            SignedDuration::ZERO
+        }
+        _ if is_running => ASK_AGAIN_AFTER,
+        _ => REPEAT_AFTER,
+    };
+    let meanwhile = match (failure.filter(|_| !is_running), advance) {
+        (Some(it), _) => {
+            Wait::on([Blocker::NotDone { action: action.clone(), why: it.error.clone() }])
+        }
+        (_, Some(advance)) => running(format!("{action}: {advance}")),
+        _ => running(action.to_string()),
+    };
+    let last = recovery.last.as_ref().filter(|it| it.node == *node && it.task == *task);
+    Task { action, begun: last.map(|it| Begun { at: it.at, repeat_after, meanwhile }) }
+}
+
 /// Returns a member that has served, and is silent now for another reason than its restart.
 fn away(input: &PlanInput<'_>, recovery: &DatabaseRecovery) -> Option<String> {
     if matches!(recovery.last, Some(LastTask { task: DatabaseTask::RestartPod { .. }, .. })) {
@@ -473,13 +483,13 @@ fn away(input: &PlanInput<'_>, recovery: &DatabaseRecovery) -> Option<String> {
         .map(|(name, _)| name.to_string())
 }
 
-fn placement<'a>(input: &'a PlanInput<'_>) -> Option<&'a Placement> {
+pub(super) fn placement<'a>(input: &'a PlanInput<'_>) -> Option<&'a Placement> {
     input.observed.answers().find_map(|it| it.details.as_ref()?.placement.as_deref())
 }
 
 /// Returns the next table of a repair. Without the REST API a person may have to run each task, so the
 /// repair then stays whole.
-fn by_table(
+pub(super) fn by_table(
     input: &PlanInput<'_>,
     recovery: &DatabaseRecovery,
     node: &PodName,

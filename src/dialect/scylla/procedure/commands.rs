@@ -53,6 +53,7 @@ pub(crate) fn nodetool(task: &DatabaseTask) -> Option<String> {
         | DatabaseTask::Write { .. }
         | DatabaseTask::RestartPod { .. }
         | DatabaseTask::Configure { .. }
+        | DatabaseTask::AddNode { .. }
         | DatabaseTask::Replace { .. } => return None,
     })
 }
@@ -110,7 +111,7 @@ impl Commands {
             DatabaseTask::Repair { .. } | DatabaseTask::RepairTable { .. } => {
                 Request::Nodetool(nodetool(task).unwrap_or_default())
             }
-            DatabaseTask::Write { .. } => return Vec::new(),
+            DatabaseTask::Write { .. } | DatabaseTask::AddNode { .. } => return Vec::new(),
         };
         self.of(&NodeRequest::new(node, request), false)
     }

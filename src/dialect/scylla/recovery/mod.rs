@@ -11,6 +11,7 @@
 //! [`procedure`] chooses between these two, and [`text`] writes the plan for people.
 //! [`snapshot`] is the way on where no procedure fits.
 
+pub(crate) mod completion;
 pub(crate) mod exposure;
 pub(crate) mod leader;
 pub mod losses;
@@ -35,7 +36,7 @@ use super::cluster::{
 };
 use crate::model::{
     finding::RefusalCode,
-    journal::{DatabaseRecovery, LeaderPlan, TableLoss},
+    journal::{Completion, DatabaseRecovery, LeaderPlan, TableLoss},
     observe::{Claim, Configuration},
     text::listed,
 };
@@ -80,6 +81,12 @@ pub struct RecoveryInput {
     pub to_replace: BTreeSet<Uuid>,
     /// Whether another tool does the final repair.
     pub skips_repair: bool,
+    /// Whether a program carries the plan out, and not a person.
+    pub is_carried_out: bool,
+    /// Whether the user wants new nodes after the procedure with the state `recovery`.
+    pub adds_nodes: bool,
+    /// The volume claims of each pod.
+    pub pods: BTreeMap<String, Vec<Claim>>,
     /// ScyllaDB's error, if it has rolled back the replacement that was begun last.
     pub rolled_back: Option<String>,
     /// The `scylla.yaml` with which each node would start, by its name, where that is known.
@@ -151,6 +158,12 @@ pub struct RecoveryPlan {
     /// The exact loss of each table that is hit. `None` if the replicas of the data are not known.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub data: Option<Vec<TableLoss>>,
+    /// The work that a program does after the steps of the procedure with the state `recovery`.
+    #[serde(skip)]
+    pub completion: Option<Completion>,
+    /// The titles of that work.
+    #[serde(skip)]
+    pub later_steps: Vec<String>,
 }
 
 /// Returns the plan, or all reasons why there is none.
@@ -204,8 +217,14 @@ pub fn plan(situation: &RecoveryInput) -> Result<RecoveryPlan, Vec<Refusal>> {
         // Every node then has the roles, and this keyspace is not used.
         keyspaces.remove("system_auth");
     }
-    let mut afterwards = steps::afterwards(procedure, &survivors, lost.len());
-    afterwards.extend(failing_clients(&survivors, &situation.lost));
+    let completion =
+        completion::of(situation, &survivors).filter(|_| procedure == Procedure::RecoveryState);
+    let covered = completion::wanted(completion.as_ref(), situation);
+    let mut afterwards = steps::afterwards(procedure, &survivors, lost.len(), &covered);
+    if !covered.adds_nodes() {
+        afterwards.extend(failing_clients(&survivors, &situation.lost));
+        afterwards.extend(completion::offer(situation));
+    }
     afterwards.extend(data.iter().flat_map(|data| exposure::to_restore(data)));
     let steps = if procedure == Procedure::LeaveRecovery {
         steps::leave_recovery(&survivors)
@@ -221,6 +240,8 @@ pub fn plan(situation: &RecoveryInput) -> Result<RecoveryPlan, Vec<Refusal>> {
         steps,
         led: None,
         data,
+        completion,
+        later_steps: completion::titles(&covered, situation),
     })
 }
 
@@ -274,11 +295,12 @@ pub fn is_on_raft(situation: &RecoveryInput) -> bool {
 pub(crate) fn remaining(
     situation: &RecoveryInput,
     place: Option<(String, String)>,
+    done: &Completion,
 ) -> (Vec<String>, Vec<String>) {
     let survivors = survivors::of(situation);
     let is_on_raft = survivors.iter().all(|node| node.facts.stored_topology == Migration::Raft);
     let procedure = if is_on_raft { Procedure::RecoveryLeader } else { Procedure::RecoveryState };
-    let mut lines = steps::afterwards(procedure, &survivors, situation.lost.len());
+    let mut lines = steps::afterwards(procedure, &survivors, situation.lost.len(), done);
     lines.extend(failing_clients(&survivors, &situation.lost));
     let answers = |host: &Uuid| survivors.iter().any(|node| node.facts.host_id == *host);
     let is_complete = survivors::members(&survivors).keys().all(answers)

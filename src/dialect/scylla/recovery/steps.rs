@@ -10,6 +10,7 @@
 
 use super::{
     Procedure,
+    completion::FIRST_NODE,
     survivors::{RecoveryStage, Survivor},
     writes::{DELETE_STATE, exclusion_path, removal_path},
 };
@@ -19,7 +20,7 @@ use crate::{
         findings::RESET_STATE,
     },
     model::{
-        journal::{DatabaseTask, LeaderPlan, Write},
+        journal::{Completion, DatabaseTask, LeaderPlan, Write},
         observe::{GroupId, HostId},
         setback::Setback,
     },
@@ -162,7 +163,7 @@ impl Request {
     }
 }
 
-/// The purpose of a step, by the name that `status.recovery.step` shows. The last three are states
+/// The purpose of a step, by the name that `status.recovery.step` shows. `Refused`, `AwaitSurvivors` and `Done` are states
 /// of a recovery that has no step now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[expect(missing_docs, reason = "each step has a title")]
@@ -187,6 +188,8 @@ pub enum StepKind {
     Refused,
     AwaitSurvivors,
     Done,
+    MoveTopology,
+    AddNodes,
 }
 
 impl StepKind {
@@ -465,11 +468,12 @@ pub(super) fn leave_recovery(survivors: &[Survivor<'_>]) -> Vec<RecoveryStep> {
     ]
 }
 
-/// Returns the work that remains after the last step.
+/// Returns the work that remains after the last step, and after the steps of `covered`.
 pub(super) fn afterwards(
     procedure: Procedure,
     survivors: &[Survivor<'_>],
     lost: usize,
+    covered: &Completion,
 ) -> Vec<String> {
     if procedure == Procedure::LeaveRecovery {
         return vec!["Run `group0-operator check`.".into()];
@@ -481,20 +485,29 @@ pub(super) fn afterwards(
     } else {
         ""
     };
-    let mut left = vec![
-        "Run `group0-operator check`. It must find a quorum among the survivors.".to_owned(),
+    let mut left =
+        vec!["Run `group0-operator check`. It must find a quorum among the survivors.".to_owned()];
+    left.push(if covered.adds_nodes() {
+        "Do not start a lost node with its old disk.".into()
+    } else {
         format!(
             "Add a new node with an empty disk for each lost node that was removed ({lost} at \
              most), one at a time. Its seeds must name a survivor, or it may found a cluster of \
-             its own. Do not start a lost node with its old disk."
-        ),
-        format!(
+             its own. {FIRST_NODE} Do not start a lost node with its old disk."
+        )
+    });
+    if !covered.repairs {
+        left.push(format!(
             "Repair every keyspace on every node (`nodetool repair -pr`){tablets}. If all \
              replicas of some data were lost, restore that data from a backup."
-        ),
-    ];
+        ));
+    } else if !covered.adds_nodes() {
+        left.push(
+            "If you add nodes, repair once more (`nodetool repair -pr` on every node).".into(),
+        );
+    }
     if procedure == Procedure::RecoveryState {
-        if !survivors.iter().any(|it| it.facts.is_raft_optional()) {
+        if !covered.moves_topology && !survivors.iter().any(|it| it.facts.is_raft_optional()) {
             left.insert(
                 1,
                 "The topology is not on Raft any more. Once all nodes are up, `group0-operator \

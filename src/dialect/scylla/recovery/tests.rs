@@ -256,7 +256,12 @@ fn the_approver_sees_every_keyspace_and_the_isolation_of_every_pod() {
 
 #[test]
 fn one_lost_pod_is_replaced_while_every_member_answers() {
-    let left = |it: &_| format!("{:?}", remaining(it, Some(("kubectl".into(), "prod".into()))));
+    let left = |it: &_| {
+        format!(
+            "{:?}",
+            remaining(it, Some(("kubectl".into(), "prod".into())), &Completion::default())
+        )
+    };
     let mut over = RecoveryInput { lost: LOST.into(), ..situation("five-4-recovered") };
     let down = recorded("r0-majority-lost").into_iter().filter(|node| node.answer.is_err());
     over.nodes.extend(down.zip(3..).map(|(node, n)| Node { name: format!("db-{n}"), ..node }));
@@ -284,7 +289,9 @@ fn one_lost_pod_is_replaced_while_every_member_answers() {
 fn plan_and_ending_say_that_quorum_fails_without_new_nodes() {
     let before = text::brief(&plan(&situation("r0-majority-lost")).unwrap());
     let over = RecoveryInput { lost: LOST.into(), ..situation("r5-recovered") };
-    for text in [before, remaining(&over, None).0].map(|lines| lines.join("\n")) {
+    for text in
+        [before, remaining(&over, None, &Completion::default()).0].map(|lines| lines.join("\n"))
+    {
         assert!(
             text.contains("fail at ALL, QUORUM") && text.contains("'datacenter1': 1};"),
             "{text}"

@@ -4,7 +4,7 @@
 use super::{
     Procedure, RecoveryPlan, exposure,
     losses::{Level, ReplicaLoss},
-    steps::{NodeRequest, StepKind},
+    steps::{NodeRequest, Request, StepKind},
 };
 use crate::{
     dialect::scylla::procedure::commands::Commands,
@@ -68,10 +68,18 @@ pub(crate) fn lines(
             lines.extend(step.orders.iter().flat_map(&order));
         }
     }
+    lines.extend(later_steps(plan));
     lines.push(heading("Afterwards:"));
     lines.extend(plan.afterwards.iter().map(item));
     lines.extend(no_return.map(|_| summary(plan)));
     lines
+}
+
+fn later_steps(plan: &RecoveryPlan) -> impl Iterator<Item = String> {
+    plan.later_steps
+        .iter()
+        .zip(plan.steps.len() + 1..)
+        .map(|(title, number)| format!("{number}. {title}"))
 }
 
 /// Describes the lost hosts, and their data.
@@ -146,7 +154,8 @@ pub(crate) fn brief(plan: &RecoveryPlan) -> Vec<String> {
         lines.push(item(format!("{}. {}{remark}", index + 1, step.title)));
     }
     if plan.procedure == Procedure::RecoveryState {
-        lines.push("These steps replace no node, and repair no data. Afterwards:".into());
+        lines.extend(later_steps(plan).map(item));
+        lines.push("Afterwards, this is left to you:".into());
         lines.extend(plan.afterwards.iter().map(item));
     }
     lines.push(summary(plan));
@@ -155,8 +164,15 @@ pub(crate) fn brief(plan: &RecoveryPlan) -> Vec<String> {
 
 /// Returns the plan in few lines, for `recover` and `status.recovery.plan`.
 pub(crate) fn status_lines(plan: &RecoveryPlan, commands: &Commands) -> Vec<String> {
+    // A fence that is due ends with the claims. The plain one would keep the new node out.
+    let is_fenced = plan.completion.as_ref().is_some_and(|it| !it.pods.is_empty());
     lines(plan, |order| {
-        let all = if order.done { Vec::new() } else { commands.of(order, plan.led.is_some()) };
+        let all = if order.done {
+            Vec::new()
+        } else {
+            commands
+                .of(order, plan.led.is_some() || (is_fenced && order.request == Request::Isolate))
+        };
         let placed = |line: String| {
             if line.starts_with("kubectl") { line } else { format!("{line}  # on {}", order.node) }
         };

@@ -29,6 +29,9 @@ use super::{node::PlanInput, plan::answers, readiness::verdict::Verdict};
 use crate::model::plan::Plan;
 use step::Context;
 
+pub(super) use step::REQUEST_EVERY;
+pub(super) use topology::{SETTLING, approved_move};
+
 pub(super) fn decide(input: &PlanInput<'_>, verdict: &Verdict) -> Plan {
     if let Some(plan) = spec::ended(input, verdict) {
         return plan;

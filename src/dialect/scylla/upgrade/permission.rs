@@ -110,6 +110,10 @@ pub(super) fn permit(context: Context<'_>, of: Approval) -> Result<(), Wait> {
     {
         return Err(Wait::on([closed]).lasting(until.duration_since(input.now)));
     }
+    prove_life(context)
+}
+
+pub(super) fn prove_life(context: Context<'_>) -> Result<(), Wait> {
     let hosts = without_heartbeats(context);
     if hosts.is_empty() { Ok(()) } else { Err(unproven(hosts)) }
 }

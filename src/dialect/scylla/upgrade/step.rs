@@ -33,7 +33,7 @@ use uuid::Uuid;
 
 /// If the request for the move had no effect, it is repeated after this time. An earlier request that
 /// arrives late does no harm.
-const REQUEST_EVERY: SignedDuration = SignedDuration::from_mins(1);
+pub(crate) const REQUEST_EVERY: SignedDuration = SignedDuration::from_mins(1);
 
 /// The findings of every cluster before the move.
 pub(super) const ON_GOSSIP: [Code; 4] =

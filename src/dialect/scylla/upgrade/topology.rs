@@ -9,6 +9,7 @@ use crate::{
         cluster::{caveats, facts::Migration, release::Release},
         node::PlanInput,
         procedure::runner::{self, Step, Task, Wait},
+        readiness::verdict::Verdict,
     },
     model::{
         blocker::{Approval, Blocker},
@@ -26,7 +27,7 @@ use k8s_openapi::jiff::{SignedDuration, Timestamp};
 /// How long the cluster's membership must stay unchanged after every node has moved its topology to
 /// Raft. ScyllaDB documents that data can be lost if somebody adds, removes or replaces nodes
 /// during this time.
-const SETTLING: SignedDuration = SignedDuration::from_mins(1);
+pub(crate) const SETTLING: SignedDuration = SignedDuration::from_mins(1);
 
 pub(super) struct Move<'a>(pub Context<'a>);
 
@@ -36,19 +37,30 @@ impl Step for Move<'_> {
     }
 
     fn gate(&self, _: Option<&Advance>) -> Result<Task, Wait> {
-        let (context, waiting) = (self.0, obstacles(self.0));
-        if !waiting.is_empty() {
-            return Err(Wait::on(waiting));
-        }
-        permission::permit(
-            context,
-            Approval::Topology { run_id: context.input.journal.run_id.clone() },
-        )?;
-        runner::reread(context.input, context.all_nodes())?;
-        let with_rest = context.answering().find(|(_, node)| node.api.mode.is_some());
-        let (node, _) = with_rest.ok_or_else(|| unproven(Vec::new()))?;
-        Ok(Action::UpgradeTopology { node: node.clone() }.into())
+        let of = Approval::Topology { run_id: self.0.input.journal.run_id.clone() };
+        Ok(request(self.0, || permission::permit(self.0, of))?.into())
     }
+}
+
+/// Returns the request for a move that the approval of a recovery covers.
+pub(crate) fn approved_move(input: &PlanInput<'_>, verdict: &Verdict) -> Result<Action, Wait> {
+    let context = Context { input, verdict, view: None, lacks: &[] };
+    request(context, || permission::prove_life(context))
+}
+
+fn request(
+    context: Context<'_>,
+    permit: impl FnOnce() -> Result<(), Wait>,
+) -> Result<Action, Wait> {
+    let waiting = obstacles(context);
+    if !waiting.is_empty() {
+        return Err(Wait::on(waiting));
+    }
+    permit()?;
+    runner::reread(context.input, context.all_nodes())?;
+    let with_rest = context.answering().find(|(_, node)| node.api.mode.is_some());
+    let (node, _) = with_rest.ok_or_else(|| unproven(Vec::new()))?;
+    Ok(Action::UpgradeTopology { node: node.clone() })
 }
 
 impl UpgradeStep for Move<'_> {

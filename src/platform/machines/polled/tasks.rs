@@ -21,7 +21,9 @@ pub(super) enum TaskKind {
 impl TaskKind {
     pub const fn of(task: &DatabaseTask) -> Option<Self> {
         Some(match task {
-            DatabaseTask::Write { .. } | DatabaseTask::Refill { .. } => return None,
+            DatabaseTask::Write { .. }
+            | DatabaseTask::Refill { .. }
+            | DatabaseTask::AddNode { .. } => return None,
             DatabaseTask::Configure { .. } => Self::Configure,
             DatabaseTask::RestartPod { .. } => Self::Restart,
             DatabaseTask::Replace { .. } => Self::Replace,

@@ -7,9 +7,10 @@ mod recovery;
 mod tables;
 
 use group0_operator::{
-    dialect::scylla::{Heartbeat, Heartbeats},
+    dialect::scylla::{Heartbeat, HeartbeatPair, Heartbeats},
     model::observe::HostId,
 };
+use k8s_openapi::jiff::SignedDuration;
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
@@ -427,6 +428,11 @@ impl Cluster {
         self.hosts.iter().enumerate().map(heard).collect()
     }
 
+    pub fn heartbeat_pair(&self, by: usize, now: Millis) -> HeartbeatPair {
+        let (before, after) = (self.heartbeats(by, now - 5 * SECOND), self.heartbeats(by, now));
+        HeartbeatPair { before, after, between: SignedDuration::from_secs(5) }
+    }
+
     /// Returns the topology changes and repairs in progress, as the operator describes them.
     pub fn under_way(&self, now: Millis) -> Vec<String> {
         let joins = self.hosts.iter().any(|host| host.joined.is_none() && host.mode(now).is_some());
@@ -446,6 +452,10 @@ impl Cluster {
         }
         if self.family == Family::V5_4 {
             return Err("this release cannot move its topology");
+        }
+        if self.hosts[to].has_forgotten_topology && matches!(self.topology, Topology::Done(_)) {
+            self.hosts.iter_mut().for_each(|it| it.has_forgotten_topology = false);
+            self.topology = Topology::Done(now);
         }
         if self.topology != Topology::NotUpgraded {
             return Ok(());

@@ -262,6 +262,8 @@ impl<'a> LeaderRecovery<'a> {
             lost,
             led: Some(led),
             data,
+            completion: None,
+            later_steps: Vec::new(),
         }
     }
 

@@ -7,7 +7,7 @@ mod setup;
 
 use super::{Story, assert_harmless, assert_needed};
 use crate::sim::{
-    server::{FORMER, Millis, Role, SECOND},
+    server::{FORMER, Millis, Role, SECOND, Topology},
     world::World,
 };
 use group0_operator::{
@@ -96,6 +96,7 @@ pub enum Happening {
 #[derive(Default)]
 pub struct Recovery {
     has_new_template: bool,
+    repaired: Vec<Uuid>,
     /// The last answer of each node, and when it was given.
     answers: Vec<(Millis, Result<ScyllaNode, String>)>,
     /// Since when each lost node has been alive and reachable.
@@ -204,6 +205,11 @@ impl Story for Recovery {
     }
 
     fn act(world: &mut World<Self>, action: &Action) -> Option<Result<(), Failure>> {
+        if let Action::UpgradeTopology { node } = action {
+            let harm = world.cluster.request(node.ordinal as usize, world.now).err();
+            world.cluster.harm.extend(harm.map(Into::into));
+            return Some(Ok(()));
+        }
         let Action::RecoverDatabase { node, task } = action else { return None };
         Some(world.carry_out(node.ordinal as usize, task))
     }
@@ -225,20 +231,30 @@ impl World<Recovery> {
     /// Whether the status demands a recovery until it lists the work that is left for people.
     fn reports_end(&mut self) -> bool {
         self.plan.clear();
-        for _ in 0..20 {
+        for _ in 0..60 {
             let status = self.api.object.status.as_ref().unwrap();
             let is_required = status
                 .conditions
                 .iter()
                 .any(|it| it.type_ == "RecoveryRequired" && it.status == "True");
             match status.recovery.as_ref().filter(|shown| shown.step == "Done") {
-                Some(done) => return done.plan.concat().contains("repair") && !is_required,
+                Some(done) => {
+                    return done.plan.concat().contains("repair") && !is_required && self.is_whole();
+                }
                 None if is_required => self.reconcile(),
                 None => break,
             };
             self.pass(10 * SECOND);
         }
         false
+    }
+
+    /// Whether each survivor is repaired, and has the topology that it had.
+    fn is_whole(&self) -> bool {
+        let was_on_raft = matches!(self.cluster.topology, Topology::Done(_));
+        self.survivors().all(|it| {
+            self.story.repaired.contains(&it.id) && !(was_on_raft && it.has_forgotten_topology)
+        })
     }
 
     fn answer(&self, of: usize) -> Result<ScyllaNode, String> {
@@ -288,6 +304,7 @@ impl World<Recovery> {
         let mut database = self.story.answers[of].1.clone()?;
         // Once a host is declared lost, each poll reads the details.
         database.details.get_or_insert_default().placement.get_or_insert_default();
+        database.heartbeats = Some(self.cluster.heartbeat_pair(of, self.now));
         let facts = &mut database.facts;
         let is_lost = |id: Uuid| self.lost.contains(&id);
         match self.missing {

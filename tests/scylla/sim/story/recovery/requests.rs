@@ -76,6 +76,7 @@ impl World<Recovery> {
                     return Err(Failure::Unknown("no answer within 5 s".into()));
                 }
             }
+            DatabaseTask::Repair { .. } => self.story.repaired.push(asked.facts.host_id),
             other => unreachable!("{other:?} is no request of this procedure"),
         }
         Ok(())

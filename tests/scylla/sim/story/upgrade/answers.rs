@@ -8,13 +8,13 @@ use crate::sim::{
 use group0_operator::{
     cli::simulation::samples,
     dialect::scylla::{
-        HeartbeatPair, ScyllaNode,
+        ScyllaNode,
         recovery::{losses::Replication, rehearsal::Rehearsal},
     },
     model::observe::Part,
 };
 use group0_testkit::observed::known;
-use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use k8s_openapi::jiff::Timestamp;
 use serde_json::json;
 use std::sync::Arc;
 
@@ -32,10 +32,7 @@ impl World<Upgrade> {
         };
         node.api.leader = Some(cluster.hosts[self.story.leader].id);
         node.rehearsal = Some(Rehearsal { is_denied: false, role: None, has_tablets: Ok(true) });
-        let (before, after) =
-            (cluster.heartbeats(of, now - 5 * SECOND), cluster.heartbeats(of, now));
-        node.heartbeats =
-            Some(HeartbeatPair { before, after, between: SignedDuration::from_secs(5) });
+        node.heartbeats = Some(cluster.heartbeat_pair(of, now));
         let is_level = host.is_level(now);
         let vitals = json!({"started": self.started(of), "group": host.group(), "history": time_id(69 + u32::from(is_level)), "barrier": is_level.then_some("Passed")});
         node.samples = samples(vitals).unwrap();
