@@ -103,6 +103,7 @@ codes! {
         SharedMachine,
         SchemaMoving,
         TooFewNodes,
+        RecoveryObstacle,
     }
 }
 

@@ -249,7 +249,8 @@ impl Namespace {
             let cluster =
                 ClusterRef { container: first.container.clone(), ..ClusterRef::new(Vec::new()) };
             let file = inspection::file(&self.client, set, &cluster).await.and_then(Result::ok);
-            for Candidate { pod, .. } in own {
+            for Candidate { pod, ordinal, ordered, .. } in own {
+                let is_ordered = *ordered && *ordinal > 0 && !scylla_operator::manages(set);
                 let machine = running
                     .iter()
                     .find(|it| it.name_any() == *pod)
@@ -257,7 +258,7 @@ impl Namespace {
                 let is_own_seed = homes::is_own_seed(set, &cluster, pod, file.as_ref());
                 all.insert(
                     pod.clone(),
-                    PodFacts { is_own_seed, ..PodFacts::new(machine, file.as_ref()) },
+                    PodFacts { is_own_seed, is_ordered, ..PodFacts::new(machine, file.as_ref()) },
                 );
             }
         }

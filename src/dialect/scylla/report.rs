@@ -44,7 +44,7 @@ pub(super) fn report(plan: &Plan, observed: &Observation) -> ClusterReport {
         synchronize_window_millis: None,
         page: plan.report.blockers.iter().find_map(page).map(str::to_owned),
         recovery: recovery(plan),
-        preparation: Some(preparation(observed)),
+        preparation: Some(preparation(plan, observed)),
     }
 }
 
@@ -178,12 +178,14 @@ fn ended(run_id: &str, recovery: &DatabaseRecovery) -> Option<Run> {
     })
 }
 
-fn preparation(observed: &Observation) -> Preparation {
+fn preparation(plan: &Plan, observed: &Observation) -> Preparation {
     let missing = observed.nodes.iter().find_map(|(name, view)| {
         let node = view.node.known()?;
         Some(format!("{name}: {}", node.rehearsal.as_ref()?.missing(&node.facts)?))
     });
-    if let Some(text) = missing {
+    let mut findings = plan.report.health.iter().flat_map(|it| &it.findings);
+    let layout = findings.find(|it| it.code == Code::RecoveryObstacle.name());
+    if let Some(text) = missing.or_else(|| Some(layout?.message.clone())) {
         return Preparation::NotPrepared(text);
     }
     if observed.every(|node| node.rehearsal.is_some()) == Some(true) {

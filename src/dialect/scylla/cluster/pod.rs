@@ -12,6 +12,9 @@ pub(crate) struct PodFacts {
     pub file: Option<NextFile>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_own_seed: bool,
+    /// Whether its StatefulSet is a plain one, and recreates it only while the pods before it are ready.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_ordered: bool,
     /// How its server has crashed in the last minutes, although its container runs on.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub crash: Option<String>,

@@ -7,10 +7,17 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
-        cluster::{members::Member, pod::NextFile, shortfall::USUAL_COPIES},
+        cluster::{
+            members::Member,
+            pod::{NextFile, PodFacts},
+            shortfall::USUAL_COPIES,
+        },
         gossip_key::{GossipKey, disables_raft},
     },
-    model::{finding::Code, text::counted},
+    model::{
+        finding::Code,
+        text::{counted, listed},
+    },
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,7 +38,32 @@ impl Cluster<'_> {
         }
         let bad = files.into_iter().filter_map(|(file, pods)| self.bad_file(file, pods));
         bad.chain(machines.iter().filter_map(|(name, members)| self.shared_machine(name, members)))
+            .chain(self.layout())
             .collect()
+    }
+
+    /// Once the majority is lost, the refusals of `recover` have the commands in their safe order.
+    fn layout(&self) -> Option<ExplainedFinding> {
+        if self.reference.is_group0_node() || self.survey.pods.len() < 2 || self.is_quorum_lost() {
+            return None;
+        }
+        let those = |holds: fn(&PodFacts) -> bool| {
+            let pods: Vec<_> =
+                self.survey.pods.iter().filter(|it| holds(it.1)).map(|it| it.0).collect();
+            (!pods.is_empty()).then(|| listed(&pods))
+        };
+        let seeds = those(|it| it.is_own_seed).map(|pods| format!("The seeds name {pods}: after the loss of its volume, a seed founds an empty cluster."));
+        let ordered = those(|it| it.is_ordered).map(|pods| {
+            format!(
+                "With OrderedReady, Kubernetes does not recreate {pods} while an earlier pod is \
+                 lost, so a recovery could not restart the survivors."
+            )
+        });
+        let faults: Vec<_> = seeds.into_iter().chain(ordered).collect();
+        let remedy = "Change the StatefulSet while the cluster works: `group0-operator explain \
+                      scylladb/statefulset` has the steps.";
+        (!faults.is_empty())
+            .then(|| ExplainedFinding::new(Code::RecoveryObstacle, faults.join(" ")).remedy(remedy))
     }
 
     fn bad_file(&self, file: &NextFile, mut pods: Vec<String>) -> Option<ExplainedFinding> {

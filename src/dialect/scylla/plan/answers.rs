@@ -112,6 +112,9 @@ pub(in crate::dialect::scylla) fn survey(input: &PlanInput<'_>) -> Survey {
         let facts = PodFacts {
             crash,
             is_own_seed: home.is_own_seed,
+            is_ordered: name.ordinal > 0
+                && !home.is_managed
+                && input.set_of(name.rack).is_ok_and(|it| !it.parallel),
             ..PodFacts::new(home.machine.clone(), file)
         };
         survey.pods.insert(name.name.clone(), facts);
