@@ -18,6 +18,7 @@ use super::{
         finding::{Cure, ExplainedFinding},
         table::{Ban, Policy, policy},
     },
+    gossip_key::disables_raft,
 };
 use crate::model::{
     finding::Code,
@@ -132,8 +133,27 @@ impl Gate<'_> {
                  may get.",
             );
         }
+        if self.begins_schema_move(hosts) && !self.allowed.contains(&Code::SchemaNotOnRaft) {
+            let message = "This restart would begin the move of the schema to Raft, which cannot be \
+                           undone: it gives consistent_cluster_management to the last node without \
+                           it. Approve a Group0Upgrade with spec.roll, or set that key to false. \
+                           To move by hand, ask ok-to-stop with --allow SchemaNotOnRaft.";
+            ruling.object(Ground::Unhealthy, message);
+        }
         self.replicas(hosts, &running, &mut ruling);
         ruling
+    }
+
+    /// Whether these pods are the last that run without Raft, and would start with it.
+    fn begins_schema_move(&self, hosts: &BTreeSet<Uuid>) -> bool {
+        let mut without = self.view.facts().filter(|it| it.disables_raft).peekable();
+        without.peek().is_some()
+            && without.all(|node| {
+                let pod = self.view.survey.pods.get(&self.view.name(node.host_id));
+                let file =
+                    pod.and_then(|it| it.file.as_ref()).filter(|_| hosts.contains(&node.host_id));
+                file.is_some_and(|it| !disables_raft(it.enables_raft, node))
+            })
     }
 
     /// Says whether a dead host may be removed, or one that lives be decommissioned.

@@ -76,10 +76,11 @@ impl Terms {
             goal,
             levels: Consistency::USUAL.into(),
             ignored: Vec::new(),
-            allowed: (goal == Goal::WithoutForcedGossip)
-                .then_some(Code::GossipForced)
-                .into_iter()
-                .collect(),
+            allowed: if GossipKey::of_goal(goal).is_some() {
+                vec![Code::GossipForced, Code::SchemaNotOnRaft]
+            } else {
+                Vec::new()
+            },
             is_parallel: false,
             prepares: true,
             patience: SignedDuration::from_mins(30),
@@ -125,4 +126,23 @@ impl Terms {
             allowed: &self.allowed,
         }
     }
+}
+
+#[test]
+fn only_an_approved_roll_restarts_the_last_pod_without_raft() {
+    use crate::dialect::scylla::cluster::{pod::NextFile, recorded::recorded, survey::Survey};
+    let is_refused = |without_raft, flag, goal| {
+        let mut survey = Survey::of(recorded("a-legacy-healthy"));
+        for (number, node) in survey.nodes.iter_mut().enumerate() {
+            let facts = node.answer.as_mut().unwrap();
+            (facts.version, facts.disables_raft) = ("5.4.9".into(), number < without_raft);
+            survey.pods.entry(node.name.clone()).or_default().file =
+                Some(NextFile { enables_raft: Some(flag), ..NextFile::default() });
+        }
+        let (view, hosts) = (View::of(&survey).unwrap(), [survey.nodes[0].host_id.unwrap()].into());
+        let ruling = Terms::new(goal).gate(&view, &[]).stop(&hosts);
+        ruling.objections.iter().any(|it| it.message.contains("would begin the move"))
+    };
+    assert!(is_refused(1, true, Goal::Restart) && !is_refused(1, true, Goal::WithRaftSchema));
+    assert!(!is_refused(2, true, Goal::Restart) && !is_refused(1, false, Goal::Restart));
 }
