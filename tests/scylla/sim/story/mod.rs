@@ -1,5 +1,6 @@
 //! What a story supplies to the world, and the two checks that each story must pass.
 
+mod advice;
 mod leader;
 mod recovery;
 mod topology;

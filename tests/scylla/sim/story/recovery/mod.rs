@@ -239,7 +239,9 @@ impl World<Recovery> {
                 .any(|it| it.type_ == "RecoveryRequired" && it.status == "True");
             match status.recovery.as_ref().filter(|shown| shown.step == "Done") {
                 Some(done) => {
-                    return done.plan.concat().contains("repair") && !is_required && self.is_whole();
+                    return done.plan.concat().contains("repair")
+                        && !is_required
+                        && self.is_whole();
                 }
                 None if is_required => self.reconcile(),
                 None => break,
