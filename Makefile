@@ -221,7 +221,7 @@ e2e-scylla: PROFILE = release
 e2e-scylla: images
 	tests/support/cluster/tools gitops
 	tests/support/cluster/up $(IMAGES)/group0-operator.tar $(ARCHIVES)
-	tests/support/cluster/engine run tests/kubernetes/e2e/scylla/run --program $(BUILT)/group0-operator $(OPTIONS) $(or $(STORIES),managed again plain synced routed drains lost)
+	tests/support/cluster/engine run tests/kubernetes/e2e/scylla/run --program $(BUILT)/group0-operator $(OPTIONS) $(or $(STORIES),usual usual-lost managed again plain synced routed drains lost)
 
 .PHONY: clean
 clean: ## remove build output and what the demo left

@@ -42,7 +42,7 @@ class Database:
     def __init__(self, namespace, image, program):
         self.namespace, self.image = namespace, image
         self.plugin = [program, "kubectl", "-n", namespace]
-        self.set = "db" if namespace.endswith(("plain", "seeded", "old")) else "db-dc-a"
+        self.set = "db" if namespace.endswith(("plain", "seeded", "old", "usual")) else "db-dc-a"
         self.pods = [f"{self.set}-{ordinal}" for ordinal in range(5 if namespace.endswith("five") else 3)]
         self.racks = "abc" if namespace.endswith("racks") else "a"
         if len(self.racks) > 1:
@@ -94,13 +94,16 @@ class Database:
             "developerMode": True, "scyllaArgs": OPTIONS, "datacenter": {"name": "dc", "racks": [rack | {"name": it} for it in self.racks]}})
         self.ready()
 
-    def plain(self, is_seed_in_template):
-        """Pod 0 is the only seed, and each container keeps the scylla.yaml of its start. That is the file of the image."""
+    def shipped(self):
         self.kubectl("run", "shipped", f"--image={self.image}", "--restart=Never", "--command", "--", "cat", "/etc/scylla/scylla.yaml")
         self.kubectl("wait", "pod/shipped", "--for=jsonpath={.status.phase}=Succeeded", "--timeout=10m")
+        return self.kubectl("logs", "shipped")
+
+    def plain(self, is_seed_in_template):
+        """Pod 0 is the only seed, and each container keeps the scylla.yaml of its start. That is the file of the image."""
         seed = f"db-0.db.{self.namespace}.svc.cluster.local"
         own = {"endpoint_snitch": "GossipingPropertyFileSnitch"} | ({} if is_seed_in_template else {"seeds": seed})
-        self.configure(changed(self.kubectl("logs", "shipped"), own | (WITHOUT_RAFT if self.is_old else {})))
+        self.configure(changed(self.shipped(), own | (WITHOUT_RAFT if self.is_old else {})))
         labels = {"app": "scylla"}
         self.apply("v1", "Service", "db", spec={"clusterIP": "None", "selector": labels, "publishNotReadyAddresses": True})
         start = ("printf 'dc=dc\\nrack=a\\n' >/etc/scylla/cassandra-rackdc.properties; SCYLLA_CONF=/etc/scylla exec scylla --smp=1 "
@@ -126,6 +129,15 @@ class Database:
 
     @contextlib.contextmanager
     def client(self, pod=None, limit=120):
+        if self.namespace.endswith("usual"):
+            # No port-forward reaches the pod's IP. This route is in the network namespace of kind's engine.
+            status = self.get(f"pod/{pod or self.pods[2]}")["status"]
+            run("ip", "route", "replace", status["podIP"], "via", status["hostIP"])
+            try:
+                yield Client(9042, limit, status["podIP"])
+            finally:
+                run("ip", "route", "delete", status["podIP"])
+            return
         with subprocess.Popen(["kubectl", "-n", self.namespace, "port-forward", pod or self.pods[2], ":9042"],
                               stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as forward:
             try:
@@ -139,9 +151,12 @@ class Database:
         """Writes rows at ALL, and remembers their tokens."""
         self.tokens = {}
         with self.client() as client:
-            for name, copies, tablets in ("shop", 3, TABLETS), ("single", 1, TABLETS), ("ring", 2, "'enabled': false"):
+            release = [int(it) for it in client.cql("SELECT version FROM system.versions")[0][0].split(".")[:2]]
+            # Earlier releases cannot recover tablets.
+            usual = TABLETS if release >= [2025, 2] else "'enabled': false"
+            for name, copies, tablets in ("shop", 3, usual), ("single", 1, usual), ("ring", 2, "'enabled': false"):
                 client.cql(f"CREATE KEYSPACE IF NOT EXISTS {name} WITH replication = {{'class': 'NetworkTopologyStrategy', 'dc': {copies}}} "
-                           + ("" if self.is_old else f"AND tablets = {{{tablets}}}"))
+                           + ("" if release < [6] else f"AND tablets = {{{tablets}}}"))
                 client.cql(f"CREATE TABLE IF NOT EXISTS {name}.rows (id int PRIMARY KEY)")
                 write(client, f"{name}.rows", range(ROWS), "ALL")
                 self.tokens[f"{name}.rows"] = read(client, f"{name}.rows")
@@ -166,8 +181,8 @@ class Database:
 
 
 class Client(record.Cql):
-    def __init__(self, port, limit):
-        super().__init__("127.0.0.1", limit, SUPERUSER, port=port)
+    def __init__(self, port, limit, address="127.0.0.1"):
+        super().__init__(address, limit, SUPERUSER, port=port)
 
     def cql(self, statement, level="ONE"):
         answer = self.select(statement, level)

@@ -78,14 +78,15 @@ def all_at_once(database):
     return codes
 
 
+def routes(database, verb):
+    for machine in database.get("nodes")["items"]:
+        run("docker", "exec", machine["metadata"]["name"], "ip", "route", verb, "unreachable", machine["spec"]["podCIDR"])
+
+
 def with_routes(database):
     """kind drops the packets for a pod that is gone, so a peer waits two minutes for its connection. Here they are rejected."""
-    def routes(verb):
-        for machine in database.get("nodes")["items"]:
-            run("docker", "exec", machine["metadata"]["name"], "ip", "route", verb, "unreachable", machine["spec"]["podCIDR"])
-
-    routes("replace")
+    routes(database, "replace")
     try:
         assert not all_at_once(database)[RETRIED]
     finally:
-        routes("delete")
+        routes(database, "delete")

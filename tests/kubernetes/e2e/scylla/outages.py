@@ -12,9 +12,9 @@ MACHINE = ROOT / "tests/support/cluster/machine"
 CRASH = "pkill -KILL -x scylla"
 
 
-def recover(database, interrupt_at=None, answer=None):
+def recover(database, *options, interrupt_at=None, answer=None):
     """Returns the exit code and the screen. With an `answer`, the command has a terminal, and neither `--yes` nor `--lost`."""
-    line = [*database.plugin, "recover", *database.access]
+    line = [*database.plugin, "recover", *database.access, *options]
     keyboard, terminal = pty.openpty()
     os.write(keyboard, f"{answer}\n".encode())
     line, given = (line, terminal) if answer else ([*line, "--yes", "--lost", ",".join(database.lost)], subprocess.DEVNULL)
@@ -28,6 +28,12 @@ def recover(database, interrupt_at=None, answer=None):
     os.close(keyboard)
     os.close(terminal)
     return process.returncode, text
+
+
+def printed(screen):
+    """Returns the commands of the last message. A refusal that was cleared stays in the status for a moment."""
+    last = re.split(r"(?m)^\d\d:\d\d:\d\d  (?!Remove that cause)", screen)[-1]
+    return re.findall(r"(?:: |^    )(kubectl (?!group0).*)", last, re.MULTILINE)
 
 
 def lose_machines(database):
@@ -112,9 +118,7 @@ def refusals(database):
         code, text = recover(database)
         if code == 0:
             break
-        # A refusal that was cleared stays in the status for a moment, so only the last message counts.
-        last = re.split(r"(?m)^\d\d:\d\d:\d\d  (?!Remove that cause)", text)[-1]
-        commands = re.findall(r"(?:: |^    )(kubectl (?:patch|label|delete|apply) .*)", last, re.MULTILINE)
+        commands = printed(text)
         assert code == 3 and commands and database.get("configmap/scylla-config")["data"]["scylla.yaml"] == database.settings
         for command in commands:
             say(f"person: {command}")

@@ -1,0 +1,104 @@
+"""The StatefulSet that people write: the entry point of ScyllaDB's image, --seeds with pod 0, and Kubernetes' defaults."""
+import re
+import subprocess
+import tempfile
+
+import drains
+import outages
+from database import OPTIONS, ROOT, ROWS, SPREAD, changed, exposure, run, say, until
+
+# The place in the image of each file under dist/ in ScyllaDB's source. Housekeeping is left out, because it calls home.
+ENTRY_POINT = {f"docker/{it}": f"/{it}" for it in (
+    "docker-entrypoint.py", "scyllasetup.py", "commandlineparser.py", "etc/supervisord.conf", "etc/supervisord.conf.d/scylla-server.conf")} | {
+    f"common/supervisor/{it}": f"/opt/scylladb/supervisor/{it}" for it in ("scylla-server.sh", "scylla_util.sh")}
+# The seed, the order of the pods and the fence each end one run.
+RUNS_MAX = 4
+
+
+def create(database, source):
+    """With the `source` of ScyllaDB, the image need not have the entry point."""
+    drains.routes(database, "replace")
+    database.configure(changed(database.shipped(), {"endpoint_snitch": "GossipingPropertyFileSnitch"}))
+    files = {"/etc/scylla/cassandra-rackdc.properties": "dc=dc\nrack=a\n"}
+    files |= {place: (source / "dist" / name).read_text() for name, place in ENTRY_POINT.items() if source}
+    database.apply("v1", "ConfigMap", "files", data={place.rpartition("/")[2]: text for place, text in files.items()})
+    mounts = [{"name": "files", "mountPath": it, "subPath": it.rpartition("/")[2]} for it in files]
+    mounts += [{"name": "data", "mountPath": "/var/lib/scylla"}, {"name": "settings", "mountPath": "/etc/scylla/scylla.yaml", "subPath": "scylla.yaml"}]
+    container = {"name": "scylla", "image": database.image, "readinessProbe": {"tcpSocket": {"port": 9042}}, "volumeMounts": mounts,
+                 "args": ["--seeds", f"db-0.db.{database.namespace}.svc.cluster.local", "--smp", "1", "--disable-version-check", *OPTIONS.split()]}
+    volumes = [{"name": "settings", "configMap": {"name": "scylla-config"}}, {"name": "files", "configMap": {"name": "files", "defaultMode": 0o755}}]
+    labels = {"app": "scylla"}
+    claim = {"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}
+    database.apply("v1", "Service", "db", spec={"clusterIP": "None", "selector": labels})
+    database.apply("apps/v1", "StatefulSet", "db", spec={
+        "replicas": 3, "serviceName": "db", "selector": {"matchLabels": labels}, "volumeClaimTemplates": [claim],
+        "template": {"metadata": {"labels": labels}, "spec": {"affinity": SPREAD, "containers": [container], "volumes": volumes}}})
+    database.ready()
+
+
+def health(database, *options):
+    line = [database.plugin[0], "health", "--namespace", database.namespace, *database.access, *options]
+    return " ".join(subprocess.run(line, capture_output=True, text=True).stdout.split())
+
+
+def read(database):
+    """`health` reads the pods as they are, names the permission that it lacks, and sees a crash."""
+    screen = until("a healthy cluster", lambda: ": healthy" in (it := health(database)) and it, 180)
+    say(screen)
+    assert all(it in screen for it in ("RecoveryObstacle", "The seeds name db-0", "OrderedReady"))
+    until("the end of each relay", lambda: "relay" not in database.inside("db-0", "cat /proc/*/cmdline; true"), 30)
+    database.kubectl("create", "role", "reader", "--verb=get,list,create", "--resource=statefulsets,pods,pods/portforward,secrets,services")
+    database.kubectl("create", "rolebinding", "reader", "--role=reader", "--user=reader")
+    assert "pods/exec" in (screen := health(database, "--as", "reader")), screen
+    database.inside("db-1", "echo 'SCYLLA_DOCKER_ARGS=--no-such-option' >/etc/scylla.d/z.conf; " + outages.CRASH)
+    say(until("the crash", lambda: "has crashed" in (it := health(database)) and it, 120))
+    database.kubectl("delete", "pod", "db-1")
+    until("a healthy cluster", lambda: ": healthy" in health(database), 300)
+
+
+def recover(database):
+    """The machines of the pods 0 and 1 are lost. The administrator runs only what is printed."""
+    outages.lose_machines(database)
+    obey(database)
+    verify(database)
+
+
+def obey(database):
+    for _ in range(RUNS_MAX):
+        code, text = outages.recover(database, "--add-nodes")
+        if code == 0:
+            return
+        assert code == 3 and outages.printed(text)
+        for command in outages.printed(text):
+            say(f"person: {command}")
+            with tempfile.TemporaryDirectory() as folder:
+                subprocess.run(["bash", "-c", command], cwd=folder, check=True)
+    raise AssertionError(f"{RUNS_MAX} runs have not completed the recovery")
+
+
+def verify(database):
+    database.ready()
+    say(until("a healthy cluster", lambda: ": healthy" in (it := health(database)) and it, 180))
+    loss, groups = database.get("g0u/db")["status"]["journal"]["databaseRecovery"]["loss"], set()
+    for pod in database.pods:
+        with database.client(pod) as client:
+            groups.add(client.cql("SELECT value FROM system.scylla_local WHERE key = 'raft_group0_id'")[0][0])
+            assert len(client.cql("SELECT id FROM shop.rows")) == ROWS
+            for table, before in database.tokens.items():
+                promised = {key for key, token in before.items() if exposure(loss, table, token) != "LOST"}
+                assert {key for key, in client.cql(f"SELECT id FROM {table}", "QUORUM")} == promised, table
+                say(f"{pod} reads at QUORUM the {len(promised)} promised of {len(before)} rows of {table}")
+    assert len(groups) == 1 and not database.get("networkpolicies")["items"]
+
+
+def fix_addresses(database):
+    """After the manifests for stable addresses, each node broadcasts the address of its Service."""
+    database.kubectl("apply", "-f", ROOT / "examples/stable-addresses/services.yaml")
+    database.kubectl("patch", "statefulset/db", "--patch-file", ROOT / "examples/stable-addresses/patch.yaml")
+    for pod in database.pods:
+        say(run(*database.plugin, "ok-to-stop", pod, "--wait", "10m", "--ignore-keyspace=single,ring"))
+        database.kubectl("delete", "pod", pod)
+        until("a healthy cluster", lambda: re.search(": healthy(?!.*NodeRestarting)", health(database)), 600)
+    with database.client("db-0") as client:
+        peers = {it for it, in client.cql("SELECT peer FROM system.peers")}
+    assert peers == {database.get(f"service/{it}")["spec"]["clusterIP"] for it in database.pods[1:]}, peers
