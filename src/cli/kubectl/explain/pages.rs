@@ -49,6 +49,7 @@ pages! {
     "scylladb/recover-reference",
     "scylladb/rollback-kubernetes",
     "scylladb/route",
+    "scylladb/statefulset",
     "scylladb/upgrade-kubernetes",
     "scylladb/upgrade-reference",
     // The search for a topic prefers the runbooks above.
