@@ -338,7 +338,8 @@ impl Poll {
             // A ring on gossip changes without group 0.
             (known.history != history || facts.is_on_gossip()) && at.elapsed() >= PLACEMENT_EVERY
         };
-        if self.shared.focus.get() != Some(facts.host_id) {
+        let defers_placement = self.shared.focus.get() != Some(facts.host_id);
+        if defers_placement {
             self.placement = None;
         } else if self.placement.as_ref().is_none_or(is_due) {
             let read = session.placement().await;
@@ -348,7 +349,12 @@ impl Poll {
             self.placement = read.ok().map(|it| (Arc::new(it), Instant::now()));
         }
         let placement = self.placement.as_ref().map(|(placement, _)| placement.clone());
-        Details { is_at_rest: Some(since.elapsed() >= AT_REST_AFTER), placement, ..details }
+        Details {
+            is_at_rest: Some(since.elapsed() >= AT_REST_AFTER),
+            placement,
+            defers_placement,
+            ..details
+        }
     }
 
     /// Takes a sample for the health of the cluster, if that is due.

@@ -440,7 +440,11 @@ fn follow(
         && plan.steps.iter().all(|it| it.kind != StepKind::ConfirmLeader || it.is_done());
     let lacks_loss =
         frozen.is_none() && plan.data.is_none() && active.is_some_and(|it| it.loss.is_some());
-    if plan.led.is_some() && (lacks_loss || (!is_read && !recovery::has_begun(situation))) {
+    // Without a leader, a failed reading forbids nothing. But it must have been tried.
+    let is_early = active.is_none() && situation.details.values().all(|it| it.defers_placement);
+    if is_early
+        || (plan.led.is_some() && (lacks_loss || (!is_read && !recovery::has_begun(situation))))
+    {
         let mut waits = input
             .wait(Phase::Recovering, vec![Blocker::RecoveryStepRunning { step: READING.into() }]);
         waits.report.database_recovery =

@@ -74,6 +74,9 @@ pub struct Details {
     /// The replicas of the data. Only one node is asked for them.
     #[serde(skip)]
     pub placement: Option<Arc<Placement>>,
+    /// Whether the poll has left them to another node, or to a later poll.
+    #[serde(skip)]
+    pub defers_placement: bool,
 }
 
 #[derive(Deserialize)]
@@ -123,6 +126,7 @@ impl Details {
                 .collect(),
             is_at_rest: None,
             placement: None,
+            defers_placement: false,
         })
     }
 }
