@@ -24,7 +24,8 @@ def waits(name: str, depth: Depth, work: Tests | str, *after: str, slots: Sequen
 
 
 def computes(name: str, depth: Depth, work: Tests | str, *after: str, slots: Sequence[Slot] = (COMPUTES,)) -> Job:
-    return Job(name, depth, work, after, slots, niceness=19)
+    # The jobs of one profile form a chain, which would otherwise end alone, on one core.
+    return Job(name, depth, work, after, slots, niceness=10 if DEV in slots else 19)
 
 
 def given(job: Job, **env: str) -> Job:
@@ -40,7 +41,6 @@ COUNTED = "{sim}; echo 'test result: ok. 1 passed; 0 failed'"
 WHOLE_NODES = "node::tests::"
 API, MIXED = "released::rust::every_released", "released::mixed::"
 DEV_TESTS = "build", "build-tests"
-FAST_TESTS = "build-fast", "build-fast-scylla"
 DEEP_TESTS = "build-fast", "build-fast-node"
 
 JOBS = [
@@ -48,8 +48,7 @@ JOBS = [
     build("build-tests", DEV, f"{TESTS} --lib --bins --test scylla --test plan --test sim", ["build"]),
     build("build-project", DEV, f"{TESTS} --test project", ["build"]),
     # The longest chain of CI begins here. Late suites would wait beside idle cores.
-    build("build-fast", FAST, "build --workspace --bins --test operator", niceness=7),
-    build("build-fast-scylla", FAST, f"{TESTS} --test scylla"),
+    build("build-fast", FAST, "build --workspace --bins --test operator --test scylla", niceness=2),
     build("build-fast-node", FAST, f"{TESTS} --test node --test shell --test sim"),
     # With --workspace, this would compile the unit tests of all other crates, too.
     build("build-fast-core", FAST, "test --no-run --package group0-core --lib"),
@@ -61,9 +60,9 @@ JOBS = [
     waits("operator", CI, Tests("operator"), "build-fast", slots=[HEAVY], needs="operator"),
     given(waits("scenes", QUICK, Tests("scylla", ["scenes::"], ["scenes::properties::"]), *DEV_TESTS), GROUP0_SCENES="sample"),
     waits("upgrade-and-recovery", QUICK, Tests("scylla", ["recovery_plan::"]), *DEV_TESTS),
-    waits("every-scene", CI, Tests("scylla", EACH_SCENE), *FAST_TESTS),
-    waits("commands", CI, Tests("scylla", ["check::", "recover::"]), *FAST_TESTS),
-    computes("scylla-sim", CI, Tests("scylla", ["sim::"]), *FAST_TESTS),
+    waits("every-scene", CI, Tests("scylla", EACH_SCENE), "build-fast"),
+    waits("commands", CI, Tests("scylla", ["check::", "recover::"]), "build-fast"),
+    computes("scylla-sim", CI, Tests("scylla", ["sim::"]), "build-fast"),
     given(computes("scylla-sim-sample", QUICK, Tests("scylla", SEEDED), *DEV_TESTS), GROUP0_SCYLLA_FIRST_SEED="300", GROUP0_SCYLLA_SEEDS="10"),
 
     # The whole project.
