@@ -10,7 +10,7 @@ use tokio::{
 
 const READ_EVERY: Duration = Duration::from_millis(20);
 
-/// What the operator has reported.
+/// The operator's reports so far.
 #[derive(Clone, Default)]
 pub(crate) struct Progress {
     pub status: Option<Group0UpgradeStatus>,
