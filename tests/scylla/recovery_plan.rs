@@ -139,8 +139,8 @@ async fn recover_says_what_to_do_and_continues_after_a_kill() {
         assert!(String::from_utf8_lossy(&second.stderr).contains("another process"), "{second:?}");
         child.kill().await.unwrap();
         carry_out(&mut cluster, &json!({"request": "restart"}), &start).await;
-        // The journal has the lost hosts and the approval.
-        (arguments, restarts) = (vec!["recover"], restarts + 1);
+        // The journal has the lost hosts and the approval. These nodes cannot repair.
+        (arguments, restarts) = (vec!["recover", "--skip-repair"], restarts + 1);
     };
     assert_eq!((ended.code(), restarts), (Some(0), 2));
     assert_is_in_another_group(&cluster, &former).await;

@@ -24,6 +24,10 @@ pub struct Completion {
     pub(crate) requested_at: Option<Timestamp>,
     /// Since when every node has its topology on Raft.
     pub(crate) moved_at: Option<Timestamp>,
+    /// How often the repair of the present table was repeated after a failure.
+    pub(crate) repeats: u32,
+    /// The error with which the repair was given up.
+    pub(crate) repair_error: Option<String>,
 }
 
 impl Completion {

@@ -44,7 +44,7 @@ async fn execute(scene: &Scene, pod: u32, statement: &str) -> Answer {
 /// Creates the `Group0Upgrade`, and returns its status when the cluster is at rest.
 async fn prepare(scene: &Scene, topology: Topology) -> Group0UpgradeStatus {
     scene
-        .upgrade(json!({"clusterRef": {"dialect": "ScyllaDB"}, "recovery": {"carryOut": true}}))
+        .upgrade(json!({"clusterRef": {"dialect": "ScyllaDB"}, "recovery": {"carryOut": true, "skipRepair": true}}))
         .await;
     let waits = |status: &Group0UpgradeStatus| {
         status.blocked_by == "AwaitingApproval" && is_true(status, "RecoveryPossible")
@@ -139,6 +139,9 @@ async fn one_command_recovers_a_cluster_that_had_no_object() {
     assert!(recovery.confirm_dead.is_empty() && !recovery.carry_out, "{recovery:?}");
     let said = person.does("recover --yes --lost db-1,db-2");
     assert!(said.contains("The recovery is complete"), "{said}");
+    // `group0-node` refuses each repair.
+    let is_real = std::env::var_os("GROUP0_SCYLLA_PROGRAM").is_some();
+    assert_eq!(said.contains("The data is NOT repaired"), !is_real, "{said}");
     let keyspace = "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', \
          'replication_factor': 1}";
     execute(&scene, 0, keyspace).await;

@@ -31,6 +31,8 @@ use crate::{
 };
 
 const REPAIR: DatabaseTask = DatabaseTask::Repair { tablets: false };
+/// A repair that fails more often is left to a person. Group 0 works without it.
+const REPEATS_MAX: u32 = 2;
 /// Only a person removes these obstacles of the move, so the recovery goes on without it, and its ending says so.
 const LASTING: [Code; 3] =
     [Code::GossipForced, Code::TooFewAuthNodes, Code::TooFewDistributedNodes];
@@ -56,14 +58,25 @@ pub(super) fn plan(
     if absent.is_none() && observed.answers().all(NodeFacts::has_moved) {
         stored.moved_at.get_or_insert(input.now);
     }
-    let (work, verdict) =
-        (&completion::wanted(Some(stored), situation), &answers::health(members).readiness);
+    let error = repair_error(input);
+    if stored.repeats >= REPEATS_MAX && error.is_some() {
+        stored.repair_error = error.cloned();
+    }
+    // The next reconcile ends the recovery, once the error is stored.
+    let gives_up = stored.repair_error != recovery.completion.as_ref()?.repair_error;
+    let mut work = completion::wanted(Some(stored), situation);
+    work.repairs |= gives_up;
+    let (work, verdict) = (&work, &answers::health(members).readiness);
     let cluster =
         &Cluster { input, members, situation, survivors, absent, verdict, recovery, work };
     let steps = [Stage::Move, Stage::Add, Stage::Repair].map(|stage| (stage, cluster));
     let ((stage, _), turn) = runner::next(steps, &mut after.advance, input.now)?;
+    let turn = if gives_up { Err(running("give the repair up")) } else { turn };
     match &turn {
         Ok(Action::RecoverDatabase { node, task }) => {
+            let is_same =
+                recovery.last.as_ref().is_some_and(|it| (&it.node, &it.task) == (node, task));
+            stored.repeats = if is_same { stored.repeats + u32::from(error.is_some()) } else { 0 };
             after.last = Some(LastTask { node: node.clone(), task: task.clone(), at: input.now });
         }
         Ok(_) => stored.requested_at = Some(input.now),
@@ -85,6 +98,14 @@ pub(super) fn plan(
     let mut plan = runner::plan(input, Phase::Recovering, turn);
     (plan.journal.database_recovery, plan.report.database_recovery) = (Some(after), Some(report));
     Some(plan)
+}
+
+/// Returns the error of the last action, if that was a repair which has ended.
+fn repair_error<'a>(input: &PlanInput<'a>) -> Option<&'a String> {
+    let failed = input.journal.failed_action.as_ref().filter(|it| !it.is_running)?;
+    let Action::RecoverDatabase { task, .. } = &failed.action else { return None };
+    matches!(task, DatabaseTask::Repair { .. } | DatabaseTask::RepairTable { .. })
+        .then_some(&failed.error)
 }
 
 /// Names the nodes that are silent, or still join.

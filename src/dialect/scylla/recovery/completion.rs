@@ -43,7 +43,7 @@ pub(super) fn of(input: &RecoveryInput, survivors: &[Survivor<'_>]) -> Option<Co
 /// Returns the work without the parts that the user has withdrawn.
 pub(crate) fn wanted(approved: Option<&Completion>, input: &RecoveryInput) -> Completion {
     let mut work = approved.cloned().unwrap_or_default();
-    work.repairs &= !input.skips_repair;
+    work.repairs &= !input.skips_repair && work.repair_error.is_none();
     if !input.adds_nodes {
         work.pods.clear();
         work.nodes.clear();

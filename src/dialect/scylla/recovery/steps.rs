@@ -496,6 +496,9 @@ pub(super) fn afterwards(
              its own. {FIRST_NODE} Do not start a lost node with its old disk."
         )
     });
+    left.extend(covered.repair_error.iter().map(|why| {
+        format!("The data is NOT repaired, so reads can miss rows. The repair has failed: {why}")
+    }));
     if !covered.repairs {
         left.push(format!(
             "Repair every keyspace on every node (`nodetool repair -pr`){tablets}. If all \
