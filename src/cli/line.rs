@@ -3,6 +3,8 @@
 use super::{
     args::Arguments,
     contexts::{self, Context},
+    driver::end,
+    terminal::Output,
     words,
 };
 use crate::model::{error::Error, text::printable};
@@ -18,9 +20,12 @@ pub fn parse() -> Result<Arguments, Error> {
     let command =
         first.subcommand().and_then(|(name, given)| Some((program.find_subcommand(name)?, given)));
     let Some((command, given)) = command.filter(|it| option(it.0, "hosts").is_some()) else {
-        return Ok(Arguments::parse());
+        return Ok(parsed(line));
     };
-    let Some(context) = chosen(given)? else { return Ok(Arguments::parse()) };
+    let Some(context) = chosen(given).inspect_err(|it| end::with_error(output_of_run(), it))?
+    else {
+        return Ok(parsed(line));
+    };
     let end = line.iter().position(|it| it == "--").unwrap_or(line.len());
     line.splice(end..end, additions(&context, command, given));
     Arguments::try_parse_from(line).map_err(|error| {
@@ -34,8 +39,29 @@ pub fn parse() -> Result<Arguments, Error> {
                 ))
             );
         }
-        error.exit()
+        exit(&error)
     })
+}
+
+fn parsed(line: Vec<OsString>) -> Arguments {
+    Arguments::try_parse_from(line).unwrap_or_else(|error| exit(&error))
+}
+
+fn exit(error: &clap::Error) -> ! {
+    if error.use_stderr() {
+        end::with_error(output_of_run(), error);
+    }
+    error.exit()
+}
+
+/// Returns JSON if the line asks a run for that. The parser cannot tell, because it stops at the first mistake.
+fn output_of_run() -> Output {
+    let words: Vec<_> = words::given().collect();
+    let has = |any: &[&str]| words.iter().any(|word| any.contains(&word.as_str()));
+    let wants_json = has(&["-ojson", "-o=json", "--output=json"])
+        || words.windows(2).any(|pair| pair == ["-o", "json"] || pair == ["--output", "json"]);
+    let is_run = has(&["roll", "upgrade", "recover", "move-topology"]) && !has(&["kubectl"]);
+    if wants_json && is_run { Output::Json } else { Output::Text }
 }
 
 fn option<'a>(command: &'a Command, name: &str) -> Option<&'a Arg> {

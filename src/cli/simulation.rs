@@ -105,7 +105,9 @@ pub async fn run(
             let lost = it.lost.iter().flat_map(|Lost(hosts)| hosts).copied().collect();
             site.object =
                 recovery_object(&it, serde_json::from_value(journal).map_err(wrong)?, &lost).0;
-            return drive(&mut site, Recovery::default(), console, Warnings::default()).await;
+            return drive(&mut site, Recovery::default(), console, Warnings::default())
+                .await
+                .map(|it| it.exit_code);
         }
     };
     let stored = site
@@ -113,7 +115,7 @@ pub async fn run(
         .insert(RollJournal::needed(serde_json::from_value(journal).map_err(wrong)?, &request)?);
     site.object = stored.resume(request, site.world.time());
     let procedure = Rolling::at(&mut site);
-    drive(&mut site, procedure, console, Warnings::default()).await
+    drive(&mut site, procedure, console, Warnings::default()).await.map(|it| it.exit_code)
 }
 
 struct Simulated<'a, W> {

@@ -41,6 +41,46 @@ pub(crate) enum Event {
         unit: String,
         last_advance: Timestamp,
     },
+    /// The last event of every run.
+    Result(End),
+}
+
+/// The way in which a run has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct End {
+    pub outcome: Outcome,
+    pub exit_code: u8,
+    /// The word for `--accept` that overrules a halt.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub risk: Option<&'static str>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) enum Outcome {
+    Complete,
+    /// A dry run has a plan.
+    Planned,
+    /// The run has reached a limit that the user has set.
+    Paused,
+    NotNeeded,
+    Refused,
+    NotConfirmed,
+    /// A node or a step has failed.
+    Halted,
+    /// An obstacle has ended a run that had begun.
+    Stopped,
+    /// Another run holds the lock, or has acted.
+    OtherRun,
+    Interrupted,
+    Error,
+}
+
+impl Outcome {
+    pub const fn with_code(self, exit_code: u8) -> End {
+        End { outcome: self, exit_code, risk: None }
+    }
 }
 
 /// The receiver of events.

@@ -10,9 +10,8 @@ use crate::{
     platform::machines::polled::tasks::read_line,
 };
 use k8s_openapi::jiff::Timestamp;
-use serde_json::json;
-use std::sync::Arc;
-use tokio::signal::unix::{SignalKind, signal};
+use serde_json::{Value, json};
+use std::sync::{Arc, Mutex, PoisonError};
 
 pub(crate) struct Console {
     pub events: Events,
@@ -25,14 +24,8 @@ pub(crate) struct Console {
 }
 
 impl Console {
-    pub fn new(output: Output, is_confirmed: bool, cluster: String) -> Self {
-        let render = if output == Output::Json { as_json } else { as_text };
-        Self {
-            events: Events(Arc::new(move |it| terminal::write(&render(&it)))),
-            is_confirmed,
-            has_input: true,
-            cluster,
-        }
+    pub const fn new(events: Events, is_confirmed: bool, cluster: String) -> Self {
+        Self { events, is_confirmed, has_input: true, cluster }
     }
 
     /// Shows a plan under the name of the cluster that it would change.
@@ -69,20 +62,32 @@ impl Console {
     }
 }
 
-/// Waits for Ctrl-C or a request to end. Returns the exit code that a shell reports for that signal.
-pub(super) async fn interrupt() -> Option<u8> {
-    let (mut key, mut end) =
-        (signal(SignalKind::interrupt()).ok()?, signal(SignalKind::terminate()).ok()?);
-    tokio::select! {
-        _ = key.recv() => Some(130),
-        _ = end.recv() => Some(143),
-    }
+/// Returns the receiver that prints in this form.
+pub(super) fn events(output: Output) -> Events {
+    let last = Mutex::default();
+    Events(Arc::new(move |event| {
+        terminal::write(&match output {
+            Output::Json => {
+                as_json(&event, &mut last.lock().unwrap_or_else(PoisonError::into_inner))
+            }
+            Output::Text | Output::Prometheus => as_text(&event),
+        });
+    }))
 }
 
-fn as_json(event: &Event) -> String {
+/// The result repeats the fields of the `last` event, for programs that read only the last line.
+fn as_json(event: &Event, last: &mut Value) -> String {
     let mut fields = json!(event);
+    if let Event::Result(_) = event {
+        for key in ["text", "commands", "lines", "sections"] {
+            if let Some(value) = last.get_mut(key) {
+                fields[key] = value.take();
+            }
+        }
+    }
     fields["time"] = json!(Timestamp::now());
-    printable_json(&format!("{fields}\n"))
+    *last = fields;
+    printable_json(&format!("{last}\n"))
 }
 
 fn as_text(event: &Event) -> String {
@@ -91,6 +96,7 @@ fn as_text(event: &Event) -> String {
         Event::Todo { text, commands } => timed(text, commands),
         Event::Plan { lines, .. } => terminal::plan(lines, "", text_width()),
         Event::Refused { text } => text.clone(),
+        Event::Result(_) => String::new(),
         Event::Question { text } => format!("\n{text} Type yes to go on: "),
         Event::Node { node, state, done, total, .. } => {
             timed(&format!("{node}: {} ({done} of {total} done)", state.name()), &[])

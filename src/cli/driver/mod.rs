@@ -5,6 +5,7 @@
 
 pub(super) mod commands;
 pub(super) mod console;
+pub(super) mod end;
 pub(super) mod recovery;
 pub(super) mod roll;
 mod setback;
@@ -14,48 +15,47 @@ mod waits;
 use super::check::ssh::Warnings;
 use crate::{
     engine::reconcile::{Operator, Reconciled},
-    model::{blocker::Blocker, error::Error, outline::Entry, plan::Plan, unique},
+    model::{
+        blocker::Blocker,
+        error::Error,
+        outline::Entry,
+        plan::Plan,
+        progress::{End, Outcome},
+        unique,
+    },
     platform::machines::site::{Halt, Site},
 };
 use console::Console;
+use end::STOPPED;
 use std::time::Duration;
-
-/// Exit codes.
-pub(super) const FORBIDDEN: u8 = 1;
-pub(super) const STOPPED: u8 = 2;
-pub(super) const NOT_CONFIRMED: u8 = 3;
 
 pub(super) trait Procedure<S: Site> {
     /// The exit code if another run holds the lock from the start.
-    const LOCKED_OUT: u8 = FORBIDDEN;
-
-    /// Whether [`Self::leave`] also runs after Ctrl-C.
-    const EXPLAINS_INTERRUPTS: bool = false;
+    const LOCKED_OUT: u8 = 1;
 
     /// Has the last word, however the command ends.
     fn leave(&mut self, _: &mut S, _: &Console, _is_interrupted: bool) {}
 
-    /// Tells the person about one reconcile. Returns the exit code if the command ends.
+    /// Tells the person about one reconcile. Returns the result if the command ends.
     async fn show(
         &mut self,
         plan: &Plan,
         site: &mut S,
         console: &mut Console,
-    ) -> Result<Option<u8>, Error>;
+    ) -> Result<Option<End>, Error>;
 }
 
-/// Returns the exit code. `warnings` has the failures of ssh that the person has seen.
+/// `warnings` has the failures of ssh that the person has seen.
 pub(super) async fn drive<S: Site, P: Procedure<S>>(
     site: &mut S,
     mut procedure: P,
     mut console: Console,
     warnings: Warnings,
-) -> Result<u8, Error> {
-    let listens = P::EXPLAINS_INTERRUPTS && console.has_input;
-    // To the cluster, an interrupt is a kill.
+) -> Result<End, Error> {
+    let listens = console.has_input;
     let (result, is_interrupted) = tokio::select! {
         biased;
-        Some(code) = console::interrupt(), if listens => (Ok(code), true),
+        Some(end) = end::interrupt(), if listens => (Ok(end), true),
         result = Box::pin(repeat(site, &mut procedure, &mut console, warnings)) => (result, false),
     };
     procedure.leave(site, &console, is_interrupted);
@@ -67,7 +67,7 @@ async fn repeat<S: Site, P: Procedure<S>>(
     procedure: &mut P,
     console: &mut Console,
     mut warnings: Warnings,
-) -> Result<u8, Error> {
+) -> Result<End, Error> {
     let (mut operator, mut ready, mut has_acted) =
         (Operator::default(), Box::pin(site.lock()).await, false);
     loop {
@@ -76,7 +76,11 @@ async fn repeat<S: Site, P: Procedure<S>>(
             Err(Halt::Error(error)) => return Err(error),
             Err(Halt::Locked(why)) => {
                 console.refuse(has_acted, vec![Entry::Item(why)]);
-                return Ok(if has_acted { STOPPED } else { P::LOCKED_OUT });
+                return Ok(Outcome::OtherRun.with_code(if has_acted {
+                    STOPPED.exit_code
+                } else {
+                    P::LOCKED_OUT
+                }));
             }
         }
         let plan = match Box::pin(operator.reconcile(site, &unique::id().to_string())).await {
@@ -91,8 +95,8 @@ async fn repeat<S: Site, P: Procedure<S>>(
         if let Some(why @ Blocker::ChangeReverted { .. }) = plan.report.blockers.first() {
             console.refuse(true, vec![Entry::Item(why.to_string())]);
             return Ok(STOPPED);
-        } else if let Some(code) = Box::pin(procedure.show(&plan, site, console)).await? {
-            return Ok(code);
+        } else if let Some(end) = Box::pin(procedure.show(&plan, site, console)).await? {
+            return Ok(end);
         }
         for line in warnings.unseen(site.failing_routes().into_iter()) {
             console.events.say(line);

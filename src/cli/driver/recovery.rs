@@ -1,8 +1,9 @@
 //! The person's side of `recover`.
 
 use super::{
-    NOT_CONFIRMED, Procedure, STOPPED,
+    Procedure,
     console::Console,
+    end::{COMPLETE, HALTED, NOT_CONFIRMED, PLANNED, RECOVERY_REFUSED, STOPPED},
     setback::Watch,
     waits::{GIVE_UP_AFTER, Waits},
 };
@@ -13,6 +14,7 @@ use crate::{
         finding::RefusalCode,
         outline::Section,
         plan::Plan,
+        progress::End,
     },
     platform::machines::site::{Replacements, Site},
 };
@@ -44,14 +46,20 @@ impl Recovery {
 }
 
 impl<S: Site + Replacements> Procedure<S> for Recovery {
-    const LOCKED_OUT: u8 = STOPPED;
+    const LOCKED_OUT: u8 = RECOVERY_REFUSED.exit_code;
+
+    fn leave(&mut self, _: &mut S, console: &Console, is_interrupted: bool) {
+        if is_interrupted && !self.is_dry_run {
+            console.events.say("Interrupted. A recovery that has begun must be finished: run the same command again.");
+        }
+    }
 
     async fn show(
         &mut self,
         plan: &Plan,
         site: &mut S,
         console: &mut Console,
-    ) -> Result<Option<u8>, Error> {
+    ) -> Result<Option<End>, Error> {
         let (events, shown) = (&console.events.clone(), plan.report.database_recovery.as_ref());
         let lines = shown.map_or(&[][..], |shown| &shown.lines);
         if plan.journal.database_recovery.as_ref().is_some_and(|it| it.ended_at.is_some()) {
@@ -59,7 +67,7 @@ impl<S: Site + Replacements> Procedure<S> for Recovery {
                 "The recovery is complete. `group0-operator health` shows the cluster. Left to do:",
             );
             events.show(Section::read(lines));
-            return Ok(Some(0));
+            return Ok(Some(COMPLETE));
         }
         let begun = plan.journal.active_database_recovery();
         // A recovery that has begun is past its question.
@@ -70,18 +78,18 @@ impl<S: Site + Replacements> Procedure<S> for Recovery {
                 );
             }
             self.show_plan(console, lines, lines);
-            return Ok(Some(0));
+            return Ok(Some(PLANNED));
         }
         self.watch.name_causes(events, plan);
         if self.watch.has_failed(events, plan, site).await {
-            return Ok(Some(STOPPED));
+            return Ok(Some(HALTED));
         }
         let mut gives_up = || self.waits.show(events, plan, site.now()) >= GIVE_UP_AFTER;
         Ok(match plan.report.blockers.first() {
             Some(Blocker::AwaitingApproval { of: Approval::DatabaseRecovery { hash, .. } }) => {
                 self.show_plan(console, lines, &plan.report.guidance.brief);
                 if self.is_dry_run {
-                    return Ok(Some(0));
+                    return Ok(Some(PLANNED));
                 } else if !console.confirms(ARE_OFF).await {
                     return Ok(Some(NOT_CONFIRMED));
                 }
@@ -96,7 +104,7 @@ impl<S: Site + Replacements> Procedure<S> for Recovery {
                 if begun.is_some_and(|it| it.contradiction.is_some()) =>
             {
                 events.say(why);
-                Some(STOPPED)
+                Some(HALTED)
             }
             Some(Blocker::RecoveryRefused {
                 code: RefusalCode::NoView | RefusalCode::LostNodeAlive,
@@ -110,9 +118,9 @@ impl<S: Site + Replacements> Procedure<S> for Recovery {
                 if begun.is_none() =>
             {
                 events.say(why.to_string());
-                Some(STOPPED)
+                Some(RECOVERY_REFUSED)
             }
-            _ => (gives_up() && begun.is_none() && shown.is_none()).then_some(STOPPED),
+            _ => (gives_up() && begun.is_none() && shown.is_none()).then_some(RECOVERY_REFUSED),
         })
     }
 }

@@ -1,8 +1,9 @@
 //! The person's side of `roll` and `upgrade`.
 
 use super::{
-    FORBIDDEN, NOT_CONFIRMED, Procedure, STOPPED, commands,
+    Procedure, commands,
     console::Console,
+    end::{COMPLETE, FORBIDDEN, HALTED, NOT_CONFIRMED, PAUSED, PLANNED, STOPPED},
     waits::{GIVE_UP_AFTER, Waits},
 };
 use crate::{
@@ -15,7 +16,8 @@ use crate::{
         journal::{Action, Journal, Maintenance, Roll, TurnStage},
         outline::Entry,
         plan::Plan,
-        progress::{Event, Events},
+        progress::{End, Event, Events},
+        request::Risk,
     },
     platform::machines::site::Site,
 };
@@ -45,13 +47,13 @@ async fn note(site: &mut impl Site, change: impl FnOnce(&mut Maintenance)) -> Re
     site.write("", &status).await.map(drop).map_err(|it| Error::mistake(it.reason()))
 }
 
-const fn exit_code(run: &Maintenance) -> u8 {
+const fn end_of_refusal(run: &Maintenance) -> End {
     if run.approved.is_some() || run.failure.is_some() { STOPPED } else { FORBIDDEN }
 }
 
-fn refuse(console: &Console, run: &Maintenance, reasons: Vec<Entry>) -> u8 {
-    console.refuse(exit_code(run) == STOPPED, reasons);
-    exit_code(run)
+fn refuse(console: &Console, run: &Maintenance, reasons: Vec<Entry>) -> End {
+    console.refuse(end_of_refusal(run) == STOPPED, reasons);
+    end_of_refusal(run)
 }
 
 fn roll_of(journal: &Journal) -> Option<(Timestamp, Roll)> {
@@ -130,7 +132,7 @@ impl Rolling {
         run: &Maintenance,
         reasons: Vec<Entry>,
         (now, usual): (Timestamp, SignedDuration),
-    ) -> Option<u8> {
+    ) -> Option<End> {
         let first = reasons.first()?.line();
         let lasted = now.duration_since(*self.held.get_or_insert(now));
         if lasted >= run.patience().max(usual) {
@@ -148,7 +150,7 @@ impl Rolling {
         run: &Maintenance,
         plan: &Plan,
         now: Timestamp,
-    ) -> Option<u8> {
+    ) -> Option<End> {
         let reasons = plan.report.blockers.iter().map(|it| Entry::Item(it.to_string())).collect();
         match plan.report.blockers.first()? {
             Blocker::TopologySettling { .. } => {
@@ -169,8 +171,6 @@ impl Rolling {
 }
 
 impl<S: Site> Procedure<S> for Rolling {
-    const EXPLAINS_INTERRUPTS: bool = true;
-
     fn leave(&mut self, site: &mut S, console: &Console, is_interrupted: bool) {
         let Some(journal) = site.object().status.as_ref().and_then(|it| it.journal.as_deref())
         else {
@@ -211,7 +211,7 @@ impl<S: Site> Procedure<S> for Rolling {
         plan: &Plan,
         site: &mut S,
         console: &mut Console,
-    ) -> Result<Option<u8>, Error> {
+    ) -> Result<Option<End>, Error> {
         let (events, now) = (&console.events.clone(), site.now());
         let run = plan
             .journal
@@ -247,7 +247,7 @@ impl<S: Site> Procedure<S> for Rolling {
                     "Restart these nodes?"
                 };
                 if run.request.is_dry_run {
-                    return Ok(Some(0));
+                    return Ok(Some(PLANNED));
                 } else if !console.confirms(question).await {
                     return Ok(Some(NOT_CONFIRMED));
                 }
@@ -269,7 +269,7 @@ impl<S: Site> Procedure<S> for Rolling {
             }
             Notice::Paused(text) => {
                 self.take_stock(events, &plan.journal, &text);
-                return Ok(Some(0));
+                return Ok(Some(PAUSED));
             }
             Notice::Remark(text) => events.say(text),
             Notice::Returning(lacks) => {
@@ -310,7 +310,12 @@ impl<S: Site> Procedure<S> for Rolling {
             Notice::Failed { summary, advice } => {
                 events.say(summary);
                 self.advise(events, run, advice);
-                return Ok(Some(STOPPED));
+                let mut failed =
+                    plan.journal.roll.iter().flat_map(|it| it.in_stage(TurnStage::Failed));
+                return Ok(Some(End {
+                    risk: failed.find_map(|it| it.alarm).map(Risk::name),
+                    ..HALTED
+                }));
             }
             Notice::Stalled { text, dead, survivors } => {
                 self.take_stock(events, &plan.journal, "");
@@ -318,14 +323,14 @@ impl<S: Site> Procedure<S> for Rolling {
                     text,
                     vec![commands::recovery(&survivors, &dead, run.request.means.has_hooks)],
                 );
-                return Ok(Some(exit_code(run)));
+                return Ok(Some(end_of_refusal(run)));
             }
             Notice::Complete(text) => {
                 events.say(text);
                 self.advise(events, run, None);
                 // This comes after the last message: the same command then begins anew.
                 note(site, |it| it.is_open = false).await?;
-                return Ok(Some(0));
+                return Ok(Some(COMPLETE));
             }
         }
         Ok(None)

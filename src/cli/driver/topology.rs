@@ -1,8 +1,9 @@
 //! The person's side of `move-topology`.
 
 use super::{
-    FORBIDDEN, NOT_CONFIRMED, Procedure, STOPPED,
+    Procedure,
     console::Console,
+    end::{COMPLETE, FORBIDDEN, HALTED, NOT_CONFIRMED},
     waits::{GIVE_UP_AFTER, Waits},
 };
 use crate::{
@@ -14,6 +15,7 @@ use crate::{
         journal::Comparison,
         outline::Section,
         plan::Plan,
+        progress::End,
     },
     platform::machines::site::Site,
 };
@@ -27,7 +29,7 @@ impl<S: Site> Procedure<S> for Move {
         plan: &Plan,
         site: &mut S,
         console: &mut Console,
-    ) -> Result<Option<u8>, Error> {
+    ) -> Result<Option<End>, Error> {
         let events = console.events.clone();
         if plan.report.phase == Phase::Complete {
             events.say(
@@ -39,9 +41,9 @@ impl<S: Site> Procedure<S> for Move {
                 events.say(text);
             }
             return Ok(Some(if let Some(Comparison::Differs(_)) = comparison {
-                STOPPED
+                HALTED
             } else {
-                0
+                COMPLETE
             }));
         } else if let Some(Blocker::AwaitingApproval { of: Approval::Topology { run_id } }) =
             plan.report.blockers.first()

@@ -11,9 +11,9 @@ use super::{
         source::{Cluster, Purpose, Source},
     },
     driver::{
-        FORBIDDEN, NOT_CONFIRMED, STOPPED,
         console::Console,
         drive,
+        end::{FORBIDDEN, NOT_CONFIRMED, NOT_NEEDED, RECOVERY_REFUSED, with_result},
         recovery::{ARE_OFF, Recovery},
         topology::Move,
     },
@@ -26,7 +26,7 @@ use crate::{
         error::Error,
         observe::HostId,
         outline::Section,
-        progress::{Event, Events},
+        progress::{End, Event, Events},
         text::printable,
     },
     platform::machines::{
@@ -43,6 +43,10 @@ use uuid::Uuid;
 
 /// Recovers a cluster. Returns the exit code.
 pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
+    with_result(arguments.cluster.output, |events| start_recovery(arguments, events)).await
+}
+
+async fn start_recovery(arguments: &RecoverArguments, events: Events) -> Result<End, Error> {
     demand_hosts(&arguments.cluster)?;
     let is_needed = !arguments.dry_run || arguments.journal.exists();
     let (file, stored) = is_needed
@@ -56,7 +60,7 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
     let facts = (begun.is_none() && !arguments.dry_run)
         .then(|| beside(&arguments.journal, &format!("facts-{}", Timestamp::now().as_second())));
     let (source, mut cluster) = read(&arguments.cluster, stored.as_ref(), facts.as_deref()).await?;
-    let mut console = Console::new(arguments.cluster.output, arguments.yes, cluster.title());
+    let mut console = Console::new(events, arguments.yes, cluster.title());
     let (access, events) = (&source.settings.access, console.events.clone());
     let hooks = &Hooks {
         replace: arguments.replace.clone(),
@@ -87,7 +91,7 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
                 .await
                 .map_err(|lines| {
                     events.show(Section::read(&lines));
-                    STOPPED
+                    RECOVERY_REFUSED
                 })
         }
         // A survivor may be restarting.
@@ -127,8 +131,8 @@ pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
     drive(&mut site, procedure, console, source.warnings).await
 }
 
-/// Prints a refusal, and returns its exit code. If no recovery is needed, also prints what the last one has left to do.
-fn refuse(events: &Events, (code, text): (u8, String), stored: Option<&Group0Upgrade>) -> u8 {
+/// Prints a refusal. If no recovery is needed, also prints what the last one has left to do.
+fn refuse(events: &Events, (code, text): (u8, String), stored: Option<&Group0Upgrade>) -> End {
     events.emit(Event::Refused { text });
     let ended = stored
         .and_then(|it| it.status.as_ref()?.journal.as_ref()?.database_recovery.as_ref())
@@ -141,7 +145,7 @@ fn refuse(events: &Events, (code, text): (u8, String), stored: Option<&Group0Upg
             stored.is_some_and(|it| it.spec.recovery.skip_repair),
         )));
     }
-    code
+    if code == NOT_NEEDED.exit_code { NOT_NEEDED } else { RECOVERY_REFUSED }
 }
 
 /// Returns the object for these options, and whether ScyllaDB has called a lost host alive before.
@@ -191,6 +195,10 @@ fn to_replace(
 
 /// Moves the topology of a cluster to Raft. Returns the exit code.
 pub async fn move_topology(arguments: &MoveArguments) -> Result<u8, Error> {
+    with_result(arguments.cluster.output, |events| start_move(arguments, events)).await
+}
+
+async fn start_move(arguments: &MoveArguments, events: Events) -> Result<End, Error> {
     demand_hosts(&arguments.cluster)?;
     let (file, stored) = JournalFile::open(&arguments.journal)?;
     let (source, cluster) = read(&arguments.cluster, stored.as_ref(), None).await?;
@@ -199,10 +207,8 @@ pub async fn move_topology(arguments: &MoveArguments) -> Result<u8, Error> {
             .as_ref()
             .is_some_and(|it| it.point_of_no_return_at.is_some() && it.completed_at.is_none())
     };
-    let (stored, console) = (
-        stored.filter(is_open),
-        Console::new(arguments.cluster.output, arguments.yes, cluster.title()),
-    );
+    let (stored, console) =
+        (stored.filter(is_open), Console::new(events, arguments.yes, cluster.title()));
     if let Some(why) =
         routes::against_move(&cluster, source.ssh.is_some()).filter(|_| stored.is_none())
     {

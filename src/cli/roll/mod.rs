@@ -10,7 +10,7 @@ use super::{
         source::{Cluster, Source},
         ssh::Warnings,
     },
-    driver::{console::Console, drive, roll::Rolling},
+    driver::{console::Console, drive, end::with_result, roll::Rolling},
     terminal::Output,
 };
 use crate::{
@@ -21,6 +21,7 @@ use crate::{
     },
     model::{
         error::Error,
+        progress::{End, Events},
         request::{Entrance, Request},
         text::{meant, printable},
     },
@@ -37,19 +38,26 @@ use uuid::Uuid;
 
 /// Restarts nodes. Returns the exit code.
 pub async fn run(arguments: &RollArguments) -> Result<u8, Error> {
-    Box::pin(start(&arguments.options, arguments.request()?, Some(arguments))).await
+    with_result(arguments.options.cluster.output, async |events| {
+        start(&arguments.options, arguments.request()?, Some(arguments), events).await
+    })
+    .await
 }
 
 /// Does all that is left before the next release, and installs that. Returns the exit code.
 pub async fn upgrade(arguments: &UpgradeArguments) -> Result<u8, Error> {
-    Box::pin(start(&arguments.options, arguments.request()?, None)).await
+    with_result(arguments.options.cluster.output, async |events| {
+        start(&arguments.options, arguments.request()?, None, events).await
+    })
+    .await
 }
 
 async fn start(
     options: &Options,
     mut request: Request,
     roll: Option<&RollArguments>,
-) -> Result<u8, Error> {
+    events: Events,
+) -> Result<End, Error> {
     let (mut source, sessions) = (Source::of(&options.cluster).await?, Sessions::default());
     source.sessions = Some(sessions.clone());
     let access = &source.settings.access;
@@ -71,7 +79,7 @@ async fn start(
         request.chosen = chosen(arguments, &reader.source, &view).await?;
         check_keys(arguments, &reader.source, &cluster, &view).await?;
     }
-    let console = Console::new(options.cluster.output, options.yes, cluster.title());
+    let console = Console::new(events, options.yes, cluster.title());
     let hooks = Hooks {
         keeps_output_clean: options.cluster.output == Output::Json,
         ..options.hooks.clone()
