@@ -84,7 +84,7 @@ pub(super) struct Options {
     /// Undo an unfinished upgrade, or the settings of the last roll. A failed node goes first, also if it is down.
     #[arg(long, group = "direction", conflicts_with_all = ["stop_after", "stop_before_last", "check", "from"])]
     rollback: bool,
-    /// Runs as root on each machine, while its node still serves. It must not stop the node, and may run
+    /// Runs as root on each machine, while its node still serves. It must not stop the node, needs no drain, and may run
     /// again after a kill. With --restart or --stop, it runs here, and gets $NODE. @FILE sends a local script.
     #[arg(long, value_name = "COMMAND", value_parser = command)]
     prepare: Option<String>,

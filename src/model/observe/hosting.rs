@@ -102,6 +102,8 @@ pub struct Home {
     pub traffic: Option<Result<super::Traffic, String>>,
     /// The result of the user's check, if it has run for this observation.
     pub check: Option<Result<(), String>>,
+    /// Why ssh does not let this program in, although the machine is alive.
+    pub lockout: Option<String>,
 }
 
 /// What Kubernetes remembers of the node in a pod.

@@ -37,7 +37,10 @@ pub(crate) enum Mode {
     Bootstrapping,
     Normal,
     Leaving,
-    /// It is drained, or in maintenance mode.
+    Draining,
+    /// Only a restart lets it serve again.
+    Drained,
+    /// It is in maintenance mode, for example.
     Other,
 }
 
@@ -47,6 +50,8 @@ impl Mode {
             "STARTING" | "JOINING" => Self::Starting,
             "BOOTSTRAP" => Self::Bootstrapping,
             "NORMAL" => Self::Normal,
+            "DRAINING" => Self::Draining,
+            "DRAINED" => Self::Drained,
             "LEAVING" | "DECOMMISSIONED" => Self::Leaving,
             _ => Self::Other,
         }

@@ -29,6 +29,7 @@ enum Absence {
     Off,
     Starts,
     Crashed,
+    Drains,
     /// Its process runs, so `systemctl start` would do nothing.
     Withdrawn,
     Replaced,
@@ -119,6 +120,7 @@ impl Cluster<'_> {
                 (State::Excluded, _) => Absence::LeftBehind,
                 (State::Down, _) if self.survey.crash(&member.node).is_some() => Absence::Crashed,
                 (State::Down, None) => Absence::Off,
+                (State::Down, Some(Mode::Draining)) => Absence::Drains,
                 (State::Down, Some(Mode::Starting)) => Absence::Starts,
                 (State::Down, Some(Mode::Normal)) if is_young => Absence::Starts,
                 (State::Down, Some(_)) => Absence::Withdrawn,
@@ -178,6 +180,11 @@ impl Cluster<'_> {
                 "The node is down, although its process is starting.",
                 "If you have just started it, wait. Otherwise its start hangs or crashes: read \
                  its log.",
+                Remedy::Log,
+            ),
+            Absence::Drains => down(
+                "The node is down, and is still draining.",
+                "Wait: a large node drains for 20 minutes. Its log shows the progress.",
                 Remedy::Log,
             ),
             Absence::Withdrawn => down(

@@ -59,6 +59,8 @@ pub(crate) struct Effect {
     pub advance: Option<String>,
     /// Whether it is done without a restart.
     pub is_settled: bool,
+    /// Whether a fault of ssh hides it, so that its silence proves nothing.
+    pub is_hidden: bool,
 }
 
 /// Records which nodes are done, have failed, or need another turn. Returns what each restarting node still lacks.
@@ -123,8 +125,9 @@ fn update(turn: &mut Turn, view: &View<'_>, terms: &Terms, effect: Effect) -> Op
         (TurnStage::Restarting, _, Some(lack)) => {
             turn.back_at = None;
             let is_stopped = turn.process.is_none() || process(view, turn.host) != turn.process;
-            let Some(patience) =
-                is_stopped.then(|| overdue(turn, view, terms, effect.advance)).flatten()
+            let Some(patience) = (is_stopped && !effect.is_hidden)
+                .then(|| overdue(turn, view, terms, effect.advance))
+                .flatten()
             else {
                 return Some(lack);
             };

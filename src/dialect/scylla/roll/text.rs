@@ -128,7 +128,7 @@ fn tasks(job: &Job, request: &Request) -> Vec<Entry> {
         all.push(Entry::item("Check that it may stop, and restart it with your command."));
     } else {
         all.push(Entry::Item(format!(
-            "Check that it may stop, and restart the service {}.",
+            "Check that it may stop, and restart the service {}. Its stop drains it.",
             means.unit
         )));
     }

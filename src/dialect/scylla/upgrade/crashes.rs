@@ -28,20 +28,24 @@ pub(super) fn has_gone(view: &View<'_>, turn: &Turn) -> bool {
 }
 
 /// Records the process that has returned. A successor takes its place if a person is known to have started that:
-/// in a new pod, or between two runs.
+/// in a new pod, or by systemd after its trial. A reboot erases the crashes, so the node repeats its trial.
 pub(super) fn note_process(context: Context<'_>, view: &View<'_>, turn: &mut Turn) {
     let Some(process) = roll::process(view, turn.host).filter(|it| Some(*it) != turn.process)
     else {
         return;
     };
     let uid = pod(context, turn).map(|it| it.uid.clone()).unwrap_or_default();
-    let is_orderly = context.run().is_some_and(|it| it.approved.is_none())
-        && context.inspection(turn.host).is_some_and(|it| {
-            it.age.is_zero()
-                && it.shows_crashes_since.is_some_and(|since| {
-                    turn.back_at.or(turn.requested_at).is_none_or(|at| since <= at)
-                })
-        });
+    let is_excused =
+        context.run().is_some_and(|it| it.approved.is_none() || turn.stage == TurnStage::Done);
+    let seen = context
+        .inspection(turn.host)
+        .filter(|it| is_excused && it.age.is_zero() && it.mishap.is_none());
+    let boot = seen.and_then(|it| it.shows_crashes_since);
+    let is_orderly =
+        boot.is_some_and(|boot| turn.back_at.or(turn.requested_at).is_none_or(|at| boot <= at));
+    if boot.is_some() && !is_orderly && turn.stage == TurnStage::Done && has_gone(view, turn) {
+        turn.watch_again(context.input.now);
+    }
     if matches!(turn.stage, TurnStage::Restarting | TurnStage::Done)
         && (is_orderly || turn.returned.as_ref().is_none_or(|it| it.1 != uid))
     {

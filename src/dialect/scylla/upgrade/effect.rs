@@ -3,7 +3,7 @@
 use super::{crashes, rollback, step::Context, trial};
 use crate::{
     dialect::scylla::{
-        cluster::view::View,
+        cluster::{liveness::Liveness, view::View},
         gossip_key::GossipKey,
         roll::{self, Effect, Fault},
     },
@@ -131,9 +131,22 @@ pub(super) fn of(context: Context<'_>, view: &View<'_>, job: &Job, turn: &Turn) 
             if let Some(Service::Ended(why)) = &it.service { Some(why.clone()) } else { None }
         }),
         advance: inspection.and_then(|it| it.advance.clone()),
+        is_hidden: hidden_by(context, view, turn.host).is_some(),
         is_settled: rollback::is_settled(context, view, job, turn.host),
         ..Effect::default()
     }
+}
+
+/// Returns the fault of ssh that keeps this node from being judged. A machine that cannot be reached may have died,
+/// so that counts only while its peers see the node up.
+pub(super) fn hidden_by<'a>(
+    context: Context<'a>,
+    view: &View<'_>,
+    host: Uuid,
+) -> Option<&'a String> {
+    let (home, member) = (context.home(host)?, view.member(host).filter(|it| !it.is_witness)?);
+    let fault = home.inspection.as_ref().and_then(|it| it.fault.as_ref());
+    home.lockout.as_ref().or(fault.filter(|_| member.liveness == Liveness::Alive))
 }
 
 /// Adds whether the change works.

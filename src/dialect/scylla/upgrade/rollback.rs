@@ -3,7 +3,7 @@
 use super::step::Context;
 use crate::{
     dialect::scylla::{
-        cluster::{release::Release, view::View},
+        cluster::{release::Release, states::Mode, view::View},
         gossip_key::GossipKey,
         roll::{self, Batch},
     },
@@ -104,10 +104,17 @@ pub(super) fn has_former_packages(context: Context<'_>, job: &Job, host: Uuid) -
     Some(installed.to_string() == job.restored_release()?)
 }
 
+/// Whether the node is drained, and this roll has begun its preparation.
+pub(super) fn is_drained(view: &View<'_>, job: &Job, host: Uuid) -> bool {
+    job.former.contains_key(&host)
+        && view.member(host).is_some_and(|it| it.mode == Some(Mode::Drained))
+}
+
 /// Whether this node is as it was before the roll, without a restart.
 pub(super) fn is_settled(context: Context<'_>, view: &View<'_>, job: &Job, host: Uuid) -> bool {
     let (former, process) = (job.former.get(&host), roll::process(view, host));
     if job.undoes.is_none()
+        || is_drained(view, job, host)
         || former.is_some_and(|it| it.is_pending || job.changes.prepare.is_some())
     {
         return false;

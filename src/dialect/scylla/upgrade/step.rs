@@ -21,7 +21,7 @@ use crate::{
         finding::Code,
         guidance::Guidance,
         journal::{Action, Journal, Maintenance, MaintenanceTask},
-        observe::{HostId, Hosting, Inspection, PodName},
+        observe::{Home, HostId, Hosting, Inspection, PodName},
         outline::Section,
         plan::Plan,
         request::{Goal, Risk, Target},
@@ -149,6 +149,10 @@ impl<'a> Context<'a> {
 
     pub fn all_nodes(self) -> BTreeSet<PodName> {
         self.input.observed.nodes.keys().cloned().collect()
+    }
+
+    pub fn home(self, host: Uuid) -> Option<&'a Home> {
+        self.hosting().homes.get(self.node(host)?)
     }
 
     pub fn inspection(self, host: Uuid) -> Option<&'a Inspection> {

@@ -13,9 +13,17 @@ use crate::{
     model::{act::Failure, request::Means},
 };
 use clap::Args;
-use std::{fs, io, process::Stdio};
+use std::{
+    fs,
+    io::{self, Write},
+    process::Stdio,
+    time::Duration,
+};
 use tempfile::NamedTempFile;
-use tokio::process::Command;
+use tokio::{process::Command, time::timeout};
+
+/// The output of a command is passed on so often.
+const RELAY_EVERY: Duration = Duration::from_millis(100);
 
 /// How the machines are operated. A command of the user wins over its built-in form.
 #[derive(Args, Clone, Debug, Default)]
@@ -123,10 +131,25 @@ impl Hooks {
         }
     }
 
-    /// Runs a command that changes something. The user sees its output.
+    /// Runs a command that changes something. The user sees its output. That goes through files, because a write to
+    /// a closed terminal or pipe would end the command halfway.
     pub(super) async fn act(&self, command: &mut Command) -> Result<(), Failure> {
-        let output = if self.keeps_output_clean { io::stderr().into() } else { Stdio::inherit() };
-        let ended = command.stdout(output).status().await.map_err(|it| not_started(&it))?;
+        let run = async {
+            let [output, errors] = [NamedTempFile::new()?, NamedTempFile::new()?];
+            let mut child = command.stdout(output.reopen()?).stderr(errors.reopen()?).spawn()?;
+            let [mut output, mut errors] = [output, errors].map(NamedTempFile::into_file);
+            loop {
+                let ended = timeout(RELAY_EVERY, child.wait()).await;
+                let screen: &mut dyn Write =
+                    if self.keeps_output_clean { &mut io::stderr() } else { &mut io::stdout() };
+                drop(io::copy(&mut output, screen).and_then(|_| screen.flush()));
+                drop(io::copy(&mut errors, &mut io::stderr()));
+                if let Ok(status) = ended {
+                    return status;
+                }
+            }
+        };
+        let ended = run.await.map_err(|it| not_started(&it))?;
         ended
             .success()
             .then_some(())
@@ -135,12 +158,24 @@ impl Hooks {
 }
 
 pub(super) fn shell(command: &str, route: &Route) -> Command {
+    shell_after("", command, route)
+}
+
+fn shell_after(prelude: &str, command: &str, route: &Route) -> Command {
     // Arguments and variables may have passwords.
     let program = command.split_whitespace().next().filter(|it| !it.contains('='));
     wire::log(route, format!("your command, on this computer: {} …", program.unwrap_or_default()));
     let mut shell = Command::new("sh");
-    shell.args(["-c", command]).env("NODE", route.to_string()).stdin(Stdio::null());
     shell
+        .args(["-c", &[prelude, command].concat()])
+        .env("NODE", route.to_string())
+        .stdin(Stdio::null());
+    shell
+}
+
+/// Returns a command that goes on after Ctrl-C, and after the terminal has closed.
+pub(super) fn lasting(command: &str, route: &Route) -> Command {
+    shell_after("trap '' HUP INT\n", command, route)
 }
 
 fn not_started(why: &io::Error) -> Failure {

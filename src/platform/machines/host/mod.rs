@@ -11,7 +11,10 @@ use crate::{
         ask::Access,
         error::host_alive,
         route::Route,
-        ssh::{error::last_line, shell::User},
+        ssh::{
+            error::{Cause, last_line},
+            shell::User,
+        },
     },
     model::{
         act::Failure,
@@ -20,7 +23,7 @@ use crate::{
         text::shortened,
     },
 };
-use hooks::{Hooks, shell};
+use hooks::{Hooks, lasting, shell};
 use script::Script;
 use std::{sync::Arc, time::Duration};
 use systemd::Systemd;
@@ -67,6 +70,18 @@ impl<'a> Host<'a> {
     /// Returns the built-in form if it changes the file.
     fn editor(self) -> Option<Systemd<'a>> {
         self.built_in().filter(|_| self.hooks.configure.is_none())
+    }
+
+    /// Returns the error of ssh, if a key keeps this program off a machine that is alive.
+    pub fn lockout(self) -> Option<String> {
+        let why = self.route.ssh()?.failure()?;
+        matches!(why.cause, Cause::KeyRefused(_) | Cause::UnknownHostKey | Cause::ChangedHostKey)
+            .then(|| why.to_string())
+    }
+
+    /// A lockout is no failure of the node. The next plan names it, and repeats the task once it has ended.
+    pub fn excusing(self, why: Failure) -> Failure {
+        self.manager().and(self.lockout()).map_or(why, |_| Failure::Running)
     }
 
     /// Fails if ssh leads to another machine than that of this host.
@@ -189,7 +204,7 @@ impl<'a> Host<'a> {
             let command = self.hooks.configure.as_ref().ok_or_else(|| lacking("--configure"))?;
             self.hooks
                 .act(
-                    shell(command, self.route)
+                    lasting(command, self.route)
                         .env("KEY", key)
                         .env("VALUE", value.as_deref().unwrap_or_default()),
                 )
@@ -235,7 +250,7 @@ impl<'a> Host<'a> {
         let install = order.install.as_deref();
         match (self.hooks, install) {
             (Hooks { restart: Some(command), .. }, None) => {
-                self.hooks.act(&mut shell(&format!("trap '' INT\n{command}"), self.route)).await
+                self.hooks.act(&mut lasting(command, self.route)).await
             }
             (Hooks { stop: Some(stop), start: Some(start), .. }, _) => {
                 let mut all = shell(include_str!("restart-by-hooks.sh"), self.route);
@@ -257,7 +272,7 @@ impl<'a> Host<'a> {
     pub async fn replace(self, lost: Uuid, seeds: &str) -> Result<(), Failure> {
         let command = self.hooks.replace.as_ref().ok_or_else(|| lacking("--replace"))?;
         self.hooks
-            .act(shell(command, self.route).env("HOST_ID", lost.to_string()).env("SEEDS", seeds))
+            .act(lasting(command, self.route).env("HOST_ID", lost.to_string()).env("SEEDS", seeds))
             .await
     }
 

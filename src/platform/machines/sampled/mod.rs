@@ -237,6 +237,7 @@ impl<R: Reader> Platform for Sampled<R> {
                     host: Some(HostId(*host)),
                     inspection: self.inspections.of(name, self.now()),
                     traffic: self.traffic.get(name).cloned(),
+                    lockout: self.reading.routes.get(name).and_then(|it| self.host(it).lockout()),
                     check: self.checks.get(name).cloned(),
                     ..Home::default()
                 },

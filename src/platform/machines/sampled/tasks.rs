@@ -106,7 +106,10 @@ impl<R: Reader> Sampled<R> {
                 let slow = |_| {
                     Failure::Refused("its preparation takes longer than --return-within".into())
                 };
-                timeout(limit, prepared).await.map_err(slow)??;
+                timeout(limit, prepared)
+                    .await
+                    .map_err(slow)?
+                    .map_err(|why| self.host(route).excusing(why))?;
             }
             Task::Restart { nodes, install, needs_clean_stop } => {
                 let install = install
@@ -121,7 +124,8 @@ impl<R: Reader> Sampled<R> {
                         needs_clean_stop: *needs_clean_stop,
                     };
                     let restart = async move {
-                        Host { access: &access, hooks: &hooks, route: &route }.restart(&order).await
+                        let host = Host { access: &access, hooks: &hooks, route: &route };
+                        host.restart(&order).await.map_err(|why| host.excusing(why))
                     };
                     self.restarts.insert(node, tokio::spawn(restart));
                 }

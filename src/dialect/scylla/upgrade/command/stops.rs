@@ -79,14 +79,21 @@ pub(super) fn finish(
     let pause = (waited / 50).clamp(RETURN_EVERY, SignedDuration::from_secs(2));
     let counts =
         is_current && trial::watches(context, job) && away().all(|it| it.back_at.is_some());
-    let notice =
-        match record.turns.iter().find(|it| counts && roll::process(view, it.host).is_none()) {
-            Some(it) => Notice::Held(vec![Entry::Item(format!(
+    let hidden = away().filter(|it| it.back_at.is_none()).find_map(|it| {
+        let why = effect::hidden_by(context, view, it.host)?;
+        Some(format!("The return of {} cannot be seen from here: {why}.", it.node))
+    });
+    let silent =
+        record.turns.iter().find(|it| counts && roll::process(view, it.host).is_none()).map(|it| {
+            format!(
                 "{} cannot be read, so the errors of clients cannot be judged. Bring it back.",
                 it.node
-            ))]),
-            None => Notice::Returning(context.lacks.to_vec()),
-        };
+            )
+        });
+    let notice = hidden.or(silent).map_or_else(
+        || Notice::Returning(context.lacks.to_vec()),
+        |why| Notice::Held(vec![Entry::Item(why)]),
+    );
     let mut wait = Wait::telling(notice)
         .needing(context.nodes(needs_inspection.map(|it| it.host)))
         .lasting(pause);

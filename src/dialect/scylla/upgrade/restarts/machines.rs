@@ -25,7 +25,8 @@ use uuid::Uuid;
 const REQUESTS_MAX: u8 = 5;
 
 impl Restarts<'_> {
-    /// Finds the nodes that restart in whatever state they are: in a rollback, and for another attempt at an install.
+    /// Finds the nodes that restart in whatever state they are: in a rollback, for another attempt at an install,
+    /// and after a drain by their preparation.
     pub(super) fn find_stranded(&mut self) {
         let (context, view, is_rollback) = (self.context, self.view, self.job.undoes.is_some());
         for turn in self.record.turns.iter_mut().filter(|_| is_rollback && !self.is_stored) {
@@ -49,7 +50,9 @@ impl Restarts<'_> {
         let mut hosts: Batch = open()
             .filter(|it| {
                 roll::process(view, it.host).is_none()
-                    && (is_rollback || (installs && it.is_suspect && stays_down(it)))
+                    && (is_rollback
+                        || rollback::is_drained(view, &self.job, it.host)
+                        || (installs && it.is_suspect && stays_down(it)))
             })
             .map(|it| it.host)
             .collect();

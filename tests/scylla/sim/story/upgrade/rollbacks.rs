@@ -74,11 +74,11 @@ fn a_release_that_crashes_reaches_one_node() {
 
 #[test]
 fn a_crash_during_a_break_counts_and_a_restart_does_not() {
-    // A reboot erases the count of crashes.
+    // A reboot erases the count of crashes, so the node repeats its trial.
     for (is_orderly, reboots, code, words) in [
         (true, false, 0, "is complete"),
         (false, false, 2, "--accept crash"),
-        (true, true, 2, "--accept crash"),
+        (true, true, 0, "waits for them first"),
     ] {
         let mut world = cluster(3);
         expect(&mut world, &format!("{INSTALL} --stop-after 1"), 0, "clearsnapshot");
