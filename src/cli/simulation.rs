@@ -160,8 +160,10 @@ impl<W: World> Platform for Simulated<'_, W> {
                 value.details.take_if(|_| is_brief);
                 value.heartbeats.take_if(|_| !has_heartbeats);
             }
-            let traffic =
-                home.traffic.clone().filter(|_| self.needs.as_ref().is_some_and(|it| it.traffic));
+            let traffic = home
+                .traffic
+                .clone()
+                .filter(|_| self.needs.as_ref().is_some_and(|it| it.traffic.is_some()));
             hosting.homes.insert(
                 name.clone(),
                 Home { inspection: self.inspections.of(&name, self.now()), traffic, ..home },

@@ -28,8 +28,10 @@ pub(crate) struct Needs {
     pub awaited: BTreeSet<PodName>,
     /// Whether heartbeats and running repairs are read.
     pub heartbeats: bool,
-    /// Whether the requests of clients are counted. That takes the place of the pause.
-    pub traffic: bool,
+    /// For how long the requests of clients are counted. That takes the place of the pause.
+    pub traffic: Option<std::time::Duration>,
+    /// The nodes whose latency is read with that count.
+    pub latencies: BTreeSet<PodName>,
     /// The nodes for which the user's check runs.
     pub checks: BTreeSet<PodName>,
 }

@@ -268,6 +268,9 @@ impl<S: Site> Procedure<S> for Rolling {
                 note(site, |it| it.approved.iter_mut().for_each(|it| it.has_last = true)).await?;
             }
             Notice::Paused(text) => {
+                if plan.journal.roll.as_ref().is_none_or(Roll::is_done) {
+                    events.say(&text);
+                }
                 self.take_stock(events, &plan.journal, &text);
                 return Ok(Some(PAUSED));
             }
@@ -277,8 +280,7 @@ impl<S: Site> Procedure<S> for Rolling {
                 if run.approved.is_none() {
                     self.waits.say_once(
                         events,
-                        "An earlier run has not seen its last nodes return, so this one waits for \
-                         them first."
+                        "Nodes of an earlier run have not passed their trial, so this run waits for them first."
                             .into(),
                     );
                 }
@@ -291,7 +293,7 @@ impl<S: Site> Procedure<S> for Rolling {
                     .max();
                 for lack in lacks
                     .iter()
-                    .filter(|_| stopped.is_some_and(|at| now.duration_since(at) >= SHOW_AFTER * 2))
+                    .filter(|_| stopped.is_none_or(|at| now.duration_since(at) >= SHOW_AFTER * 2))
                 {
                     self.waits.say_once(events, format!("waiting for {lack}"));
                 }

@@ -27,6 +27,7 @@ pub(crate) mod roll;
 mod rules;
 pub(crate) mod settings;
 mod upgrade;
+mod watch;
 
 pub use cluster::{placement, survey::Samples};
 pub use heartbeats::{Heartbeat, HeartbeatLog, HeartbeatPair, Heartbeats, MIN_READING_DISTANCE};

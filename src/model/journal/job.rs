@@ -1,9 +1,7 @@
 //! The purpose of one roll on machines, and the state that a rollback restores.
 
-use crate::model::{
-    observe::Traffic,
-    request::{Changes, Goal, Origin, Settings},
-};
+use super::Watch;
+use crate::model::request::{Changes, Goal, Origin, Settings};
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,6 +27,9 @@ pub(crate) struct Job {
     /// The values of the unfinished rolls that this one corrects. Some nodes may still have them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub corrected: Vec<Settings>,
+    /// The hosts that had the change before this roll, while others lacked it.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub early: BTreeSet<Uuid>,
     /// The release before the roll.
     pub former_release: Option<String>,
     /// The goal of the roll that this one undoes. `changes.settings` then are the values that must go.
@@ -49,6 +50,7 @@ impl Job {
             snapshots,
             former,
             corrected: Vec::new(),
+            early: BTreeSet::new(),
             former_release: None,
             undoes: None,
             watch,
@@ -96,32 +98,4 @@ pub(crate) struct Former {
     pub foreign: BTreeSet<String>,
     /// Whether a request to stop that process may still arrive.
     pub is_pending: bool,
-}
-
-/// The clients of the nodes during one roll.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default, rename_all = "camelCase")]
-pub(crate) struct Watch {
-    /// The traffic of each host before the first stop.
-    pub before: BTreeMap<Uuid, Traffic>,
-    /// By how many millionths the share of errors has risen on untouched nodes.
-    pub drift: u64,
-    /// Whether a changed node has served clients for the whole time of the watch.
-    pub is_proven: bool,
-    /// The recent traffic of each host's present process.
-    #[serde(skip)]
-    pub recent: BTreeMap<Uuid, Recent>,
-    /// The time of the last count, and the number of counts since the last break.
-    #[serde(skip)]
-    pub streak: Option<(Timestamp, u32)>,
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Recent {
-    pub process: Option<Timestamp>,
-    pub traffic: Traffic,
-    /// How long it was counted with clients.
-    pub served_millis: u64,
-    /// Whether the last count has found clients. `None` if that count has failed.
-    pub has_clients: Option<bool>,
 }

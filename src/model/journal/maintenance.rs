@@ -37,6 +37,9 @@ pub struct Maintenance {
     /// Whether clients can be watched, or why not. `None` before the first count.
     #[serde(skip)]
     pub(crate) clients: Option<Result<(), String>>,
+    /// The counts from before the plan, which show the nodes with clients.
+    #[serde(skip)]
+    pub(crate) probe: super::watch::Tally,
     /// Whether the user's check has passed once.
     #[serde(skip)]
     pub(crate) has_tried_check: bool,

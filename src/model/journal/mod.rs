@@ -15,6 +15,7 @@ mod maintenance;
 mod recovery;
 mod roll;
 mod stall;
+pub(crate) mod watch;
 
 pub use action::Action;
 pub use comparison::Comparison;
@@ -25,7 +26,7 @@ pub use database::{
 };
 pub use group0_types::{RecoveryPlan, RecoveryStep};
 pub use hosts::{Loss, LossEvidence, UnresponsiveHost};
-pub(crate) use job::{Former, Job, Recent, Watch};
+pub(crate) use job::{Former, Job};
 pub use maintenance::{Install, Logins, Maintenance, MaintenanceTask, Preparation};
 pub(crate) use recovery::for_each_step;
 pub use recovery::{
@@ -35,6 +36,7 @@ pub use recovery::{
 pub use roll::Roll;
 pub(crate) use roll::{Turn, TurnStage};
 pub use stall::StallClass;
+pub(crate) use watch::Watch;
 
 use super::observe::{GroupId, HostId, PodName};
 use k8s_openapi::jiff::Timestamp;

@@ -6,18 +6,16 @@ use hyper::Method;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// All metrics of a large node take many megabytes, and some releases accept only one name a request.
-const FAMILIES: [&str; 4] = [
-    "transport_requests_served",
-    "transport_cql_errors_total",
-    "storage_proxy_coordinator_read_latency",
-    "storage_proxy_coordinator_write_latency",
-];
+/// A server evaluates all its metrics for each request, and filters only the answer. Some releases accept only one
+/// name, but that may be a prefix.
+const REQUESTS: &str = "transport_*";
+const LATENCIES: [&str; 2] =
+    ["storage_proxy_coordinator_read_latency", "storage_proxy_coordinator_write_latency"];
 
 /// Adds one sample of this family. Returns `None` for any other line.
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast saturates")]
 fn add(total: &mut Traffic, family: &str, line: &str) -> Option<()> {
-    let rest = line.strip_prefix("scylla_")?.strip_prefix(family)?;
+    let rest = line.strip_prefix("scylla_")?.strip_prefix(family.trim_end_matches('*'))?;
     let (suffix, rest) = rest.split_at(rest.find(['{', ' '])?);
     let (labels, value) = rest.rsplit_once('}').unwrap_or(("", rest));
     let value = value.split_whitespace().next()?.parse::<f64>().ok()? as u64;
@@ -31,8 +29,12 @@ fn add(total: &mut Traffic, family: &str, line: &str) -> Option<()> {
     let is_of_clients =
         label("scheduling_group_name=").is_none_or(|it| it == "statement" || it.starts_with("sl:"));
     let count = match suffix {
-        "" if family == FAMILIES[0] => &mut total.requests,
-        "" => total.errors.entry(label("type=")?.into()).or_default(),
+        "requests_served" => &mut total.requests,
+        "cql_errors_total" => total.errors.entry(label("type=")?.into()).or_default(),
+        "cql_requests_count" => {
+            let statements = total.statements.get_or_insert_default();
+            matches!(label("kind=")?, "QUERY" | "EXECUTE" | "BATCH").then_some(statements)?
+        }
         "_sum" if is_of_clients => &mut total.latency_micros,
         "_count" if is_of_clients => &mut total.operations,
         _ => return None,
@@ -41,9 +43,9 @@ fn add(total: &mut Traffic, family: &str, line: &str) -> Option<()> {
     Some(())
 }
 
-async fn totals(link: &mut Connection) -> Result<Traffic, Error> {
+async fn totals(mut link: Connection, families: &[&str]) -> Result<Traffic, Error> {
     let mut total = Traffic::default();
-    for family in FAMILIES {
+    for family in families {
         for line in link.text(Method::GET, &format!("/metrics?__name__={family}")).await?.lines() {
             add(&mut total, family, line);
         }
@@ -58,22 +60,20 @@ impl Access {
         route: &Route,
         port: u16,
         time: Duration,
+        with_latency: bool,
     ) -> Result<Traffic, Error> {
-        let read = async || {
-            totals(
-                &mut Connection::start(route.open(port, self.limit).await?, self.limit)
-                    .await?
-                    .named(route),
-            )
-            .await
+        let read = async |families| {
+            let link = Connection::start(route.open(port, self.limit).await?, self.limit).await?;
+            totals(link.named(route), families).await
         };
-        let (before, began) = (read().await?, Instant::now());
+        let (before, began) = (read(&[REQUESTS][..]).await?, Instant::now());
         sleep(time).await;
-        let counted = read().await?.merged(&before, u64::saturating_sub);
-        Ok(Traffic {
-            millis: began.elapsed().as_millis().try_into().unwrap_or(u64::MAX),
-            ..counted
-        })
+        let mut counted = read(&[REQUESTS]).await?.merged(&before, u64::saturating_sub);
+        counted.millis = began.elapsed().as_millis().try_into().unwrap_or(u64::MAX);
+        if with_latency && let Ok(since_start) = read(&LATENCIES).await {
+            counted = counted.merged(&since_start, u64::saturating_add);
+        }
+        Ok(counted)
     }
 }
 
@@ -82,13 +82,15 @@ fn shards_are_added_and_other_lines_are_skipped() {
     let text = r#"# TYPE scylla_transport_requests_served counter
 scylla_transport_requests_served{shard="0"} 3
 scylla_transport_requests_served{shard="1"} 4.000000
+scylla_transport_cql_requests_count{kind="OPTIONS",shard="0"} 4
+scylla_transport_cql_requests_count{kind="EXECUTE",shard="0"} 3
 scylla_transport_cql_errors_total{shard="0",type="invalid"} 2
 scylla_storage_proxy_coordinator_read_latency_sum{scheduling_group_name="sl:default"} 7.04486e+06
 scylla_storage_proxy_coordinator_read_latency_count{scheduling_group_name="sl:default"} 5
 scylla_storage_proxy_coordinator_read_latency_count{scheduling_group_name="gossip"} 63
 scylla_storage_proxy_coordinator_read_latency_summary_count{shard="0"} 63"#;
     let mut total = Traffic::default();
-    for family in FAMILIES {
+    for family in [REQUESTS, LATENCIES[0]] {
         for line in text.lines() {
             add(&mut total, family, line);
         }
@@ -98,6 +100,7 @@ scylla_storage_proxy_coordinator_read_latency_summary_count{shard="0"} 63"#;
         Traffic {
             millis: 0,
             requests: 7,
+            statements: Some(3),
             errors: [("invalid".into(), 2)].into(),
             operations: 5,
             latency_micros: 7_044_860

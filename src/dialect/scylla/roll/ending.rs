@@ -3,7 +3,7 @@
 use crate::model::{
     guidance::Advice,
     journal::{Job, Maintenance, Roll, Turn, TurnStage},
-    request::Goal,
+    request::{Goal, Risk},
     text::listed,
 };
 
@@ -82,17 +82,23 @@ pub(crate) fn failure(job: &Job, roll: &Roll, turn: &Turn) -> impl Iterator<Item
     };
     let way = if !turn.was_stopped() {
         "It was not stopped. Remove the cause, and run this command or a corrected one."
-    } else if job.undoes.is_some() {
+    } else if job.undoes.is_some() || turn.alarm == Some(Risk::ClientErrors) {
         "Remove the cause, and run this command again."
     } else if job.changes.install.is_some() {
         "If it is down, this command installs on it again, also with a corrected --install."
     } else {
         "Once it serves, this command or a corrected one goes on."
     };
-    let consent = turn
-        .alarm
-        .map(|it| format!(" To go on although it keeps the change, add --accept {}.", it.name()))
-        .unwrap_or_default();
+    let consent = match turn.alarm {
+        Some(Risk::ClientErrors) => {
+            " It counts the clients again. To tolerate this much, add --accept client-errors."
+                .into()
+        }
+        Some(risk) => {
+            format!(" To go on although it keeps the change, add --accept {}.", risk.name())
+        }
+        None => String::new(),
+    };
     let copy = job
         .copies
         .get(&turn.host)

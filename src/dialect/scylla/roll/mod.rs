@@ -4,7 +4,6 @@
 //! A request to stop names the process that it means, so a late or a repeated one hits no other. No
 //! further node stops until that process has a successor.
 
-pub(super) mod clients;
 pub(super) mod diff;
 pub(crate) mod ending;
 pub(super) mod hazards;
@@ -121,7 +120,7 @@ pub(crate) fn preview(
     let mut chooser = Chooser::new(roll, view, terms);
     if !terms.stranded.is_empty() {
         // The gate can judge the others only when these are back.
-        let others = upcoming(roll, view, &terms.order)
+        let others = upcoming(roll, view, terms)
             .into_iter()
             .map(|it| it.host_id)
             .filter(|it| !terms.stranded.contains(it));

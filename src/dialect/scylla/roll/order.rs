@@ -1,7 +1,11 @@
 //! Chooses the nodes that stop next: rack after rack, with the leader of group 0 last, because its stop
-//! costs an election. A node that has failed goes first, and an approved order holds.
+//! costs an election. A node that has failed goes first, and an approved order holds. Otherwise the first node
+//! is one with clients.
 
-use super::{returned, terms::Terms};
+use super::{
+    returned,
+    terms::{Preference, Terms},
+};
 use crate::{
     dialect::scylla::{
         cluster::{members::Member, view::View, voters::rack},
@@ -18,20 +22,31 @@ use std::collections::BTreeSet;
 use uuid::Uuid;
 
 /// Returns the members that are still to stop, in their order.
-pub(crate) fn upcoming<'a>(roll: &Roll, view: &'a View<'_>, approved: &[Uuid]) -> Vec<&'a Member> {
+pub(crate) fn upcoming<'a>(roll: &Roll, view: &'a View<'_>, terms: &Terms) -> Vec<&'a Member> {
     let open = roll.turns.iter().filter(|it| it.stage != TurnStage::Done);
     let mut left: Vec<_> = open.filter_map(|it| Some((it, view.member(it.host)?))).collect();
     let last_rack = left.iter().find(|it| it.1.leader == Some(true)).map(|it| rack(it.1));
-    left.sort_by_cached_key(|(turn, it)| {
-        let place = approved.iter().position(|host| *host == turn.host).unwrap_or(usize::MAX);
+    let Preference { inside, stale, first, busy } = &terms.preference;
+    let used: BTreeSet<_> =
+        busy.iter().filter_map(|it| Some(&view.member(*it)?.data_center)).collect();
+    let rank = |turn: &Turn, it: &Member, pioneer: Option<Uuid>| {
         (
             !turn.is_suspect,
-            place,
+            terms.order.iter().position(|host| *host == turn.host).unwrap_or(usize::MAX),
+            !inside.contains(&turn.host),
+            !stale.contains(&turn.host),
+            pioneer != Some(turn.host),
             it.leader == Some(true),
             turn.stage == TurnStage::Waiting,
+            !used.contains(&it.data_center),
             Some(rack(it)) == last_rack,
         )
-    });
+    };
+    let is_tried = roll.in_stage(TurnStage::Done).any(|it| busy.contains(&it.host));
+    let candidates = left.iter().filter(|it| !is_tried && busy.contains(&it.0.host));
+    let pioneer =
+        first.or_else(|| candidates.min_by_key(|it| rank(it.0, it.1, None)).map(|it| it.0.host));
+    left.sort_by_cached_key(|it| rank(it.0, it.1, pioneer));
     left.into_iter().map(|it| it.1).collect()
 }
 
@@ -42,16 +57,20 @@ pub(super) struct Chooser<'a> {
     findings: Vec<ExplainedFinding>,
     /// The members that are still to stop, in their order.
     left: Vec<&'a Member>,
-    /// Whether a node has returned with the change. The first one goes alone.
-    is_proven: bool,
+    /// The data centres in which a node has returned with the change. The first one of each goes alone.
+    proven: BTreeSet<&'a String>,
 }
 
 impl<'a> Chooser<'a> {
     pub fn new(roll: &'a Roll, view: &'a View<'a>, terms: &'a Terms) -> Self {
         Self {
             findings: findings::of(view, STUCK_AFTER),
-            left: upcoming(roll, view, &terms.order),
-            is_proven: roll.in_stage(TurnStage::Done).any(Turn::was_stopped),
+            left: upcoming(roll, view, terms),
+            proven: roll
+                .in_stage(TurnStage::Done)
+                .filter(|it| it.was_stopped())
+                .filter_map(|it| Some(&view.member(it.host)?.data_center))
+                .collect(),
             roll,
             view,
             terms,
@@ -70,11 +89,9 @@ impl<'a> Chooser<'a> {
         let room = self.terms.limit.saturating_sub(self.roll.turns.len() - self.left.len());
         let mut batch: BTreeSet<_> = self.left.iter().take(1).map(|it| it.host_id).collect();
         self.permit(&batch)?;
-        let own = self
-            .left
-            .first()
-            .map(|it| rack(it))
-            .filter(|_| self.terms.is_parallel && self.is_proven);
+        let is_proven = self.left.first().is_some_and(|it| !self.proven.insert(&it.data_center));
+        let own =
+            self.left.first().map(|it| rack(it)).filter(|_| self.terms.is_parallel && is_proven);
         for other in self.left.iter().skip(1).filter(|it| Some(rack(it)) == own) {
             let is_early = other.leader == Some(true) && batch.len() + 1 < self.left.len();
             batch.insert(other.host_id);
@@ -83,7 +100,6 @@ impl<'a> Chooser<'a> {
             }
         }
         self.left.retain(|it| !batch.contains(&it.host_id));
-        self.is_proven = true;
         Ok(batch)
     }
 

@@ -64,10 +64,24 @@ pub(crate) struct Terms {
     pub pause: SignedDuration,
     /// The order that the person has approved.
     pub order: Vec<Uuid>,
+    pub preference: Preference,
     /// No batch may bring the finished nodes above this number.
     pub limit: usize,
     /// The failed nodes that restart first, in whatever state they are.
     pub stranded: BTreeSet<Uuid>,
+}
+
+/// The hosts that go before others in a new order. Each field counts more than the next.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Preference {
+    /// Those of the data centre to which the run is limited.
+    pub inside: BTreeSet<Uuid>,
+    /// Those with an earlier form of the change. A bad change does no new harm there.
+    pub stale: BTreeSet<Uuid>,
+    /// The user's choice.
+    pub first: Option<Uuid>,
+    /// Those with clients. One of them tries the change first, and data centres without any come last.
+    pub busy: BTreeSet<Uuid>,
 }
 
 impl Terms {
@@ -86,6 +100,7 @@ impl Terms {
             patience: SignedDuration::from_mins(30),
             pause: SignedDuration::ZERO,
             order: Vec::new(),
+            preference: Preference::default(),
             limit: usize::MAX,
             stranded: BTreeSet::new(),
         }

@@ -1,6 +1,6 @@
 //! Notices that a node has crashed since its restart, although its service manager has started it again.
 
-use super::step::Context;
+use super::{clients::Clients, step::Context};
 use crate::{
     dialect::scylla::{
         cluster::view::View,
@@ -95,20 +95,19 @@ pub(super) fn retry_pod(context: Context<'_>, view: &View<'_>, turn: &mut Turn, 
 }
 
 /// On machines, the person runs the command again. A node that serves with a change that has raised an alarm also
-/// needs their consent.
+/// needs their consent, or a new verdict of its clients.
 pub(super) fn retry(
-    context: Context<'_>,
-    view: &View<'_>,
-    goal: Goal,
+    clients @ Clients { context, view, job, .. }: Clients<'_>,
     turn: &mut Turn,
     effect: &Effect,
 ) {
     let has_change =
         roll::process(view, turn.host).is_some() && effect.miss.is_none() && !effect.is_reverted;
     match turn.alarm.filter(|_| has_change) {
+        Some(Risk::ClientErrors) if clients.are_watched() => turn.watch_again(context.input.now),
         Some(risk) if !context.accepts(risk) => return,
         Some(_) => turn.watch_again(context.input.now),
-        None if has_change && turn.was_stopped() && goal != Goal::Restart => {
+        None if has_change && turn.was_stopped() && job.goal != Goal::Restart => {
             turn.watch_again(context.input.now);
         }
         None => turn.reset(),

@@ -1,6 +1,11 @@
 //! Compares the journal's roll with the cluster. A node counts as done only while it shows the change.
 
-use super::{crashes, rollback, step::Context, trial};
+use super::{
+    clients::{self, Clients},
+    crashes, rollback,
+    step::Context,
+    trial,
+};
 use crate::{
     dialect::scylla::{
         cluster::{liveness::Liveness, view::View},
@@ -56,7 +61,8 @@ pub(super) fn wanted(context: Context<'_>, goal: Goal) -> Job {
             && it.changes.settings.keys().any(|it| job.changes.settings.contains_key(it))
     };
     if let Some(wrong) = stored.filter(is_corrected) {
-        (job.former, job.watch.before) = (wrong.former.clone(), wrong.watch.before.clone());
+        (job.former, job.early, job.watch) =
+            (wrong.former.clone(), wrong.early.clone(), wrong.watch.inherited());
         job.corrected = wrong.corrected.iter().chain([&wrong.changes.settings]).cloned().collect();
         for settings in job.former.values_mut().flat_map(|it| &mut it.settings) {
             settings.retain(|key, _| job.changes.settings.contains_key(key));
@@ -150,7 +156,7 @@ pub(super) fn hidden_by<'a>(
 }
 
 /// Adds whether the change works.
-fn judged(context: Context<'_>, view: &View<'_>, job: &Job, turn: &Turn) -> Effect {
+fn judged(clients @ Clients { context, view, job, .. }: Clients<'_>, turn: &Turn) -> Effect {
     let keeps_release = !matches!(job.goal, Goal::Release(_))
         && turn.stage == TurnStage::Restarting
         && job.undoes.is_none();
@@ -167,9 +173,7 @@ fn judged(context: Context<'_>, view: &View<'_>, job: &Job, turn: &Turn) -> Effe
         alarm: None,
     });
     let effect = of(context, view, job, turn);
-    match crashes::fault(context, view, turn)
-        .or(jump)
-        .map_or_else(|| trial::of(context, view, job, turn), Err)
+    match crashes::fault(context, view, turn).or(jump).map_or_else(|| trial::of(clients, turn), Err)
     {
         Ok(trial) => Effect {
             trial: trial.or_else(|| {
@@ -186,7 +190,8 @@ pub(super) fn follow(context: Context<'_>) -> (Journal, Vec<String>) {
     let mut journal = context.input.journal.clone();
     let Some(view) = context.view else { return (journal, Vec::new()) };
     if let Some(run) = &mut journal.maintenance {
-        trial::note(context, view, run);
+        run.has_tried_check |= context.hosting().homes.values().any(|it| it.check == Some(Ok(())));
+        clients::note(context, view, run);
         run.job.iter_mut().for_each(|it| rollback::spare_later_edits(context, it));
     }
     let job = journal.maintenance.as_ref().map_or_else(|| stored(context), |it| it.job.clone());
@@ -199,8 +204,9 @@ pub(super) fn follow(context: Context<'_>) -> (Journal, Vec<String>) {
     };
     let (before, is_current) = (record.clone(), is_current(context, &job));
     record.turns.iter_mut().for_each(|it| crashes::note_process(context, view, it));
+    let clients = Clients { context, view, job: &job, record: &before };
     let lacks = roll::follow(record, view, &terms, |turn| {
-        if is_current { judged(context, view, &job, turn) } else { of(context, view, &job, turn) }
+        if is_current { judged(clients, turn) } else { of(context, view, &job, turn) }
     });
     let is_continued = continues(context, &job);
     for turn in &mut record.turns {
@@ -212,15 +218,12 @@ pub(super) fn follow(context: Context<'_>) -> (Journal, Vec<String>) {
             (TurnStage::Failed, Some(run))
                 if is_continued && is_read && run.approved.is_none() && !turn.is_retried =>
             {
-                crashes::retry(context, view, job.goal, turn, &of(context, view, &job, turn));
+                crashes::retry(clients, turn, &of(context, view, &job, turn));
             }
-            (TurnStage::Done, Some(run))
+            (TurnStage::Done, Some(_))
                 if before.in_stage(TurnStage::Restarting).any(|it| it.host == turn.host) =>
             {
-                turn.remark = run
-                    .job
-                    .as_mut()
-                    .and_then(|it| trial::conclude(context, it, &before, turn.host));
+                turn.remark = job.watch.figures(turn.host);
             }
             _ => {}
         }

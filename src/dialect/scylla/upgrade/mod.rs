@@ -5,6 +5,7 @@
 //!
 //! A [`spec`] or a [`command`] gives the approval. They differ in how they ask and report, not in the steps.
 
+mod clients;
 mod command;
 mod comparison;
 mod crashes;

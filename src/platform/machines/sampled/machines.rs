@@ -15,11 +15,8 @@ use crate::{
 };
 use futures::{StreamExt as _, future::join_all, stream};
 use k8s_openapi::jiff::Timestamp;
-use std::{collections::BTreeSet, time::Duration};
+use std::collections::BTreeSet;
 use tokio::time::timeout;
-
-/// The length of one count of the clients' requests.
-const COUNT_FOR: Duration = Duration::from_secs(2);
 
 impl<R: Reader> Sampled<R> {
     async fn inspect(&self, node: &PodName, keys: &BTreeSet<String>) -> Inspection {
@@ -132,12 +129,13 @@ impl<R: Reader> Sampled<R> {
         let Some(request) = self.run().map(|it| it.request.clone()) else { return };
         let (access, routes, port) =
             (&self.channels.access, &self.reading.routes, request.means.entrance.metrics_port);
-        let counts = routes.iter().filter(|_| needs.traffic).map(|(node, route)| async move {
-            (
-                node.clone(),
-                access.traffic(route, port, COUNT_FOR).await.map_err(|it| it.to_string()),
-            )
-        });
+        let counts = routes.iter().zip(needs.traffic.iter().cycle()).map(
+            |((node, route), time)| async move {
+                let counted =
+                    access.traffic(route, port, *time, needs.latencies.contains(node)).await;
+                (node.clone(), counted.map_err(|it| it.to_string()))
+            },
+        );
         self.traffic = join_all(counts).await.into_iter().collect();
         self.checks.clear();
         let Some(command) = &request.check else { return };

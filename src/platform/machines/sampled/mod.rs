@@ -187,7 +187,7 @@ impl<R: Reader> Site for Sampled<R> {
 
     async fn refresh(&mut self, needs: &Needs, pause: Duration) -> Result<(), Halt> {
         let is_brief = !needs.awaited.is_empty();
-        let pause = if needs.traffic { pause.min(KNOCK_EVERY) } else { pause };
+        let pause = if needs.traffic.is_some() { pause.min(KNOCK_EVERY) } else { pause };
         if is_brief {
             drop(timeout(READ_EVERY, self.await_return(&needs.awaited, pause)).await);
         } else {

@@ -17,7 +17,7 @@ use crate::{
     dialect::scylla::{
         cluster::view::View,
         procedure::runner::{self, Wait},
-        roll::{self, ending},
+        roll::{self, ending, terms::Terms},
     },
     model::{
         crd::Phase,
@@ -91,9 +91,11 @@ fn next(context: Context<'_>, run: &Maintenance) -> Result<Plan, Wait> {
                 .iter()
                 .flat_map(|it| it.orders.values())
                 .next()
-                .map_or(&[][..], |it| it);
+                .cloned()
+                .unwrap_or_default();
+            let terms = Terms { order, ..Terms::new(job.goal) };
             let next =
-                roll::upcoming(record, view, order).iter().take(1).map(|it| it.host_id).collect();
+                roll::upcoming(record, view, &terms).iter().take(1).map(|it| it.host_id).collect();
             effect::watched(context, job, record, &next)
         });
         return Err(Wait::inspecting(watched.unwrap_or_else(|| context.all_nodes())));

@@ -7,6 +7,7 @@ use crate::{
         procedure::runner::Wait,
         roll::{self, ending},
         upgrade::{
+            clients::Clients,
             crashes,
             effect::{self, INSPECT_EVERY},
             preflight,
@@ -15,7 +16,7 @@ use crate::{
         },
     },
     model::{
-        guidance::Notice,
+        guidance::{Needs, Notice},
         journal::{Job, Maintenance, Roll, TurnStage},
         outline::Entry,
     },
@@ -77,8 +78,11 @@ pub(super) fn finish(
     let waited =
         away().filter_map(|it| it.requested_at).map(|at| view.age(at)).min().unwrap_or_default();
     let pause = (waited / 50).clamp(RETURN_EVERY, SignedDuration::from_secs(2));
-    let counts =
-        is_current && trial::watches(context, job) && away().all(|it| it.back_at.is_some());
+    let (clients, mut needs) = (Clients { context, view, job, record }, Needs::default());
+    if is_current {
+        clients.count_if_due(&mut needs);
+    }
+    let counts = needs.traffic.is_some();
     let hidden = away().filter(|it| it.back_at.is_none()).find_map(|it| {
         let why = effect::hidden_by(context, view, it.host)?;
         Some(format!("The return of {} cannot be seen from here: {why}.", it.node))
@@ -94,15 +98,12 @@ pub(super) fn finish(
         || Notice::Returning(context.lacks.to_vec()),
         |why| Notice::Held(vec![Entry::Item(why)]),
     );
-    let mut wait = Wait::telling(notice)
-        .needing(context.nodes(needs_inspection.map(|it| it.host)))
-        .lasting(pause);
-    wait.guidance.needs.traffic = counts;
-    wait.guidance.needs.checks = context.nodes(
-        away()
-            .filter(|it| is_current && trial::is_check_due(context, view, job, it))
-            .map(|it| it.host),
+    needs.machines = context.nodes(needs_inspection.map(|it| it.host));
+    needs.checks = context.nodes(
+        away().filter(|it| is_current && trial::is_check_due(clients, it)).map(|it| it.host),
     );
-    wait.guidance.needs.awaited = context.nodes(away().map(|it| it.host));
+    needs.awaited = context.nodes(away().map(|it| it.host));
+    let mut wait = Wait::telling(notice).lasting(pause);
+    wait.guidance.needs = needs;
     Err(wait)
 }

@@ -5,7 +5,7 @@ use crate::{
     dialect::scylla::{
         gate,
         procedure::runner::Wait,
-        roll::{Batch, text},
+        roll::{Batch, terms::Preference, text},
         upgrade::{effect::INSPECT_EVERY, step::UpgradeStep as _, trial},
     },
     model::{
@@ -27,6 +27,9 @@ impl Restarts<'_> {
             .and_then(|it| it.orders.get(self.name()))
             .cloned()
             .unwrap_or_default();
+        let clients = self.clients();
+        self.terms.preference =
+            Preference { stale: clients.stale(), busy: clients.busy(), ..Preference::default() };
         if run.request.target.is_none() || matches!(self.job.goal, Goal::Release(_)) {
             let all = self.record.turns.len();
             let but_last =
@@ -69,7 +72,7 @@ impl Restarts<'_> {
                     Wait::telling(Notice::Held(vec![Entry::Item(why)])).lasting(INSPECT_EVERY)
                 );
             }
-            trial::before_change(context, &self.job, &self.record, batch)?;
+            trial::before_change(self.clients(), batch)?;
         }
         let asks = run.request.before_last == BeforeLast::Ask
             && matches!(self.job.goal, Goal::Release(_))

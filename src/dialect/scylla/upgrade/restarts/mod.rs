@@ -6,9 +6,9 @@ mod machines;
 mod pods;
 
 use super::{
+    clients::Clients,
     effect, logins, preflight, rollback,
     step::{Context, UpgradeStep},
-    trial,
 };
 use crate::{
     dialect::scylla::{
@@ -68,6 +68,10 @@ impl<'a> Restarts<'a> {
         step.find_stranded();
         step.apply_wishes();
         Some(step)
+    }
+
+    fn clients(&self) -> Clients<'_> {
+        Clients { context: self.context, view: self.view, job: &self.job, record: &self.record }
     }
 
     /// Returns the replicas after the steps before the roll, if these add any.
@@ -200,7 +204,7 @@ impl UpgradeStep for Restarts<'_> {
             plan.entries.extend(context.postpones_move().then(|| Entry::item(POSTPONED)));
         }
         let promise = text::promise(view, &terms, &order);
-        let clients = trial::describe(context, &self.job, &self.record)?;
+        let clients = self.clients().describe()?;
         Ok([plan, promise]
             .into_iter()
             .chain(clients)
@@ -213,10 +217,7 @@ impl UpgradeStep for Restarts<'_> {
     }
 
     fn order(&self) -> Vec<Uuid> {
-        roll::upcoming(&self.record, self.view, &self.terms.order)
-            .iter()
-            .map(|it| it.host_id)
-            .collect()
+        roll::upcoming(&self.record, self.view, &self.terms).iter().map(|it| it.host_id).collect()
     }
 
     fn outlook(&self) -> Option<String> {

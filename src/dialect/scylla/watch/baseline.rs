@@ -1,0 +1,59 @@
+//! Counts the clients before the first stop.
+
+use super::{
+    errors::{CLEAR, any, is_of_statement},
+    sample::{Count, Pace, Role, Sum},
+    share::real,
+};
+use crate::model::journal::watch::{Tally, Trial, Verdict, Watch};
+
+/// The requests of a baseline without errors, and of one with some.
+const REQUESTS: [u64; 2] = [300, 2_000];
+const REQUESTS_OF_EACH_NODE: u64 = 30;
+/// A higher share of the servers' errors may be a burst, which would hide harm. So the count goes on for a while.
+const USUAL_ERRORS: f64 = 0.01;
+
+/// Adds one count to the baseline. It passes once it is large enough.
+pub(super) fn add(
+    watch: &mut Watch,
+    trial: &mut Trial,
+    (nodes, count): (&[Count<'_>], &Tally),
+    pace: Pace,
+) -> Verdict {
+    let [sum, last] = [&trial.tally, count].map(|it| Sum::of(it.values()).failed(any));
+    if sum.evidence_above(last) >= CLEAR && sum.ratio() > last.ratio() + USUAL_ERRORS {
+        trial.tally.clone_from(count);
+    }
+    (watch.before, watch.before_at) =
+        (without_early_errors(&trial.tally, nodes), Some(trial.counted_at));
+    let needed =
+        REQUESTS[usize::from(sum.part > 0.0)].max(REQUESTS_OF_EACH_NODE * nodes.len() as u64);
+    let of_servers = Sum::of(trial.tally.values()).failed(|it| !is_of_statement(it));
+    let time = if of_servers.whole < real(needed) {
+        pace.unit() * 24
+    } else if of_servers.ratio() > USUAL_ERRORS {
+        pace.unit() * 4
+    } else {
+        pace.unit().min(super::COUNT_FOR[1])
+    };
+    if trial.counted_at.duration_since(trial.began_at) >= time {
+        Verdict::Pass
+    } else {
+        Verdict::Wait("their requests are counted before the first change".into())
+    }
+}
+
+/// A node that has the change already may suffer from it. It gets the share of errors of the untouched nodes.
+fn without_early_errors(tally: &Tally, nodes: &[Count<'_>]) -> Tally {
+    let (untouched, early): (Vec<_>, Vec<_>) =
+        nodes.iter().partition(|it| it.role == Role::Untouched);
+    let mut sum = crate::model::observe::Traffic::default();
+    untouched.iter().filter_map(|it| tally.get(&it.host)).for_each(|it| sum.add(it));
+    let mut tally = tally.clone();
+    for node in early {
+        let Some(own) = tally.get_mut(&node.host) else { continue };
+        let scaled = |count: &u64| count.saturating_mul(own.requests) / sum.requests.max(1);
+        own.errors = sum.errors.iter().map(|(kind, count)| (kind.clone(), scaled(count))).collect();
+    }
+    tally
+}
