@@ -1,7 +1,7 @@
 //! The work that a person asks of `roll` or `upgrade`. In Kubernetes, the spec takes its place.
 
 use super::finding::Code;
-use k8s_openapi::jiff::SignedDuration;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
@@ -34,7 +34,13 @@ pub(crate) struct Request {
     /// The command whose work is undone. A rollback is a plain roll.
     pub undoes: Option<Origin>,
     pub accepted: BTreeSet<Risk>,
-    /// The run ends when so many nodes have the change.
+    /// The host that goes first.
+    pub first: Option<Uuid>,
+    /// The run ends when no node of this data centre is left.
+    pub data_center: Option<String>,
+    /// No node stops after this time.
+    pub until: Option<Timestamp>,
+    /// The run ends after so many restarts, in all its rolls together.
     pub stop_after: Option<usize>,
     pub before_last: BeforeLast,
     /// How long the first changed node must serve clients before a second one stops.

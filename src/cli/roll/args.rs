@@ -1,6 +1,6 @@
 //! The arguments of `roll` and `upgrade`.
 
-use super::values::{command, key, risks, script, setting};
+use super::values::{command, key, moment, risks, script, setting};
 use crate::{
     cli::{
         check::args::{CheckArguments, seconds},
@@ -15,7 +15,7 @@ use crate::{
     platform::machines::host::hooks::Hooks,
 };
 use clap::{Arg, Args};
-use k8s_openapi::jiff::SignedDuration;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::{io::IsTerminal as _, num::NonZeroUsize, path::PathBuf, time::Duration};
 
 const AFTER_HELP: &str = "After a kill, run the same command again.\n\nExit code: 0 if all that \
@@ -65,6 +65,9 @@ pub struct UpgradeArguments {
     /// Only install the release, and leave the topology on gossip. 2026.1 is the last release that allows this.
     #[arg(long, requires = "to", conflicts_with = "rollback")]
     postpone_move: bool,
+    /// Restart only nodes of this data centre, and end the run before any other.
+    #[arg(long, alias = "datacenter", value_name = "NAME", conflicts_with = "rollback")]
+    data_center: Option<String>,
     /// The tables of the snapshot that each node gets before the install.
     #[arg(long, value_name = "TABLES", default_value = "all", value_parser = ["all", "system"])]
     snapshot: String,
@@ -88,7 +91,13 @@ pub(super) struct Options {
     /// again after a kill. With --restart or --stop, it runs here, and gets $NODE. @FILE sends a local script.
     #[arg(long, value_name = "COMMAND", value_parser = command)]
     prepare: Option<String>,
-    /// End the run once so many nodes have the change. A later run goes on, or rolls back.
+    /// The node that goes first. The default is one with clients.
+    #[arg(long, value_name = "NODE")]
+    pub first: Option<String>,
+    /// Stop no further node after this time, such as 2027-03-01T05:30+01:00, or 4h from now.
+    #[arg(long, value_name = "TIME", value_parser = moment)]
+    until: Option<Timestamp>,
+    /// End after so many restarts, counted from the run's first command. A later command goes on, or rolls back.
     #[arg(long, value_name = "COUNT")]
     stop_after: Option<NonZeroUsize>,
     /// End the run before the last node gets the change.
@@ -176,6 +185,7 @@ impl Options {
             means,
             undoes: self.rollback.then_some(origin),
             accepted: self.accept.iter().copied().collect(),
+            until: self.until,
             stop_after: self.stop_after.map(Into::into),
             before_last: if self.stop_before_last {
                 BeforeLast::Stop
@@ -228,6 +238,7 @@ impl UpgradeArguments {
         Ok(Request {
             is_upgrade: !self.options.rollback,
             target: self.to,
+            data_center: self.data_center.clone(),
             postpones_move: self.postpone_move,
             snapshots_only_system: self.snapshot == "system",
             ..self.options.request(Origin::Upgrade, changes)?

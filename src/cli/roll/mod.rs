@@ -79,6 +79,11 @@ async fn start(
         request.chosen = chosen(arguments, &reader.source, &view).await?;
         check_keys(arguments, &reader.source, &cluster, &view).await?;
     }
+    if let Some(view) = cluster.view() {
+        request.first = first(options, &request, &reader.source, &view)
+            .await
+            .map_err(|why| Error::mistake(printable(&why)))?;
+    }
     let console = Console::new(events, options.yes, cluster.title());
     let hooks = Hooks {
         keeps_output_clean: options.cluster.output == Output::Json,
@@ -113,6 +118,27 @@ async fn chosen(
             Err(Error::mistake(format!("host {host} is no member; `health` says what to do")))
         }
         None => Ok(chosen),
+    }
+}
+
+/// Checks the data centre of the request, and returns the host that the user wants first.
+async fn first(
+    options: &Options,
+    request: &Request,
+    source: &Source,
+    view: &View<'_>,
+) -> Result<Option<Uuid>, String> {
+    let place = request
+        .data_center
+        .as_deref()
+        .map(|it| chosen::in_place(&view.members, Some(it), None))
+        .transpose()?;
+    let hosts = place.as_ref().unwrap_or(&request.chosen);
+    match chosen::named(view, source, options.first.as_slice()).await?.pop_first() {
+        Some(host) if !hosts.is_empty() && !hosts.contains(&host) => {
+            Err(format!("--first: {} is not among the nodes of this run", view.name(host)))
+        }
+        first => Ok(first),
     }
 }
 

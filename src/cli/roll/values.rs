@@ -2,6 +2,7 @@
 
 use crate::model::{error::Error, request::Risk, text::printable};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::{fs::File, io::Read as _};
 
 /// A script travels as one argument of `sh`, which Linux limits to 128 KiB.
@@ -29,6 +30,12 @@ pub(super) fn setting(text: &str) -> Result<(String, String), &'static str> {
 
 pub(super) fn command(text: &str) -> Result<String, &'static str> {
     (!text.trim().is_empty()).then(|| text.into()).ok_or("the command is empty")
+}
+
+/// A time of day alone would mean tomorrow to a retry that comes a minute late.
+pub(super) fn moment(text: &str) -> Result<Timestamp, &'static str> {
+    let from_now = || Timestamp::now().checked_add(text.parse::<SignedDuration>().ok()?).ok();
+    text.parse().ok().or_else(from_now).ok_or("give a time with its date and its offset, such as 2027-03-01T05:30+01:00, or a duration such as 4h")
 }
 
 pub(super) fn risks() -> impl TypedValueParser<Value = Risk> {

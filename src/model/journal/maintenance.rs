@@ -1,9 +1,9 @@
 //! The record of `roll` and `upgrade`: their intent, and the facts that no later observation shows.
 
-use super::{Job, Roll};
+use super::{Job, Roll, TurnStage};
 use crate::model::{
     observe::PodName,
-    request::{Request, Risk, Scope, Settings},
+    request::{Goal, Request, Risk, Scope, Settings},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -34,6 +34,12 @@ pub struct Maintenance {
     /// The tags of the snapshots that this run, or one that it continues or undoes, has requested.
     #[serde(default)]
     pub(crate) snapshot_tags: BTreeSet<String>,
+    /// The restarts of the finished rolls of this upgrade.
+    #[serde(default)]
+    pub(crate) earlier_restarts: usize,
+    /// The restarts that this process has begun, with the second turns of nodes.
+    #[serde(skip)]
+    pub(crate) own_restarts: usize,
     /// Whether clients can be watched, or why not. `None` before the first count.
     #[serde(skip)]
     pub(crate) clients: Option<Result<(), String>>,
@@ -146,6 +152,20 @@ impl MaintenanceTask {
 }
 
 impl Maintenance {
+    /// Returns the restarts of this upgrade before that roll. `stored` belongs to the present job.
+    pub(crate) fn restarts_before(&self, job: &Job, stored: Option<&Roll>) -> usize {
+        let precedes =
+            self.job.as_ref().is_some_and(|it| it.goal != job.goal && it.goal != Goal::Restart);
+        let finished =
+            stored.filter(|_| precedes).map_or(0, |it| it.in_stage(TurnStage::Done).count());
+        if job.goal == Goal::Restart { 0 } else { self.earlier_restarts + finished }
+    }
+
+    /// Makes this job the present one.
+    pub(crate) fn take_up(&mut self, job: &Job, stored: Option<&Roll>) {
+        (self.earlier_restarts, self.job) = (self.restarts_before(job, stored), Some(job.clone()));
+    }
+
     /// Returns how long an obstacle may last before the run ends.
     pub(crate) fn patience(&self) -> SignedDuration {
         let usual = (self.is_open && !self.request.is_dry_run).then_some(WAIT);

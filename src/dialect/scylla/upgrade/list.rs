@@ -82,7 +82,10 @@ fn add_schema<'a>(all: &mut Steps<'a>, context: Context<'a>, rolls: bool) {
 
 /// Adds a roll with the steps that it needs first, unless no node is left to restart.
 fn add_roll<'a>(all: &mut Steps<'a>, context: Context<'a>, goal: Goal) {
-    let Some(roll) = Restarts::of(context, goal).filter(|it| !it.record.is_done()) else { return };
+    let ahead = all.iter().map(|it| it.order().len()).sum();
+    let Some(roll) = Restarts::of(context, goal, ahead).filter(|it| !it.record.is_done()) else {
+        return;
+    };
     if roll.is_urgent() {
         // No earlier step can be judged while a node is down.
         *all = vec![Box::new(roll)];

@@ -104,8 +104,8 @@ impl UpgradeStep for SaveSchema<'_> {
         journal: &mut Journal,
         _: &mut Guidance,
     ) -> Result<Phase, Wait> {
-        journal.roll = Some(self.record.clone());
-        journal.maintenance.iter_mut().for_each(|it| it.job = Some(self.job.clone()));
+        let stored = journal.roll.replace(self.record.clone());
+        journal.maintenance.iter_mut().for_each(|it| it.take_up(&self.job, stored.as_ref()));
         Ok(Phase::Rolling)
     }
 }

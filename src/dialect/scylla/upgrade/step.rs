@@ -66,6 +66,11 @@ pub(super) trait UpgradeStep: Step {
         false
     }
 
+    /// Whether the user's limit ends the run in it.
+    fn ends_run(&self) -> bool {
+        false
+    }
+
     /// Returns the hosts that it restarts, in their order.
     fn order(&self) -> Vec<Uuid> {
         Vec::new()

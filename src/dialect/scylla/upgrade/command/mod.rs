@@ -101,6 +101,7 @@ fn next(context: Context<'_>, run: &Maintenance) -> Result<Plan, Wait> {
         return Err(Wait::inspecting(watched.unwrap_or_else(|| context.all_nodes())));
     }
     let steps = list::open(context);
+    stops::keep_time(context, run, &steps)?;
     if request.is_upgrade {
         obstacles::check(context, view, run, &steps)?;
     } else if context.is_rollback() {
@@ -149,9 +150,10 @@ fn ask(
         return Ok(());
     };
     let members = view.members.iter().map(|it| it.host_id);
+    let reached = steps.iter().position(|it| it.ends_run()).map_or(steps.len(), |it| it + 1);
     let chosen = &run.request.chosen;
     let scope = Scope {
-        steps: steps.iter().map(|it| it.name()).collect(),
+        steps: steps[..reached].iter().map(|it| it.name()).collect(),
         hosts: members.filter(|it| chosen.is_empty() || chosen.contains(it)).collect(),
         ..Scope::default()
     };
@@ -163,7 +165,7 @@ fn ask(
         return Ok(());
     }
     let (mut plan, mut remarks) = (Vec::new(), Vec::<Section>::new());
-    for step in steps {
+    for step in &steps[..reached] {
         let mut sections = step.describe()?.into_iter();
         let Some(own) = sections.next() else { continue };
         let title = if run.request.is_upgrade {
@@ -176,6 +178,15 @@ fn ask(
             sections.filter(|it| remarks.iter().all(|known| known.title != it.title)).collect();
         remarks.extend(new);
     }
+    let has_more = steps[reached..].iter().any(|it| it.consent() == Consent::Named);
+    plan.extend(
+        has_more.then(|| Section::new("Your limit leaves the further steps to a later run.", [])),
+    );
+    plan.extend(
+        run.request.until.map(|it| {
+            Section::new(format!("No node stops, and no move begins, after {it:.0}."), [])
+        }),
+    );
     let unfinished =
         run.job.as_ref().zip(context.input.journal.roll.as_ref()).filter(|(job, record)| {
             if context.is_rollback() {

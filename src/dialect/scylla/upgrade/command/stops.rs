@@ -10,8 +10,9 @@ use crate::{
             clients::Clients,
             crashes,
             effect::{self, INSPECT_EVERY},
+            list::Steps,
             preflight,
-            step::Context,
+            step::{Consent, Context},
             trial,
         },
     },
@@ -106,4 +107,30 @@ pub(super) fn finish(
     let mut wait = Wait::telling(notice).lasting(pause);
     wait.guidance.needs = needs;
     Err(wait)
+}
+
+/// Ends the run once its time is over. A node that is away is still brought back, and a move is followed to its end.
+pub(super) fn keep_time(
+    context: Context<'_>,
+    run: &Maintenance,
+    steps: &Steps<'_>,
+) -> Result<(), Wait> {
+    let is_away = context
+        .input
+        .journal
+        .roll
+        .iter()
+        .flat_map(|it| it.in_stage(TurnStage::Restarting))
+        .next()
+        .is_some();
+    let begins_work =
+        steps.first().is_some_and(|it| it.consent() == Consent::Named && !it.is_urgent());
+    let Some(until) =
+        run.request.until.filter(|it| *it <= context.input.now && begins_work && !is_away)
+    else {
+        return Ok(());
+    };
+    Err(Wait::telling(Notice::Paused(format!(
+        "The run ends as you have asked, because {until:.0} has passed. To go on, run this command with a later --until. A prepared node has the new scylla.yaml for its next start."
+    ))))
 }

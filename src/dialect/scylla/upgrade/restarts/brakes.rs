@@ -18,8 +18,8 @@ use crate::{
 };
 
 impl Restarts<'_> {
-    /// Gives the terms the approved order, and the number of nodes after which the last roll of the run stops.
-    pub(super) fn apply_wishes(&mut self) {
+    /// Gives the terms their order, and the number of finished nodes at which the run ends.
+    pub(super) fn apply_wishes(&mut self, ahead: usize) {
         let Some(run) = self.context.run() else { return };
         self.terms.order = run
             .approved
@@ -27,22 +27,35 @@ impl Restarts<'_> {
             .and_then(|it| it.orders.get(self.name()))
             .cloned()
             .unwrap_or_default();
-        let clients = self.clients();
-        self.terms.preference =
-            Preference { stale: clients.stale(), busy: clients.busy(), ..Preference::default() };
-        if run.request.target.is_none() || matches!(self.job.goal, Goal::Release(_)) {
-            let all = self.record.turns.len();
-            let but_last =
-                (run.request.before_last == BeforeLast::Stop).then(|| all.saturating_sub(1));
-            self.terms.limit = run
-                .request
-                .stop_after
-                .into_iter()
-                .chain(but_last)
-                .filter(|it| *it < all)
-                .min()
-                .unwrap_or(usize::MAX);
-        }
+        let (request, clients) = (&run.request, self.clients());
+        let inside = self
+            .view
+            .those(|it| request.data_center.as_ref().is_none_or(|name| *name == it.data_center));
+        let inside: Batch = inside.iter().map(|it| it.host_id).collect();
+        let (all, done) = (self.record.turns.len(), self.record.in_stage(TurnStage::Done).count());
+        let is_last = request.target.is_none() || matches!(self.job.goal, Goal::Release(_));
+        let earlier =
+            run.restarts_before(&self.job, self.context.input.journal.roll.as_ref()) + ahead;
+        let limits = [
+            request.stop_after.map(|it| it.saturating_sub(earlier)),
+            request.stop_after.map(|it| done + it.saturating_sub(run.own_restarts)),
+            (is_last && request.before_last == BeforeLast::Stop).then(|| all.saturating_sub(1)),
+            request.data_center.as_ref().map(|_| {
+                self.record
+                    .turns
+                    .iter()
+                    .filter(|it| it.stage == TurnStage::Done || inside.contains(&it.host))
+                    .count()
+            }),
+        ];
+        self.terms.preference = Preference {
+            inside,
+            stale: clients.stale(),
+            first: request.first,
+            busy: clients.busy(),
+        };
+        self.terms.limit =
+            limits.into_iter().flatten().filter(|it| *it < all).min().unwrap_or(usize::MAX);
     }
 
     pub(super) fn release_brakes(&self, batch: &Batch) -> Result<(), Wait> {
@@ -52,11 +65,19 @@ impl Restarts<'_> {
         if self.record.in_stage(TurnStage::Restarting).next().is_some() {
             return Ok(());
         }
-        if done >= self.terms.limit {
+        if let Some(host) = batch
+            .difference(&self.terms.preference.inside)
+            .next()
+            .filter(|_| done < self.terms.limit)
+        {
+            let why = format!(
+                "{} has failed, so it must go first. It is outside of --data-center.",
+                self.view.name(*host)
+            );
+            return Err(Wait::telling(Notice::Refused(vec![Entry::Item(why)])));
+        } else if done >= self.terms.limit && !self.is_urgent() {
             return Err(Wait::telling(Notice::Paused(format!(
-                "The run ends as you have asked, with the change on {}. To go on, run this \
-                 command with a higher --stop-after, or without --stop-after and \
-                 --stop-before-last.",
+                "The run ends as you have asked, with the change on {}. To go on, run this command with a wider limit, or without --stop-after, --stop-before-last and --data-center.",
                 counted(done, "node")
             ))));
         }

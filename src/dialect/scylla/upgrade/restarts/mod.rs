@@ -46,8 +46,8 @@ pub(super) struct Restarts<'a> {
 }
 
 impl<'a> Restarts<'a> {
-    /// Returns `None` if no node answers, or none may be restarted.
-    pub fn of(context: Context<'a>, goal: Goal) -> Option<Self> {
+    /// Returns `None` if no node answers, or none may be restarted. Earlier steps have `ahead` restarts left.
+    pub fn of(context: Context<'a>, goal: Goal, ahead: usize) -> Option<Self> {
         let (view, terms, job) =
             (context.view?, context.terms(goal)?, effect::wanted(context, goal));
         let is_same = effect::stored(context)
@@ -66,7 +66,7 @@ impl<'a> Restarts<'a> {
         roll::include(&mut record, view, &hosts);
         let mut step = Self { context, view, terms, job, record, is_stored: stored.is_some() };
         step.find_stranded();
-        step.apply_wishes();
+        step.apply_wishes(ahead);
         Some(step)
     }
 
@@ -212,6 +212,10 @@ impl UpgradeStep for Restarts<'_> {
             .collect())
     }
 
+    fn ends_run(&self) -> bool {
+        self.terms.limit < usize::MAX
+    }
+
     fn is_urgent(&self) -> bool {
         !self.terms.stranded.is_empty()
     }
@@ -261,9 +265,11 @@ impl UpgradeStep for Restarts<'_> {
                 _ => turn.requests += 1,
             }
         }
-        journal.roll = Some(record);
+        let stored = journal.roll.replace(record);
         if let Some(run) = &mut journal.maintenance {
-            run.job = Some(self.job.clone());
+            run.take_up(&self.job, stored.as_ref());
+            run.own_restarts +=
+                batch.len().saturating_sub(self.record.in_stage(TurnStage::Restarting).count());
             if let Some(action) = action {
                 self.record_preparation(action, run);
                 *guidance = self.guidance(action, &batch);
