@@ -4,7 +4,7 @@
 use super::{
     check::{args::Lost, ssh::Warnings},
     driver::{console::Console, drive, recovery::Recovery, roll::Rolling},
-    machines::{args::RecoverArguments, recovery_object},
+    machines::{args::RecoverArguments, recovery_object, valid},
     roll::args::{RollArguments, UpgradeArguments},
 };
 use crate::{
@@ -23,7 +23,12 @@ use crate::{
         progress::Events,
     },
     platform::machines::{
+        file::Mark,
         inspections::Inspections,
+        record::{
+            Record,
+            keeper::{Keeper, Media, Sent},
+        },
         sampled::journal::{Members, RollJournal},
         site::{Halt, Replacements, Site},
         standin,
@@ -53,6 +58,12 @@ pub trait World {
     async fn apply(&mut self, action: &Action) -> Result<(), Failure>;
     /// Replaces the file of the journal.
     async fn store(&mut self, journal: Value);
+    /// Returns the record on the machines, or null.
+    fn record(&self) -> Value;
+    /// Replaces that record.
+    async fn keep(&mut self, record: Value);
+    /// Returns the flag that is set while the lock of this run has lapsed.
+    fn is_unlocked(&mut self) -> &mut bool;
 }
 
 #[derive(Parser)]
@@ -96,30 +107,37 @@ pub async fn run(
         cluster: String::new(),
     };
     let (inspections, needs) = Default::default();
+    let record = serde_json::from_value::<Option<Record>>(world.record())
+        .map_err(wrong)?
+        .unwrap_or_default();
+    let keeper = Keeper::new(world, record, Mark::of(&journal), console.events.clone());
     let mut site =
-        Simulated { world, object: standin::new_object(), roll: None, inspections, needs };
-    let request = match Line::try_parse_from(line).map_err(wrong)? {
+        Simulated { keeper, object: standin::new_object(), roll: None, inspections, needs };
+    let mut request = match Line::try_parse_from(line).map_err(wrong)? {
         Line::Roll(it) => it.request()?,
         Line::Upgrade(it) => it.request()?,
         Line::Recover(it) => {
             let lost = it.lost.iter().flat_map(|Lost(hosts)| hosts).copied().collect();
-            site.object =
-                recovery_object(&it, serde_json::from_value(journal).map_err(wrong)?, &lost).0;
+            let stored = valid(serde_json::from_value(journal).map_err(wrong)?, &mut site.keeper)?;
+            site.object = recovery_object(&it, stored, &lost).0;
             return drive(&mut site, Recovery::default(), console, Warnings::default())
                 .await
                 .map(|it| it.exit_code);
         }
     };
-    let stored = site
-        .roll
-        .insert(RollJournal::needed(serde_json::from_value(journal).map_err(wrong)?, &request)?);
-    site.object = stored.resume(request, site.world.time());
+    let stored = site.roll.insert(RollJournal::valid(
+        serde_json::from_value(journal).map_err(wrong)?,
+        &mut site.keeper,
+        &request,
+    )?);
+    stored.complete(&mut request)?;
+    site.object = stored.resume(request, site.keeper.media.time());
     let procedure = Rolling::at(&mut site);
     drive(&mut site, procedure, console, Warnings::default()).await.map(|it| it.exit_code)
 }
 
 struct Simulated<'a, W> {
-    world: &'a mut W,
+    keeper: Keeper<&'a mut W>,
     object: Group0Upgrade,
     /// `None` in a recovery.
     roll: Option<RollJournal>,
@@ -128,9 +146,39 @@ struct Simulated<'a, W> {
     needs: Option<Needs>,
 }
 
+impl<W: World> Media for &mut W {
+    fn now(&self) -> Timestamp {
+        self.time()
+    }
+
+    fn author(&self) -> String {
+        "the simulator".into()
+    }
+
+    async fn save(&mut self, journal: Value) -> Result<(), String> {
+        self.store(journal).await;
+        Ok(())
+    }
+
+    async fn has_lock(&mut self) -> bool {
+        !*self.is_unlocked()
+    }
+
+    /// `tests/scylla/ssh` runs the script that makes this comparison on a machine.
+    async fn send(&mut self, record: &mut Record, base: u64, _: bool) -> Sent {
+        let (old, new) = (self.record(), json!(record));
+        if old["writer"] != new["writer"] && old["counter"].as_u64() > Some(base) {
+            Sent::Overtaken
+        } else {
+            self.keep(new).await;
+            Sent::Kept
+        }
+    }
+}
+
 impl<W: World> Platform for Simulated<'_, W> {
     fn now(&self) -> Timestamp {
-        self.world.time()
+        self.keeper.media.time()
     }
 
     async fn read(&mut self) -> Result<Option<Stored>, Failure> {
@@ -140,8 +188,8 @@ impl<W: World> Platform for Simulated<'_, W> {
     async fn write(&mut self, _: &str, status: &Group0UpgradeStatus) -> Result<String, Failure> {
         self.object.status = Some(status.clone());
         match self.roll.as_ref().map(|it| it.after(status, &Members::new())) {
-            None => self.world.store(json!(self.object)).await,
-            Some(Some(next)) => self.world.store(json!(self.roll.insert(next))).await,
+            None => self.keeper.write(&self.object).await?,
+            Some(Some(next)) => self.keeper.write(self.roll.insert(next)).await?,
             Some(None) => {}
         }
         Ok(String::new())
@@ -155,7 +203,7 @@ impl<W: World> Platform for Simulated<'_, W> {
             self.roll.is_none() || self.needs.as_ref().is_some_and(|it| it.heartbeats);
         let (mut nodes, mut hosting) =
             (BTreeMap::new(), Hosting { inspects_on_demand: true, is_brief, ..Hosting::default() });
-        for (name, (mut node, home)) in self.world.look() {
+        for (name, (mut node, home)) in self.keeper.media.look() {
             if let Part::Known { value, .. } = &mut node {
                 value.details.take_if(|_| is_brief);
                 value.heartbeats.take_if(|_| !has_heartbeats);
@@ -174,7 +222,8 @@ impl<W: World> Platform for Simulated<'_, W> {
     }
 
     async fn act(&mut self, action: &Action, _: &Order) -> Result<(), Failure> {
-        self.world.apply(action).await.inspect(|()| self.inspections.outdate(action))
+        self.keeper.confirm().await?;
+        self.keeper.media.apply(action).await.inspect(|()| self.inspections.outdate(action))
     }
 
     async fn event(&mut self, _: &Event) {}
@@ -186,14 +235,20 @@ impl<W: World> Site for Simulated<'_, W> {
     }
 
     async fn lock(&mut self) -> Result<(), Halt> {
-        Ok(())
+        let was_unlocked = std::mem::take(self.keeper.media.is_unlocked());
+        self.keeper.verify(was_unlocked).await.map_err(Halt::Locked)
+    }
+
+    async fn close(&mut self, reason: Option<String>) {
+        self.keeper.close(reason).await;
     }
 
     async fn refresh(&mut self, needs: &Needs, pause: Duration) -> Result<(), Halt> {
-        self.world.wait(pause);
+        self.keeper.media.wait(pause);
+        self.lock().await?;
         self.inspections.renew(
-            needs.machines.iter().map(|it| (it.clone(), self.world.inspect(it))),
-            self.world.time(),
+            needs.machines.iter().map(|it| (it.clone(), self.keeper.media.inspect(it))),
+            self.keeper.media.time(),
         );
         self.needs = Some(needs.clone());
         Ok(())

@@ -104,6 +104,8 @@ codes! {
         SchemaMoving,
         TooFewNodes,
         RecoveryObstacle,
+        RunOpen,
+        RunHalted,
     }
 }
 

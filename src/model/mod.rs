@@ -16,6 +16,7 @@ pub(crate) mod input;
 pub mod journal;
 pub mod manual;
 pub mod observe;
+pub(crate) mod open_run;
 pub(crate) mod outline;
 pub(crate) mod ownership;
 pub mod plan;

@@ -49,9 +49,71 @@ pub(crate) struct Request {
     pub check: Option<String>,
     /// Whether snapshots leave the user's tables out.
     pub snapshots_only_system: bool,
+    /// Whether the journal's [`Intent`] says what to change.
+    pub resumes: bool,
+    /// The options on pace and safety, as the user has written them.
+    pub options: Vec<String>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The part of an approved request with which another person continues its run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Intent {
+    pub origin: Origin,
+    pub is_rollback: bool,
+    pub target: Option<Target>,
+    pub postpones_move: bool,
+    pub snapshots_only_system: bool,
+    pub changes: Changes,
+    pub chosen: BTreeSet<Uuid>,
+    pub options: Vec<String>,
+    /// Whether commands of the user have restarted the nodes, or checked them. Those are not stored.
+    pub has_hooks: bool,
+    pub has_check: bool,
+}
+
+impl Request {
+    pub fn origin(&self) -> Origin {
+        self.undoes.unwrap_or(if self.is_upgrade { Origin::Upgrade } else { Origin::Roll })
+    }
+
+    pub fn intent(&self) -> Intent {
+        Intent {
+            origin: self.origin(),
+            is_rollback: self.undoes.is_some(),
+            target: self.target,
+            postpones_move: self.postpones_move,
+            snapshots_only_system: self.snapshots_only_system,
+            changes: self.changes.clone(),
+            chosen: self.chosen.clone(),
+            options: self.options.clone(),
+            has_hooks: self.means.has_hooks,
+            has_check: self.check.is_some(),
+        }
+    }
+
+    /// Asks for the same change again. A command runs here or on the machines, so the form must be the same, too.
+    pub fn resume(&mut self, intent: Intent) -> Result<(), &'static str> {
+        if intent.is_rollback {
+            return Err("the unfinished run is a rollback; give --rollback in place of --resume");
+        } else if (intent.has_hooks || self.means.has_hooks)
+            && (intent.changes.prepare.is_some() || intent.changes.install.is_some())
+        {
+            return Err(
+                "with your own restart, --prepare and --install run on this computer, so they are not taken from a record; give the whole command in place of --resume",
+            );
+        } else if intent.has_check && self.check.is_none() {
+            return Err("the unfinished run had a --check; give it again, or give --check true");
+        }
+        (self.target, self.changes, self.chosen) = (intent.target, intent.changes, intent.chosen);
+        (self.postpones_move, self.snapshots_only_system) =
+            (intent.postpones_move, intent.snapshots_only_system);
+        Ok(())
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub(crate) enum Origin {
     Roll,
     Upgrade,
@@ -174,6 +236,18 @@ impl Changes {
             "dnf" | "yum" => Some("dnf"),
             _ => None,
         })
+    }
+
+    /// Whether both may change the same thing. Nothing shows what a preparation changes.
+    pub fn overlaps(&self, other: &Self) -> bool {
+        let contains = |map: &str, key: &str| {
+            key.strip_prefix(map).is_some_and(|it| it.is_empty() || it.starts_with('.'))
+        };
+        (self.prepare.is_some() && other.prepare.is_some())
+            || self
+                .settings
+                .keys()
+                .any(|a| other.settings.keys().any(|b| contains(a, b) || contains(b, a)))
     }
 
     pub fn is_empty(&self) -> bool {

@@ -9,6 +9,7 @@ use crate::{
         recovery::{refusal::Refusal, survivors::Details},
     },
     model::error::Error,
+    platform::machines::record::copies::Copies,
 };
 use flate2::read::MultiGzDecoder;
 use group0_types::text::decode;
@@ -46,6 +47,15 @@ impl Cluster {
             details: BTreeMap::new(),
             placement: Err("they were not read".into()),
         }
+    }
+
+    /// Returns the machines that keep the record of its runs.
+    pub fn copies(&self) -> Copies {
+        Copies::of(
+            self.survey.nodes.iter().filter_map(|it| {
+                Some((it.answer.as_ref().ok()?, self.found.routes.get(&it.name)?))
+            }),
+        )
     }
 
     /// Returns its view with the replicas, if a node has answered.

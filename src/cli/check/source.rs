@@ -272,6 +272,9 @@ impl Source {
                 sampler.add_disks(&mut survey, &found.routes).await;
             }
             let mut cluster = Cluster::new(found, survey);
+            if purpose == Purpose::Health || (purpose == Purpose::Check && !is_open) {
+                cluster.survey.runs = Box::pin(cluster.copies().open_runs()).await;
+            }
             if wants(&[Purpose::Recovery]) {
                 add_details(sampler.access, &mut cluster).await;
             }

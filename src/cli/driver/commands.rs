@@ -3,10 +3,12 @@
 use crate::{
     cli::{
         check::args::CheckArguments,
+        machines::args::RecoverArguments,
         roll::args::{RollArguments, UpgradeArguments},
         words,
     },
     model::{
+        open_run::{OpenRun, RunCommand},
         request::{Origin, Target},
         text::shell_word,
     },
@@ -14,6 +16,42 @@ use crate::{
 };
 use clap::{Args as _, Command};
 use uuid::Uuid;
+
+/// The options that a record may pass on to another person. None is a secret, a command, a consent or a limit.
+const PASSED_ON: [&str; 12] = [
+    "consistency",
+    "ignore-keyspace",
+    "allow",
+    "parallel",
+    "pause",
+    "watch",
+    "wait",
+    "return-within",
+    "metrics-port",
+    "unit",
+    "add-nodes",
+    "skip-repair",
+];
+
+pub(in crate::cli) fn passed_on(words: impl Iterator<Item = String>) -> Vec<String> {
+    options(words, |name| PASSED_ON.contains(&name))
+}
+
+/// Returns the command that continues a run, and the one that undoes it.
+pub(in crate::cli) fn ways_on(run: &OpenRun) -> [Option<String>; 2] {
+    let Some(command) = run.command else { return [None, None] };
+    let options = passed_on(run.options.iter().cloned());
+    let with = |direction: Option<&str>| {
+        let own =
+            [command.name()].into_iter().chain(direction).chain(options.iter().map(String::as_str));
+        again(&own.collect::<Vec<_>>(), &["hosts", "ssh"])
+    };
+    let direction = if run.is_rollback { "--rollback" } else { "--resume" };
+    [
+        Some(with((command != RunCommand::Recover).then_some(direction))),
+        run.can_roll_back.then(|| with(Some("--rollback"))),
+    ]
+}
 
 pub(in crate::cli) fn recovery(survivors: &[String], dead: &[Uuid], has_hooks: bool) -> String {
     let lost: Vec<_> = dead.iter().map(Uuid::to_string).collect();
@@ -52,10 +90,23 @@ fn again(own: &[&str], also: &[&str]) -> String {
 }
 
 /// Returns those words of a command line that say how to reach a node and its machine, and `also` these options.
-fn connection(mut words: impl Iterator<Item = String>, also: &[&str]) -> Vec<String> {
+fn connection(words: impl Iterator<Item = String>, also: &[&str]) -> Vec<String> {
     const OTHERS: [&str; 6] = ["verbose", "hosts", "ssh", "save", "from", "output"];
     let shared = Hooks::augment_args(CheckArguments::augment_args(Command::new("")));
+    options(words, |name| {
+        also.contains(&name)
+            || (!OTHERS.contains(&name)
+                && shared.get_arguments().any(|it| it.get_long() == Some(name)))
+    })
+}
+
+/// Returns the wanted options of a command line, with their values.
+fn options(
+    mut words: impl Iterator<Item = String>,
+    is_wanted: impl Fn(&str) -> bool,
+) -> Vec<String> {
     let all = [
+        RecoverArguments::augment_args(Command::new("")),
         RollArguments::augment_args(Command::new("")),
         UpgradeArguments::augment_args(Command::new("")),
     ];
@@ -69,10 +120,7 @@ fn connection(mut words: impl Iterator<Item = String>, also: &[&str]) -> Vec<Str
         else {
             continue;
         };
-        if also.contains(&name)
-            || (!OTHERS.contains(&name)
-                && shared.get_arguments().any(|it| it.get_long() == Some(name)))
-        {
+        if is_wanted(name) {
             let value = (option.get_action().takes_values() && !word.contains('='))
                 .then(|| words.next())
                 .flatten();

@@ -28,6 +28,23 @@ impl Console {
         Self { events, is_confirmed, has_input: true, cluster }
     }
 
+    /// Returns a function that gives the last text which was printed from now on, in one line.
+    pub fn listen(&mut self) -> impl FnOnce() -> Option<String> + use<> {
+        let (last, events) = (Arc::new(Mutex::new(None)), self.events.clone());
+        let shared = last.clone();
+        self.events = Events(Arc::new(move |event| {
+            let text = match &event {
+                Event::Message { text } | Event::Todo { text, .. } => Some(text.as_str()),
+                Event::Refused { text } => text.split_once("- ").map(|it| it.1),
+                _ => None,
+            };
+            *shared.lock().unwrap_or_else(PoisonError::into_inner) =
+                text.map(|it| it.split_whitespace().collect::<Vec<_>>().join(" "));
+            events.emit(event);
+        }));
+        move || last.lock().unwrap_or_else(PoisonError::into_inner).take()
+    }
+
     /// Shows a plan under the name of the cluster that it would change.
     pub fn show_plan(&self, mut sections: Vec<Section>) {
         sections.insert(0, Section::new(format!("Plan for the cluster {}", self.cluster), []));
@@ -57,6 +74,14 @@ impl Console {
         } else {
             "This forbids the plan, so it was not begun:"
         };
+        self.end_with(title, reasons);
+    }
+
+    pub fn yield_to(&self, other_run: String) {
+        self.end_with("This run ends because of another:", vec![Entry::Item(other_run)]);
+    }
+
+    fn end_with(&self, title: &str, reasons: Vec<Entry>) {
         let lines = Section::lines(&[Section::new(title, reasons)]);
         self.events.emit(Event::Refused { text: terminal::plan(&lines, "", text_width()) });
     }

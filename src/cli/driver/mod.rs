@@ -3,6 +3,7 @@
 //! The one loop reconciles, shows the plan to a [`Procedure`], and has the site read what the plan needs. A
 //! procedure prints, asks, and chooses the exit code. It decides no action.
 
+pub(super) mod abandon;
 pub(super) mod commands;
 pub(super) mod console;
 pub(super) mod end;
@@ -52,13 +53,22 @@ pub(super) async fn drive<S: Site, P: Procedure<S>>(
     mut console: Console,
     warnings: Warnings,
 ) -> Result<End, Error> {
+    let last_words = console.listen();
     let listens = console.has_input;
     let (result, is_interrupted) = tokio::select! {
         biased;
         Some(end) = end::interrupt(), if listens => (Ok(end), true),
         result = Box::pin(repeat(site, &mut procedure, &mut console, warnings)) => (result, false),
     };
-    procedure.leave(site, &console, is_interrupted);
+    let outcome = result.as_ref().map_or(Outcome::Error, |it| it.outcome);
+    let reason = last_words().filter(|_| matches!(outcome, Outcome::Halted | Outcome::Stopped));
+    // After another run, this one knows nothing that is worth telling.
+    if outcome != Outcome::OtherRun {
+        procedure.leave(site, &console, is_interrupted);
+    }
+    if !matches!(outcome, Outcome::OtherRun | Outcome::Interrupted) {
+        Box::pin(site.close(reason)).await;
+    }
     result
 }
 
@@ -75,7 +85,7 @@ async fn repeat<S: Site, P: Procedure<S>>(
             Ok(()) => {}
             Err(Halt::Error(error)) => return Err(error),
             Err(Halt::Locked(why)) => {
-                console.refuse(has_acted, vec![Entry::Item(why)]);
+                console.yield_to(why);
                 return Ok(Outcome::OtherRun.with_code(if has_acted {
                     STOPPED.exit_code
                 } else {

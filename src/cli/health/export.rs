@@ -2,8 +2,9 @@
 
 use super::judged::Judged;
 use crate::{
+    cli::driver::commands,
     dialect::scylla::{findings::finding::ExplainedFinding, health::Status},
-    model::text::printable_json,
+    model::{open_run::OpenRun, text::printable_json},
 };
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, fmt::Write as _};
@@ -29,6 +30,7 @@ pub(super) fn json(all: &[Judged<'_>], is_one_line: bool) -> String {
             "voters": health.voters,
             "nodes": health.members,
             "operations": health.operations,
+            "runs": survey.runs.iter().map(run).collect::<Value>(),
         })
     };
     let findings = all.iter().flat_map(|it| it.health.findings.iter().map(|one| finding(it, one)));
@@ -38,6 +40,12 @@ pub(super) fn json(all: &[Judged<'_>], is_one_line: bool) -> String {
         "clusters": all.iter().map(cluster).collect::<Value>(),
     });
     printable_json(&if is_one_line { format!("{report}\n") } else { format!("{report:#}\n") })
+}
+
+fn run(run: &OpenRun) -> Value {
+    let mut value = json!(run);
+    [value["resumeCommand"], value["rollbackCommand"]] = commands::ways_on(run).map(Value::from);
+    value
 }
 
 /// The name of each gauge after `group0_health_`, and its help.

@@ -39,11 +39,27 @@ impl<'a> Judged<'a> {
         if self.health.members.is_empty() { Status::Unknown } else { Status::of(self.counted()) }
     }
 
+    /// Returns the commands for the unfinished runs, and for the cluster, each after the sentence that says when to run it.
+    pub fn ways_on(&self) -> Vec<(String, String)> {
+        let mut all = Vec::new();
+        for run in self.cluster.survey.runs.iter().filter(|it| !it.is_running) {
+            let each = ["continues", "undoes"].into_iter().zip(commands::ways_on(run));
+            all.extend(each.filter_map(|(verb, command)| {
+                Some((format!("This {verb} {}:", run.what), command?))
+            }));
+        }
+        all.extend(self.next().map(|(when, command)| (when.into(), command)));
+        all
+    }
+
     /// Returns our command that leads on, after the sentence that says when to run it. It needs `--hosts` or a context.
-    pub fn next(&self) -> Option<(&'static str, String)> {
+    fn next(&self) -> Option<(&'static str, String)> {
         let view = self.cluster.view().filter(|it| !it.reference.is_group0_node())?;
-        let dead: Vec<_> =
-            view.those(|it| it.state.is_dead()).iter().map(|it| it.host_id).collect();
+        let dead: Vec<_> = view
+            .those(|it| it.state.is_dead() && !view.survey.is_held(it.host_id))
+            .iter()
+            .map(|it| it.host_id)
+            .collect();
         if !dead.is_empty() && (view.is_quorum_lost() || view.is_moving()) {
             let survivors: Vec<_> =
                 view.those(|it| it.failure.is_none()).iter().map(|it| it.node.clone()).collect();
@@ -51,7 +67,8 @@ impl<'a> Judged<'a> {
                         this shows the recovery and its loss, and changes nothing:";
             return Some((text, commands::recovery(&survivors, &dead, false) + " --dry-run"));
         }
-        let is_due = self.status() == Status::Healthy
+        let is_due = view.survey.runs.is_empty()
+            && self.status() == Status::Healthy
             && self.counted().any(|it| it.code.is_ended_by_upgrade());
         is_due.then(|| {
             ("This shows the plan of the move to Raft, and asks first:", commands::upgrade())

@@ -44,9 +44,9 @@ pub(super) fn text(judged: &Judged<'_>, is_on_machines: bool, layout: Layout) ->
         }
     }
     text.extend(health.findings.iter().map(|finding| self::finding(judged, finding, layout)));
-    if let Some((when, command)) = is_on_machines.then(|| judged.next()).flatten() {
+    for (when, command) in is_on_machines.then(|| judged.ways_on()).into_iter().flatten() {
         let _ =
-            writeln!(text, "\n{}  {}", wrapped(when, "", "", layout.width), printable(&command));
+            writeln!(text, "\n{}  {}", wrapped(&when, "", "", layout.width), printable(&command));
     }
     if let Some(first) = judged.counted().find(|finding| finding.severity > Severity::Note) {
         let _ = writeln!(text, "\nMore: group0-operator explain {}", first.code.name());

@@ -22,6 +22,9 @@ pub struct RecoverArguments {
     /// Only show the plan and the loss, or what forbids the recovery.
     #[arg(long)]
     pub(super) dry_run: bool,
+    /// Forget the unfinished recovery, because you have finished it by hand.
+    #[arg(long, conflicts_with = "lost")]
+    pub(super) abandon: bool,
     /// Show the commands for each node in the plan.
     #[arg(long)]
     pub(super) show_commands: bool,

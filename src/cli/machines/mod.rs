@@ -11,6 +11,7 @@ use super::{
         source::{Cluster, Purpose, Source},
     },
     driver::{
+        abandon::abandon,
         console::Console,
         drive,
         end::{FORBIDDEN, NOT_CONFIRMED, NOT_NEEDED, RECOVERY_REFUSED, with_result},
@@ -24,6 +25,7 @@ use crate::{
     model::{
         crd::{ConfirmedDead, Group0Upgrade},
         error::Error,
+        journal::DatabaseRecovery,
         observe::HostId,
         outline::Section,
         progress::{End, Event, Events},
@@ -33,13 +35,24 @@ use crate::{
         file::{JournalFile, beside},
         host::hooks::Hooks,
         polled::Machines,
+        record::{
+            Recorded as _,
+            copies::Copies,
+            keeper::{Keeper, Media},
+            store::{Opening, Store},
+        },
         standin::new_object,
     },
 };
 use args::{MoveArguments, RecoverArguments};
 use k8s_openapi::jiff::Timestamp;
-use std::{collections::BTreeSet, path::Path};
+use std::{
+    collections::BTreeSet,
+    path::{Path, PathBuf},
+};
 use uuid::Uuid;
+
+const WITHOUT_JOURNAL: &str = "The survivors have left the group 0 of the lost hosts, and this run has no journal of that. So the loss is not known here, nor whether the data was repaired. Give the journal of that recovery with --journal. Otherwise repair all data at the end, and restore from a backup the tables whose replicas were all lost.";
 
 /// Recovers a cluster. Returns the exit code.
 pub async fn recover(arguments: &RecoverArguments) -> Result<u8, Error> {
@@ -53,14 +66,61 @@ async fn start_recovery(arguments: &RecoverArguments, events: Events) -> Result<
         .then(|| JournalFile::open::<Group0Upgrade>(&arguments.journal))
         .transpose()?
         .unzip();
-    let stored = stored.flatten();
-    let journal = stored.as_ref().and_then(|it| it.status.as_ref()?.journal.as_deref());
-    let begun = journal.and_then(|journal| journal.active_database_recovery());
+    let local = stored.flatten();
     // Only the facts from before the first write show what was lost.
-    let facts = (begun.is_none() && !arguments.dry_run)
+    let is_new = local.as_ref().is_none_or(|it| it.open_runs().is_empty())
+        && !arguments.dry_run
+        && !arguments.abandon;
+    let facts = is_new
         .then(|| beside(&arguments.journal, &format!("facts-{}", Timestamp::now().as_second())));
-    let (source, mut cluster) = read(&arguments.cluster, stored.as_ref(), facts.as_deref()).await?;
-    let mut console = Console::new(events, arguments.yes, cluster.title());
+    let (source, cluster) = read(&arguments.cluster, local.as_ref(), facts.as_deref()).await?;
+    let console = Console::new(events.clone(), arguments.yes, cluster.title());
+    let opening = Opening {
+        command: "recover",
+        file,
+        is_dry_run: arguments.dry_run,
+        copies: cluster.copies(),
+        events,
+    };
+    let (mut keeper, unread) = Keeper::open(opening).await?;
+    // Nothing that a recovery can do without may block it.
+    if let Some(why) = unread {
+        console.events.say(format!("Not covered: {why}."));
+    }
+    let stored = valid(local, &mut keeper)?;
+    if arguments.abandon {
+        let run = stored.and_then(|it| it.open_runs().pop()).map(|it| (it, new_object()));
+        return abandon(run, (keeper, cluster.copies()), console).await;
+    }
+    Box::pin(plan_recovery(arguments, (keeper, stored), (source, cluster, facts), console)).await
+}
+
+/// Returns the journal with the last recovery: the local one, or that of the record.
+pub(super) fn valid(
+    local: Option<Group0Upgrade>,
+    keeper: &mut Keeper<impl Media>,
+) -> Result<Option<Group0Upgrade>, Error> {
+    let local = local.filter(|it| last_recovery(it).is_some());
+    let stored = keeper.newer(local.as_ref())?.or(local);
+    if stored.as_ref().is_none_or(|it| it.open_runs().is_empty()) {
+        keeper.begin_anew();
+    }
+    Ok(stored)
+}
+
+fn last_recovery(object: &Group0Upgrade) -> Option<&DatabaseRecovery> {
+    object.status.as_ref()?.journal.as_ref()?.database_recovery.as_ref()
+}
+
+async fn plan_recovery(
+    arguments: &RecoverArguments,
+    (keeper, stored): (Keeper<Store>, Option<Group0Upgrade>),
+    (source, mut cluster, facts): (Source, Cluster, Option<PathBuf>),
+    mut console: Console,
+) -> Result<End, Error> {
+    let begun = stored
+        .as_ref()
+        .and_then(|it| it.status.as_ref()?.journal.as_ref()?.active_database_recovery());
     let (access, events) = (&source.settings.access, console.events.clone());
     let hooks = &Hooks {
         replace: arguments.replace.clone(),
@@ -84,6 +144,11 @@ async fn start_recovery(arguments: &RecoverArguments, events: Events) -> Result<
     situation.begun = begun.cloned();
     situation.skips_repair = arguments.skip_repair;
     situation.to_replace = to_replace(arguments, &situation)?;
+    let has_begun = recovery::has_begun(&situation)
+        || (!situation.lost.is_empty() && recovery::is_irreversible(&situation));
+    if has_begun && stored.is_none() {
+        events.say(WITHOUT_JOURNAL);
+    }
     let outcome = recovery::plan(&situation);
     let ways = match &outcome {
         Ok(plan) => {
@@ -119,14 +184,22 @@ async fn start_recovery(arguments: &RecoverArguments, events: Events) -> Result<
         !arguments.show_commands && arguments.cluster.output == Output::Text,
         arguments.dry_run,
     );
-    let file = if arguments.dry_run { None } else { file };
+
     let (object, was_contradicted) =
         recovery_object(arguments, stored.clone().filter(|_| begun.is_some()), &lost);
-    let mut site = machines((file, object), &source, cluster, hooks.clone(), events);
+    let mut site = machines((keeper, object), &source, cluster, hooks.clone(), events);
     (site.is_assumed_down, site.to_replace) = (arguments.assume_down, situation.to_replace);
     site.metrics_port = arguments.metrics_port;
     if was_contradicted && !arguments.dry_run && !console.confirms(ARE_OFF).await {
         return Ok(NOT_CONFIRMED);
+    }
+    let awaits_nodes = begun.is_some_and(|it| it.led.is_none())
+        && stored.is_some_and(|it| it.spec.recovery.add_nodes);
+    if awaits_nodes && !arguments.add_nodes {
+        console.events.say("This recovery was begun with --add-nodes. Without that option it gives the lost nodes up.");
+        if !arguments.dry_run && !console.confirms("Give them up?").await {
+            return Ok(NOT_CONFIRMED);
+        }
     }
     drive(&mut site, procedure, console, source.warnings).await
 }
@@ -134,9 +207,7 @@ async fn start_recovery(arguments: &RecoverArguments, events: Events) -> Result<
 /// Prints a refusal. If no recovery is needed, also prints what the last one has left to do.
 fn refuse(events: &Events, (code, text): (u8, String), stored: Option<&Group0Upgrade>) -> End {
     events.emit(Event::Refused { text });
-    let ended = stored
-        .and_then(|it| it.status.as_ref()?.journal.as_ref()?.database_recovery.as_ref())
-        .filter(|_| code == 1);
+    let ended = stored.and_then(last_recovery).filter(|_| code == 1);
     if let Some((ended, led)) = ended.and_then(|it| Some((it, it.led.as_ref()?))) {
         events.say("The last recovery is complete. It left this to do:");
         events.show(Section::read(&recovery::leader::afterwards(
@@ -215,9 +286,18 @@ async fn start_move(arguments: &MoveArguments, events: Events) -> Result<End, Er
         console.events.say(why);
         return Ok(FORBIDDEN);
     }
+    // The nodes show all of a move, so it has no record.
+    let opening = Opening {
+        command: "move-topology",
+        file: Some(file),
+        is_dry_run: false,
+        copies: Copies::default(),
+        events: console.events.clone(),
+    };
+    let (keeper, _) = Keeper::open(opening).await?;
     let hooks = Hooks { unit: arguments.unit.clone(), only_reads: true, ..Hooks::default() };
     let mut site = machines(
-        (Some(file), stored.unwrap_or_else(new_object)),
+        (keeper, stored.unwrap_or_else(new_object)),
         &source,
         cluster,
         hooks,
@@ -228,7 +308,7 @@ async fn start_move(arguments: &MoveArguments, events: Events) -> Result<End, Er
 
 /// Begins to poll the members of this cluster.
 fn machines(
-    mut journal: (Option<JournalFile>, Group0Upgrade),
+    mut journal: (Keeper<Store>, Group0Upgrade),
     source: &Source,
     cluster: Cluster,
     hooks: Hooks,

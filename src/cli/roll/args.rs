@@ -23,25 +23,28 @@ const AFTER_HELP: &str = "After a kill, run the same command again.\n\nExit code
                           forbids the plan; 2 if it has failed or stopped; 3 if it was not \
                           confirmed.";
 
+/// These options take the change from the journal.
+const OF_THE_JOURNAL: [&str; 3] = ["rollback", "resume", "abandon"];
+
 /// Arguments of `roll`.
 #[derive(Args, Debug)]
 #[command(override_usage = "group0-operator roll [OPTIONS] [NODE]... --hosts <HOST> --ssh")]
 #[command(about = None, long_about = None, mut_args = adapted, after_help = AFTER_HELP)]
 pub struct RollArguments {
     /// Addresses, names or host ids. The default is every node.
-    #[arg(value_name = "NODE", value_delimiter = ',', conflicts_with_all = ["rack", "data_center", "rollback"])]
+    #[arg(value_name = "NODE", value_delimiter = ',', conflicts_with_all = ["rack", "data_center", "rollback", "resume", "abandon"])]
     pub(super) nodes: Vec<String>,
     /// Only the nodes of this rack.
-    #[arg(long, value_name = "NAME", conflicts_with = "rollback")]
+    #[arg(long, value_name = "NAME", conflicts_with_all = OF_THE_JOURNAL)]
     pub(super) rack: Option<String>,
     /// Only the nodes of this data centre.
-    #[arg(long, alias = "datacenter", value_name = "NAME", conflicts_with = "rollback")]
+    #[arg(long, alias = "datacenter", value_name = "NAME", conflicts_with_all = OF_THE_JOURNAL)]
     pub(super) data_center: Option<String>,
     /// Sets a key of scylla.yaml to one line of YAML. MAP.KEY names one key of a map. Can be given several times.
-    #[arg(long, value_name = "KEY=VALUE", value_parser = setting, conflicts_with = "rollback")]
+    #[arg(long, value_name = "KEY=VALUE", value_parser = setting, conflicts_with_all = OF_THE_JOURNAL)]
     pub(super) set: Vec<(String, String)>,
     /// Removes a key from scylla.yaml. Can be given several times.
-    #[arg(long, value_name = "KEY", value_parser = key, conflicts_with = "rollback")]
+    #[arg(long, value_name = "KEY", value_parser = key, conflicts_with_all = OF_THE_JOURNAL)]
     pub(super) unset: Vec<String>,
     /// A finding of these nodes whose remedy is this very restart. Voters and replicas still count.
     #[arg(long, value_name = "CODE", value_delimiter = ',', value_parser = code)]
@@ -56,14 +59,14 @@ pub struct RollArguments {
 #[command(about = None, long_about = None, mut_args = adapted, after_help = AFTER_HELP)]
 pub struct UpgradeArguments {
     /// Go on to this release, such as 2026.2 or 2026.2.5.
-    #[arg(long, value_name = "RELEASE", group = "direction", conflicts_with = "rollback")]
+    #[arg(long, value_name = "RELEASE", group = "direction", conflicts_with_all = OF_THE_JOURNAL)]
     pub(super) to: Option<Target>,
     /// Installs $RELEASE: apt, dnf, a command, or a local script as @FILE. It runs as root on each machine, while
     /// its node is stopped. With --stop, it runs here, and gets $NODE.
     #[arg(long, value_name = "COMMAND", requires = "direction", value_parser = command)]
     pub(super) install: Option<String>,
     /// Only install the release, and leave the topology on gossip. 2026.1 is the last release that allows this.
-    #[arg(long, requires = "to", conflicts_with = "rollback")]
+    #[arg(long, requires = "to", conflicts_with_all = OF_THE_JOURNAL)]
     postpone_move: bool,
     /// Restart only nodes of this data centre, and end the run before any other.
     #[arg(long, alias = "datacenter", value_name = "NAME", conflicts_with = "rollback")]
@@ -87,6 +90,12 @@ pub(super) struct Options {
     /// Undo an unfinished upgrade, or the settings of the last roll. A failed node goes first, also if it is down.
     #[arg(long, group = "direction", conflicts_with_all = ["stop_after", "stop_before_last", "check", "from"])]
     rollback: bool,
+    /// Continue the unfinished run with its own change, whoever has begun it.
+    #[arg(long, conflicts_with_all = ["rollback", "prepare", "from"])]
+    resume: bool,
+    /// End the unfinished run, and leave every node as it is.
+    #[arg(long, conflicts_with_all = ["rollback", "resume", "prepare", "from"])]
+    pub abandon: bool,
     /// Runs as root on each machine, while its node still serves. It must not stop the node, needs no drain, and may run
     /// again after a kill. With --restart or --stop, it runs here, and gets $NODE. @FILE sends a local script.
     #[arg(long, value_name = "COMMAND", value_parser = command)]
@@ -125,7 +134,7 @@ pub(super) struct Options {
     /// A node whose install or start has not advanced for this time has failed.
     #[arg(long, value_name = "DURATION", default_value = "30m", value_parser = seconds)]
     return_within: Duration,
-    /// The file that keeps the progress. `roll` and `upgrade` share it, so only one of them runs.
+    /// The file that keeps the progress of `roll` and `upgrade`. With --ssh, the machines keep it, too.
     #[arg(long, value_name = "FILE", default_value = "group0-roll.json")]
     pub journal: PathBuf,
     #[command(flatten)]
@@ -153,7 +162,7 @@ impl Options {
                  Group0Upgrade with spec.roll does this",
             ),
             (
-                !means.can_restart && !dry_run,
+                !means.can_restart && !dry_run && !self.abandon,
                 "add --ssh or --restart, by which the nodes are restarted, or --dry-run to see \
                  the plan",
             ),
@@ -185,6 +194,7 @@ impl Options {
             means,
             undoes: self.rollback.then_some(origin),
             accepted: self.accept.iter().copied().collect(),
+            resumes: self.resume || self.abandon,
             until: self.until,
             stop_after: self.stop_after.map(Into::into),
             before_last: if self.stop_before_last {

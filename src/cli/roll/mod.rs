@@ -10,8 +10,11 @@ use super::{
         source::{Cluster, Source},
         ssh::Warnings,
     },
-    driver::{console::Console, drive, end::with_result, roll::Rolling},
+    driver::{
+        abandon::abandon, commands, console::Console, drive, end::with_result, roll::Rolling,
+    },
     terminal::Output,
+    words,
 };
 use crate::{
     dialect::scylla::{
@@ -28,6 +31,7 @@ use crate::{
     platform::machines::{
         file::JournalFile,
         host::hooks::Hooks,
+        record::{Recorded as _, keeper::Keeper, store::Opening},
         sampled::{Channels, Sampled, journal::RollJournal},
     },
 };
@@ -39,7 +43,7 @@ use uuid::Uuid;
 /// Restarts nodes. Returns the exit code.
 pub async fn run(arguments: &RollArguments) -> Result<u8, Error> {
     with_result(arguments.options.cluster.output, async |events| {
-        start(&arguments.options, arguments.request()?, Some(arguments), events).await
+        Box::pin(start(&arguments.options, arguments.request()?, Some(arguments), events)).await
     })
     .await
 }
@@ -47,7 +51,7 @@ pub async fn run(arguments: &RollArguments) -> Result<u8, Error> {
 /// Does all that is left before the next release, and installs that. Returns the exit code.
 pub async fn upgrade(arguments: &UpgradeArguments) -> Result<u8, Error> {
     with_result(arguments.options.cluster.output, async |events| {
-        start(&arguments.options, arguments.request()?, None, events).await
+        Box::pin(start(&arguments.options, arguments.request()?, None, events)).await
     })
     .await
 }
@@ -72,19 +76,40 @@ async fn start(
     let is_needed = !options.dry_run || (source.is_live() && options.journal.exists());
     let (file, stored) =
         is_needed.then(|| JournalFile::open(&options.journal)).transpose()?.unzip();
-    let stored = RollJournal::needed(stored.flatten(), &request)?;
-    let mut reader = MemberReader::new(source, stored.members.clone(), options.hooks.unit.clone());
+    let local: Option<RollJournal> = stored.flatten();
+    let addresses = local.as_ref().map(|it| it.addresses(&request)).unwrap_or_default();
+    let mut reader = MemberReader::new(source, addresses, options.hooks.unit.clone());
     let cluster = reader.first(&options.cluster.hosts).await?;
     if let Some((arguments, view)) = roll.zip(cluster.view()) {
         request.chosen = chosen(arguments, &reader.source, &view).await?;
         check_keys(arguments, &reader.source, &cluster, &view).await?;
     }
+    let console = Console::new(events.clone(), options.yes, cluster.title());
+    let command = if roll.is_some() { "roll" } else { "upgrade" };
+    let opening =
+        Opening { command, file, is_dry_run: options.dry_run, copies: cluster.copies(), events };
+    let (mut keeper, unread) = Keeper::open(opening).await?;
+    if let Some(why) = unread.filter(|_| local.as_ref().is_none_or(|it| it.open_runs().is_empty()))
+    {
+        return Err(Error::mistake(format!(
+            "{why}; log in as a user with sudo, or give the --journal of that run. If all copies are damaged, delete them"
+        )));
+    }
+    let stored = RollJournal::valid(local, &mut keeper, &request)?;
+    if options.abandon {
+        let run = stored.open_runs().into_iter().next().zip(stored.abandoned(&request));
+        return abandon(run, (keeper, cluster.copies()), console).await;
+    } else if request.undoes.is_some() && keeper.has_later(RollJournal::KIND) {
+        console.events.say("The machines know of another run than this journal has. To undo that one, give --journal an unused name.");
+    }
+    stored.complete(&mut request)?;
+    request.options = commands::passed_on(words::given());
     if let Some(view) = cluster.view() {
         request.first = first(options, &request, &reader.source, &view)
             .await
             .map_err(|why| Error::mistake(printable(&why)))?;
     }
-    let console = Console::new(events, options.yes, cluster.title());
+
     let hooks = Hooks {
         keeps_output_clean: options.cluster.output == Output::Json,
         ..options.hooks.clone()
@@ -97,7 +122,7 @@ async fn start(
     };
     let recorded_at = (!reader.source.is_live()).then_some(cluster.survey.at);
     let reading = reader.reading(cluster, recorded_at.is_none());
-    let mut site = Sampled::new(request, (file, stored), (reader, reading), channels);
+    let mut site = Sampled::new(request, (keeper, stored), (reader, reading), channels);
     site.recorded_at = recorded_at;
     let procedure = Rolling::at(&mut site);
     drive(&mut site, procedure, console, Warnings::default()).await

@@ -143,7 +143,7 @@ impl Roll {
         for turn in &mut self.turns {
             match turn.stage {
                 // The person may have undone the change.
-                TurnStage::Prepared => turn.reset(),
+                TurnStage::Prepared => turn.stage = TurnStage::Waiting,
                 TurnStage::Restarting => turn.requested_at = Some(now),
                 TurnStage::Waiting | TurnStage::Done | TurnStage::Failed => {}
             }

@@ -2,7 +2,7 @@
 
 use crate::model::error::Error;
 use group0_types::text::decode;
-use serde::{Serialize, de::DeserializeOwned};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{
     fs::{self, File, TryLockError},
     io::{self, Write as _},
@@ -19,6 +19,22 @@ const RELEASED_WITHIN: Duration = Duration::from_secs(2);
 pub(crate) struct JournalFile {
     path: PathBuf,
     _lock: File,
+    pub mark: Option<Mark>,
+}
+
+/// Places a journal in the history of its cluster. The file has it under `record`.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct Mark {
+    /// Stays the same while anybody continues, corrects or undoes the run.
+    pub run: uuid::Uuid,
+    /// The counter of the last record that had this journal, or 0.
+    pub counter: u64,
+}
+
+impl Mark {
+    pub fn of(journal: &serde_json::Value) -> Option<Self> {
+        Self::deserialize(&journal["record"]).ok()
+    }
 }
 
 impl JournalFile {
@@ -33,19 +49,22 @@ impl JournalFile {
             }
             TryLockError::Error(error) => wrong(format!("cannot be locked: {error}")),
         })?;
+        let mut mark = None;
         let object = match fs::read(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => None,
             Err(error) => return Err(wrong(format!("cannot be read: {error}"))),
             Ok(bytes) => {
                 let text = decode(&bytes).map_err(String::from);
-                let object = text
-                    .and_then(|(text, _)| serde_json::from_str(&text).map_err(|it| it.to_string()));
+                let object = text.and_then(|(text, _)| {
+                    mark = Mark::of(&serde_json::from_str(&text).unwrap_or_default());
+                    serde_json::from_str(&text).map_err(|it| it.to_string())
+                });
                 Some(object.map_err(|why| {
                     wrong(format!("is no journal ({why}); give another file with --journal"))
                 })?)
             }
         };
-        Ok((Self { path: path.to_owned(), _lock: lock }, object))
+        Ok((Self { path: path.to_owned(), _lock: lock, mark }, object))
     }
 
     pub fn write(&self, object: &impl Serialize) -> Result<(), String> {

@@ -10,7 +10,6 @@ use crate::{
         ssh::{SshMachine, dialogue::Dialogue, shell::with_variables},
     },
     model::{
-        act::Failure,
         progress::Events,
         text::{printable, shortened},
     },
@@ -43,7 +42,7 @@ const PATIENCE: [&str; 2] = ["2", "8"];
 type Lease = Arc<Mutex<Option<Dialogue>>>;
 
 pub(super) struct Lock {
-    holder: String,
+    pub holder: String,
     events: Events,
     leases: BTreeMap<Uuid, Lease>,
     /// When each machine has last failed to give a lease.
@@ -82,12 +81,13 @@ impl Lock {
         }
     }
 
-    /// Takes the leases that are missing. Call it before each observation. The error names the other run.
-    pub async fn hold(&mut self, answering: BTreeMap<Uuid, Route>) -> Result<(), String> {
+    /// Takes the leases that are missing, and returns whether it has taken any. Call it before each observation.
+    /// The error names the other run.
+    pub async fn hold(&mut self, answering: &BTreeMap<Uuid, Route>) -> Result<bool, String> {
         self.leases.retain(|_, it| !it.try_lock().is_ok_and(|it| it.is_none()));
         let pause = if self.was_held && self.leases.is_empty() { RENEW_EVERY } else { LEASE };
         self.failed.retain(|_, at| at.elapsed() < pause);
-        let mut held = 0;
+        let (mut held, before) = (0, self.leases.len());
         for (host, machine) in answering.iter().filter_map(|(host, it)| Some((*host, it.ssh()?))) {
             if held < MACHINES
                 && !self.leases.contains_key(&host)
@@ -116,7 +116,7 @@ impl Lock {
                  and timeout. Make sure that no other run changes this cluster.",
             );
         }
-        Ok(())
+        Ok(self.leases.len() > before)
     }
 
     async fn take(&self, machine: &SshMachine) -> Result<Option<Lease>, String> {
@@ -159,9 +159,8 @@ impl Lock {
         Ok(Some(lease))
     }
 
-    /// Fails if the lock has lapsed, so that another run may have acted since the observation. Call it right
-    /// before each write.
-    pub async fn confirm(&self) -> Result<(), Failure> {
+    /// Returns `false` if the lock has lapsed, so that another run may have acted since the observation.
+    pub async fn is_held(&self) -> bool {
         // A machine that has just died must not delay the write, so one answer is enough.
         let mut answers: FuturesUnordered<_> = self
             .leases
@@ -171,9 +170,9 @@ impl Lock {
             .collect();
         while let Some(answer) = answers.next().await {
             if matches!(answer, Ok(true)) {
-                return Ok(());
+                return true;
             }
         }
-        if self.was_held { Err(Failure::Running) } else { Ok(()) }
+        !self.was_held
     }
 }

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 /// Why a site cannot go on.
 pub(crate) enum Halt {
-    /// Another run holds the lock. The text names it.
+    /// Another run holds the lock, or has acted.
     Locked(String),
     Error(Error),
 }
@@ -24,6 +24,9 @@ pub(crate) trait Site: Platform {
 
     /// Waits for about this time, unless there is news. Then reads what the next observation needs.
     async fn refresh(&mut self, needs: &Needs, pause: Duration) -> Result<(), Halt>;
+
+    /// Records the last state of the run, and why it has stopped.
+    async fn close(&mut self, reason: Option<String>);
 
     /// Returns the routes on which a failure of ssh matters, unless the reader reports those itself.
     fn failing_routes(&self) -> Vec<&Route> {

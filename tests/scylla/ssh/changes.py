@@ -56,7 +56,7 @@ class BadChanges(Changed):
 
     def test_clients_and_a_check_have_a_say(self):
         self.write("hook.py", 'serve_clients(served, address, 40 if "compaction_static_shares" in given else 2)', restarts=True)
-        self.undo(self.expect(2, "its clients get more errors", "roll", *SHARES, *self.yes))
+        self.undo(self.expect(2, "its clients get more errors", "roll", *SHARES, "--watch", "2s", *self.yes))
         self.expect(2, "your --check has failed", "roll", "--watch", "2s", "--check", 'mkdir "$NODE"', *self.yes)
         self.assertEqual((self.restarts(), self.files()), ([1, 1, 4], {SETTINGS}))
 

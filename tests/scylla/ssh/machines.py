@@ -60,8 +60,10 @@ class Locks(ThreeNodes):
         other = ["roll", second.address, *self.yes, "--journal", "other.json"]
         self.assertRegex(self.expect(1, "Another run changes", *other), rf"`roll` of .* process {process.pid}, since 20")
         self.expect(1, "Another run changes", "move-topology", *self.yes)
-        self.expect(0, "Restart 1 node", *other, "--dry-run")
+        self.expect(0, "continues the roll", "roll", "--resume", *other[2:], "--dry-run")
         process.kill()
+        self.expect(1, "may still arrive", *other)
+        self.expect(0, "is abandoned", "roll", "--abandon", *other[2:])
         # The killed run's node still serves, but its stop has begun.
         self.expect(2, f"{first.address} stops or starts", *other, "--wait", "0")
         self.assertEqual(self.restarts(), [0, 0, 1])

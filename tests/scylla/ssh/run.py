@@ -11,6 +11,7 @@ import unittest
 from case import Case, until
 from changes import BadChanges, Installs  # noqa: F401
 from machines import Forms, Locks  # noqa: F401
+from records import Records, Surroundings  # noqa: F401
 from replayed import SETTINGS, prepare
 from rolls import Rolls  # noqa: F401
 
@@ -132,6 +133,10 @@ class Recovery(Case):
             self.assertEqual([it.read_bytes() for it in machine.folder.glob("my file.*")], [SETTINGS])
             self.assertEqual(machine.run("stat -c '%U %a' /etc/scylla/my*"), "scylla 640\n" * 2)
         self.expect_nothing_left()
+        text = self.cluster.run("health", *self.ssh)[1]
+        self.assertRegex(text, "belongs to an unfinished run.* RunOpen .* loss of 3 nodes.* recover --hosts")
+        self.assertNotRegex(text, "systemctl start|Bring these voters")
+        self.expect(0, "have the record of the recovery", "recover", "--dry-run", "--journal", "other.json", *self.ssh)
 
     def test_a_survivor_whose_key_is_removed_during_its_stop_is_started_again(self):
         for machine in self.survivors:

@@ -31,6 +31,7 @@ VOID = replay.RESULT, struct.pack(">i", 1)
 RELEASE = Path("/etc/scylla/release")
 HOOK = Path("/etc/scylla/hook.py")
 FORGOTTEN = Path("/var/tmp/forgotten")
+LISTENERS = {}
 select = replay.select
 
 
@@ -56,6 +57,13 @@ def change(served, address, name, column, value):
 def crash():
     print("Segmentation fault on shard 0.", flush=True)
     os.kill(os.getpid(), signal.SIGSEGV)
+
+
+def drain(served, address, *_):
+    print("drained", flush=True)
+    served.scene["rest"]["GET /storage_service/operation_mode"][address][1]["body"] = "DRAINED"
+    served.scene["ports"]["cql"][address] = ["refused"] * 2
+    LISTENERS["cql"].shutdown(socket.SHUT_RDWR)
 
 
 def serve_clients(served, address, percent):
@@ -94,7 +102,8 @@ def serve_one(address, net, name):
         exec(HOOK.read_text())
     for kind, host in [("cql", address), ("rest", given.get("api_address", "127.0.0.1"))]:
         port, serve = replay.SERVERS[kind]
-        replay.background(served.accept, socket.create_server((host, port)), kind, address, serve)
+        LISTENERS[kind] = socket.create_server((host, port))
+        replay.background(served.accept, LISTENERS[kind], kind, address, serve)
 
 
 def serve_many(net, count):

@@ -7,7 +7,10 @@ use super::{
     facts::Facts,
     quorum,
 };
-use crate::{dialect::scylla::heartbeats::HeartbeatPair, model::observe::HostId};
+use crate::{
+    dialect::scylla::heartbeats::HeartbeatPair,
+    model::{observe::HostId, open_run::OpenRun},
+};
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::{
@@ -42,6 +45,9 @@ pub(crate) struct Survey {
     /// The facts that Kubernetes has about each pod, by its name.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub pods: BTreeMap<String, super::pod::PodFacts>,
+    /// The unfinished runs in the record on the machines.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub runs: Vec<OpenRun>,
 }
 
 /// The facts of one node that change from second to second.
@@ -197,6 +203,11 @@ pub(crate) struct Signs {
 impl Survey {
     pub(crate) fn crash(&self, pod: &str) -> Option<&String> {
         self.pods.get(pod)?.crash.as_ref()
+    }
+
+    /// Whether an unfinished run has stopped this host, or declared it lost.
+    pub fn is_held(&self, host: Uuid) -> bool {
+        self.runs.iter().any(|it| it.held.contains(&host))
     }
 
     /// Returns a survey of answers that were read once, without vitals.

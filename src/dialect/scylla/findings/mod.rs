@@ -12,6 +12,7 @@ mod operations;
 mod pods;
 pub(super) mod releases;
 mod replicas;
+mod runs;
 mod start;
 pub(crate) mod table;
 mod topology;
@@ -50,6 +51,7 @@ impl<'a> Deref for Cluster<'a> {
 pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<ExplainedFinding> {
     let cluster = Cluster { view, stuck_after };
     let mut all = answers::unanswered(view.survey, Some(view));
+    all.extend(view.survey.runs.iter().map(runs::of));
     all.extend(cluster.of_nodes());
     all.extend(cluster.releases());
     all.extend(cluster.of_logs());
@@ -64,6 +66,9 @@ pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<ExplainedF
     all.extend(cluster.leftovers());
     for finding in all.iter_mut().filter(|it| it.hosts.is_empty()) {
         cluster.add_hosts(finding);
+    }
+    if view.members.iter().any(|it| it.state.is_dead() && view.survey.is_held(it.host_id)) {
+        all.iter_mut().for_each(runs::defer);
     }
     all
 }

@@ -30,6 +30,8 @@ enum Absence {
     Starts,
     Crashed,
     Drains,
+    /// A start could run it between two packages, or bring a lost host back.
+    Held,
     /// Its process runs, so `systemctl start` would do nothing.
     Withdrawn,
     Replaced,
@@ -118,6 +120,7 @@ impl Cluster<'_> {
                     Absence::Excluded
                 }
                 (State::Excluded, _) => Absence::LeftBehind,
+                (State::Down, _) if self.survey.is_held(member.host_id) => Absence::Held,
                 (State::Down, _) if self.survey.crash(&member.node).is_some() => Absence::Crashed,
                 (State::Down, None) => Absence::Off,
                 (State::Down, Some(Mode::Draining)) => Absence::Drains,
@@ -182,6 +185,11 @@ impl Cluster<'_> {
                  its log.",
                 Remedy::Log,
             ),
+            Absence::Held => down(
+                "The node is down, and belongs to an unfinished run.",
+                "Leave it to that run, or to its rollback.",
+                Remedy::Log,
+            ),
             Absence::Drains => down(
                 "The node is down, and is still draining.",
                 "Wait: a large node drains for 20 minutes. Its log shows the progress.",
@@ -242,6 +250,11 @@ impl Cluster<'_> {
         let remedy = "End that cause, or kill and start the node. It then replays its commit log.";
         let finding = about(&frozen, Code::NodeFrozen, message)?;
         let finding = finding.shown_by(each(&frozen, |it| self.absence(it)));
+        if frozen.iter().any(|it| self.survey.is_held(it.host_id)) {
+            return Some(finding.remedy(
+                "It belongs to an unfinished run. Leave it to that run, or to its rollback.",
+            ));
+        }
         Some(finding.remedy(remedy).on_each(&Remedy::Kill).cured_by(Cure::Interrupt))
     }
 

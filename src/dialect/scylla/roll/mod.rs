@@ -101,6 +101,9 @@ pub(crate) fn begin(
 ) -> Result<(), &'static str> {
     audit::roll::stop(roll, view, terms, batch)?;
     for turn in roll.turns.iter_mut().filter(|it| batch.contains(&it.host)) {
+        if turn.alarm.take().is_some() {
+            (turn.error, turn.watched_from) = (None, None);
+        }
         turn.stage = TurnStage::Restarting;
         turn.process = returned::process(view, turn.host);
         turn.requested_at = Some(view.survey.at);

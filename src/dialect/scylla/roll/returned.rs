@@ -138,7 +138,9 @@ fn update(turn: &mut Turn, view: &View<'_>, terms: &Terms, effect: Effect) -> Op
         }
         // Somebody else has restarted or repaired it.
         (TurnStage::Waiting | TurnStage::Prepared, None, None) if terms.goal != Goal::Restart => {
-            if turn.is_suspect {
+            if turn.alarm.is_some() {
+                (turn.stage, turn.requested_at) = (TurnStage::Failed, turn.watched_from);
+            } else if turn.is_suspect {
                 turn.watch_again(view.survey.at);
             } else {
                 turn.stage = TurnStage::Done;

@@ -110,6 +110,12 @@ pub(super) fn retry(
         None if has_change && turn.was_stopped() && job.goal != Goal::Restart => {
             turn.watch_again(context.input.now);
         }
+        // The halt returns if the node serves with this change again, without another turn.
+        None if turn.alarm.is_some_and(|it| it == Risk::Crash && !context.accepts(it)) => {
+            let halt = (turn.alarm, turn.error.take(), turn.watched_from.or(turn.requested_at));
+            turn.reset();
+            (turn.alarm, turn.error, turn.watched_from) = halt;
+        }
         None => turn.reset(),
     }
     turn.is_retried = true;

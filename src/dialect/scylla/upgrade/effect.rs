@@ -56,17 +56,12 @@ pub(super) fn wanted(context: Context<'_>, goal: Goal) -> Job {
         ..Job::new(goal, changes, context.new_start(goal))
     };
     // A roll that corrects a value is compared with the time before the wrong one, and its rollback leads there.
-    let is_corrected = |it: &&Job| {
-        it.goal == goal
-            && it.changes.settings.keys().any(|it| job.changes.settings.contains_key(it))
-    };
-    if let Some(wrong) = stored.filter(is_corrected) {
+    let is_corrected =
+        |it: &&Job| it.undoes.unwrap_or(it.goal) == goal && it.changes.overlaps(&job.changes);
+    if let Some(wrong) = context.run().and_then(|it| it.job.as_ref()).filter(is_corrected) {
         (job.former, job.early, job.watch) =
             (wrong.former.clone(), wrong.early.clone(), wrong.watch.inherited());
         job.corrected = wrong.corrected.iter().chain([&wrong.changes.settings]).cloned().collect();
-        for settings in job.former.values_mut().flat_map(|it| &mut it.settings) {
-            settings.retain(|key, _| job.changes.settings.contains_key(key));
-        }
     }
     job
 }

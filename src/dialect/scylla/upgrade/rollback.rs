@@ -67,6 +67,8 @@ pub(super) fn job(context: Context<'_>) -> Option<Job> {
         job = Job {
             former: job.former,
             corrected: job.corrected,
+            early: job.early,
+            watch: job.watch,
             former_release,
             undoes: Some(job.goal),
             ..Job::new(Goal::Restart, changes, context.new_start(Goal::Restart))
@@ -160,6 +162,13 @@ pub(super) fn refusal(context: Context<'_>, view: &View<'_>) -> Option<String> {
     let Some(job) = job(context) else {
         return match run.job.as_ref().map(Job::origin) {
             last if last == run.request.undoes => None,
+            // It was approved, and has changed nothing.
+            None if run.is_open
+                && run.moving_at.is_none()
+                && context.input.journal.comparison.is_none() =>
+            {
+                None
+            }
             Some(Origin::Roll) => Some(
                 "No upgrade is unfinished. The journal has a roll, which `roll --rollback` undoes."
                     .into(),
@@ -168,7 +177,7 @@ pub(super) fn refusal(context: Context<'_>, view: &View<'_>) -> Option<String> {
                 Some("The journal has an upgrade, which `upgrade --rollback` undoes.".into())
             }
             None => Some(format!(
-                "{} has no run to undo. Give the file of that run with --journal. If all nodes \
+                "{} has no run to undo. If that run had no --ssh, give its file with --journal. If all nodes \
                  run a new release, it is too late.",
                 run.request.journal
             )),

@@ -116,7 +116,7 @@ impl Hooks {
             ),
             (
                 has_hooks && !has_ssh,
-                "A second run with another journal. The lock on the cluster needs --ssh.",
+                "A second run with another journal. The lock, and the record on the machines, need --ssh.",
             ),
         ];
         let gaps = gaps.into_iter().filter(|it| it.0).map(|it| it.1.into()).collect();

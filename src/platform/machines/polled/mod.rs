@@ -6,10 +6,9 @@ pub(crate) mod tasks;
 pub(crate) mod views;
 
 use super::{
-    file::JournalFile,
     host::{Host, hooks::Hooks},
     inspections::{self, Inspections},
-    lock::Lock,
+    record::{copies::Copies, keeper::Keeper, store::Store},
     site::{Halt, Replacements, Site},
     standin,
 };
@@ -46,7 +45,7 @@ use k8s_openapi::jiff::Timestamp;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
-    time::Duration,
+    time::{Duration, Instant},
 };
 use tasks::{TaskKind, Way};
 use tokio::time::timeout;
@@ -55,6 +54,9 @@ use views::{Witness, Witnesses};
 
 /// Every eight nodes add this time to the pause between two polls. That pause delays each step of a recovery.
 const POLL_EVERY: Duration = Duration::from_millis(200);
+
+/// While one task goes on, or tables are repaired, the record gets the progress only so often.
+const RECORD_EVERY: Duration = Duration::from_mins(1);
 
 struct Machine {
     route: Route,
@@ -67,8 +69,9 @@ struct Machine {
 /// A cluster on machines.
 pub(crate) struct Machines {
     object: Group0Upgrade,
-    /// `None` in a dry run, which stores nothing, takes no lock and carries out no action.
-    file: Option<JournalFile>,
+    keeper: Keeper<Store>,
+    /// When the machines have last got the journal before an action.
+    confirmed_at: Option<Instant>,
     /// The connections for members that join later.
     pub ssh: Option<Ssh>,
     /// Whether the user vouches that the lost hosts are down.
@@ -78,7 +81,7 @@ pub(crate) struct Machines {
     pub metrics_port: u16,
     copying: Copying,
     failed_hook: Option<String>,
-    lock: Lock,
+
     inspections: Inspections,
     /// The machines whose file the user knows to be unread.
     uncovered: BTreeSet<PodName>,
@@ -97,7 +100,7 @@ pub(crate) struct Machines {
 impl Machines {
     /// Begins to poll these nodes, each with its name, its route and its host.
     pub fn new(
-        (file, object): (Option<JournalFile>, Group0Upgrade),
+        (keeper, object): (Keeper<Store>, Group0Upgrade),
         access: Access,
         nodes: Vec<(String, Route, Option<Uuid>)>,
         hooks: Hooks,
@@ -109,12 +112,9 @@ impl Machines {
         let every = POLL_EVERY * u32::try_from(nodes.len().div_ceil(8)).unwrap_or(1).clamp(1, 10);
         let (all, job) = (BTreeMap::new(), Job::default());
         let mut platform = Self {
-            lock: Lock::new(
-                if object.spec.recovery.carry_out { "recover" } else { "move-topology" },
-                events.clone(),
-            ),
             object,
-            file,
+            keeper,
+            confirmed_at: None,
             ssh: None,
             is_assumed_down: false,
             to_replace: BTreeSet::new(),
@@ -219,18 +219,22 @@ impl Machines {
         answering.filter(|it| !lost.contains(&it.facts.host_id)).collect()
     }
 
-    fn save(&self) -> Result<(), Failure> {
-        self.file.as_ref().map_or(Ok(()), |file| file.write(&self.object)).map_err(Failure::Refused)
+    async fn confirm(&mut self, is_routine: bool) -> Result<(), Failure> {
+        if is_routine && self.confirmed_at.is_some_and(|at| at.elapsed() < RECORD_EVERY) {
+            return self.keeper.confirm_lock().await;
+        }
+        self.keeper.confirm().await.inspect(|()| self.confirmed_at = Some(Instant::now()))
     }
 
     /// Records that a replacement was begun. A command that runs twice could wipe the new node, so the
     /// record comes first, and stays after a failure.
-    fn mark(&mut self, node: &PodName, task: &DatabaseTask) -> Result<(), Failure> {
+    async fn mark(&mut self, node: &PodName, task: &DatabaseTask) -> Result<(), Failure> {
         let journal = self.object.status.as_mut().and_then(|status| status.journal.as_mut());
         if let Some(recovery) = journal.and_then(|journal| journal.database_recovery.as_mut()) {
             recovery.complete(&node.name, task);
         }
-        self.save()
+        self.keeper.write(&self.object).await?;
+        self.keeper.confirm().await
     }
 
     /// Carries out a task on the node's machine.
@@ -245,7 +249,7 @@ impl Machines {
                 self.host(route).configure(&[(key.clone(), value.clone())].into(), None).await
             }
             DatabaseTask::Replace { host, .. } => {
-                self.mark(node, task)?;
+                self.mark(node, task).await?;
                 let outcome = self.host(route).replace(host.0, &self.seeds()).await;
                 self.failed_hook = outcome.err().map(|why| why.reason().to_owned());
                 Ok(())
@@ -296,12 +300,12 @@ impl Site for Machines {
 
     async fn lock(&mut self) -> Result<(), Halt> {
         self.first_answers().await;
-        if self.file.is_none() {
-            return Ok(());
-        }
-        let answering =
-            self.survivors().into_iter().map(|it| (it.facts.host_id, it.route)).collect();
-        self.lock.hold(answering).await.map_err(Halt::Locked)
+        let copies = Copies::of(self.survivors().iter().map(|it| (&it.facts, &it.route)));
+        self.keeper.hold(copies).await.map_err(Halt::Locked)
+    }
+
+    async fn close(&mut self, reason: Option<String>) {
+        self.keeper.close(reason).await;
     }
 
     async fn refresh(&mut self, needs: &Needs, pause: Duration) -> Result<(), Halt> {
@@ -365,7 +369,11 @@ impl Platform for Machines {
 
     async fn write(&mut self, _: &str, status: &Group0UpgradeStatus) -> Result<String, Failure> {
         let before = self.object.status.replace(status.clone());
-        self.save().map(|()| String::new()).inspect_err(|_| self.object.status = before)
+        self.keeper
+            .write(&self.object)
+            .await
+            .map(|()| String::new())
+            .inspect_err(|_| self.object.status = before)
     }
 
     async fn observe(&mut self) -> Observed {
@@ -414,28 +422,30 @@ impl Platform for Machines {
     async fn act(&mut self, action: &Action, _: &Order) -> Result<(), Failure> {
         // Only one process uses the journal, so no StatefulSet has to be claimed.
         let Some(node) = action.pod() else { return Ok(()) };
-        if self.file.is_none() {
+        if self.keeper.is_dry_run() {
             return Err(Failure::Refused("this is a dry run".into()));
         }
         let machine =
             self.all.get(node).ok_or_else(|| Failure::Refused(format!("{node} is no member")))?;
         let (route, answer) = (machine.route.clone(), machine.follow.last());
+        let is_told = self.told == Some(action.request());
+        let is_table = matches!(
+            action,
+            Action::RecoverDatabase { task: DatabaseTask::RepairTable { .. }, .. }
+        );
+        self.confirm(is_told || is_table).await?;
         if let Action::RecoverDatabase { task, .. } = action
             && views::guards(task)
         {
             let (survivors, lost) = (self.survivors(), self.lost());
             let views = self.witnesses.read(&self.shared.access, &self.hooks, &survivors).await;
             views::permit(&views, &survivors, &lost, self.is_assumed_down)?;
+            self.keeper.confirm_lock().await?;
         }
-        self.lock.confirm().await?;
-        let is_told = self.told.replace(action.request()) == Some(action.request());
+
+        self.told = Some(action.request());
         // A line of progress stands for the tables of a repair.
-        if !is_told
-            && !matches!(
-                action,
-                Action::RecoverDatabase { task: DatabaseTask::RepairTable { .. }, .. }
-            )
-        {
+        if !is_told && !is_table {
             self.events.say(action.to_string());
         }
         if let Action::Maintain { task: MaintenanceTask::CompareMetadata, .. } = action {

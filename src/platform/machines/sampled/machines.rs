@@ -107,6 +107,8 @@ impl<R: Reader> Sampled<R> {
             .flat_map(|it| it.job.iter().map(|it| &it.changes).chain([&it.request.changes]));
         let mut keys: BTreeSet<_> =
             changes.flat_map(|it| it.settings.keys()).map(|it| top(it).to_owned()).collect();
+        let corrected = self.run().into_iter().flat_map(|it| &it.job).flat_map(|it| &it.corrected);
+        keys.extend(corrected.flatten().map(|it| top(it.0).to_owned()));
         keys.extend(self.run().filter(|it| it.request.is_upgrade).map(|_| GOSSIP_KEY.into()));
         let each: Vec<_> = nodes
             .iter()

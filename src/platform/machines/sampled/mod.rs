@@ -7,10 +7,9 @@ pub(crate) mod reading;
 mod tasks;
 
 use super::{
-    file::JournalFile,
     host::{Host, hooks::Hooks},
     inspections::Inspections,
-    lock::Lock,
+    record::{copies::Copies, keeper::Keeper, store::Store},
     site::{Halt, Site},
     standin,
 };
@@ -63,15 +62,14 @@ pub(crate) struct Channels {
 
 pub(crate) struct Sampled<R> {
     object: Group0Upgrade,
-    /// `None` in a dry run without a journal.
-    file: Option<JournalFile>,
+    keeper: Keeper<Store>,
     stored: RollJournal,
     channels: Channels,
     reader: R,
     reading: Reading,
     /// The time of a saved reading, which stands in for the cluster.
     pub recorded_at: Option<Timestamp>,
-    lock: Lock,
+
     inspections: Inspections,
     /// The machines that ssh is known to reach under their name.
     identified: BTreeSet<PodName>,
@@ -88,24 +86,21 @@ pub(crate) struct Sampled<R> {
 impl<R: Reader> Sampled<R> {
     pub fn new(
         request: Request,
-        (file, stored): (Option<JournalFile>, RollJournal),
+        (keeper, stored): (Keeper<Store>, RollJournal),
         (reader, reading): (R, Reading),
         channels: Channels,
     ) -> Self {
-        let lock =
-            Lock::new(if request.is_upgrade { "upgrade" } else { "roll" }, channels.events.clone());
         let (inspections, identified, restarts, errors, heartbeats, traffic, checks) =
             Default::default();
         let (object, began) = (stored.resume(request, Timestamp::now()), Instant::now());
         Self {
             object,
-            file,
+            keeper,
             stored,
             channels,
             reader,
             reading,
             recorded_at: None,
-            lock,
             inspections,
             identified,
             restarts,
@@ -176,13 +171,16 @@ impl<R: Reader> Site for Sampled<R> {
     }
 
     async fn lock(&mut self) -> Result<(), Halt> {
-        if self.run().is_some_and(|it| it.request.is_dry_run) {
-            return Ok(());
-        }
-        let answering = self.reading.routes.iter().filter_map(|(name, route)| {
-            Some((self.reading.answer(name)?.facts.host_id, route.clone()))
-        });
-        self.lock.hold(answering.collect()).await.map_err(Halt::Locked)
+        let answering = self
+            .reading
+            .routes
+            .iter()
+            .filter_map(|(name, route)| Some((&self.reading.answer(name)?.facts, route)));
+        self.keeper.hold(Copies::of(answering)).await.map_err(Halt::Locked)
+    }
+
+    async fn close(&mut self, reason: Option<String>) {
+        self.keeper.close(reason).await;
     }
 
     async fn refresh(&mut self, needs: &Needs, pause: Duration) -> Result<(), Halt> {
@@ -219,10 +217,8 @@ impl<R: Reader> Platform for Sampled<R> {
     }
 
     async fn write(&mut self, _: &str, status: &Group0UpgradeStatus) -> Result<String, Failure> {
-        if let Some((file, next)) =
-            self.file.as_ref().zip(self.stored.after(status, self.reader.members()))
-        {
-            file.write(&next).map_err(Failure::Refused)?;
+        if let Some(next) = self.stored.after(status, self.reader.members()) {
+            self.keeper.write(&next).await?;
             self.stored = next;
         }
         self.object.status = Some(status.clone());
@@ -254,7 +250,7 @@ impl<R: Reader> Platform for Sampled<R> {
     }
 
     async fn act(&mut self, action: &Action, _: &Order) -> Result<(), Failure> {
-        self.lock.confirm().await?;
+        self.keeper.confirm().await?;
         Box::pin(self.carry_out(action)).await?;
         self.inspections.outdate(action);
         Ok(())

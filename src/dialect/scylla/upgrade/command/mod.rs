@@ -26,7 +26,8 @@ use crate::{
         observe::Part,
         outline::{Entry, Section},
         plan::Plan,
-        request::Scope,
+        request::{Scope, Settings},
+        text::listed,
     },
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -196,23 +197,12 @@ fn ask(
             }
         });
     let earlier = unfinished.map(|(job, record)| {
-        let verb = if effect::continues(context, job) {
-            "continues"
-        } else if context.is_rollback() {
-            "undoes"
-        } else {
-            "abandons"
-        };
-        Section::new(
-            format!("This plan {verb} the roll of {:.0}. {}", job.began_at, ending::states(record)),
-            (verb == "abandons").then(|| {
-                Entry::item(
-                    "Its changes stay, unless this plan replaces them. To undo them, use \
-                     --rollback first.",
-                )
-            }),
-        )
-    });
+        let (verb, remark) = if effect::continues(context, job) { ("continues", None) } else if context.is_rollback() { ("undoes", None) }
+else if job.former.is_empty() || (job.origin() == run.request.origin() && (run.request.is_upgrade || job.changes.overlaps(&run.request.changes))) {
+("abandons", Some("Its changes stay, unless this plan replaces them. To undo them, use --rollback first."))
+} else { ("interrupts", Some("That roll stays open, with its changes and its halt.")) };
+Section::new(format!("This plan {verb} the roll of {:.0}. {}", job.began_at, ending::states(record)), remark.map(Entry::item))
+});
     let gaps = &run.request.means.gaps;
     remarks.extend(
         (!gaps.is_empty()).then(|| Section::new("Not covered:", gaps.iter().map(Entry::item))),
@@ -226,7 +216,27 @@ fn ask(
 
 fn complete(context: Context<'_>, view: &View<'_>, run: &Maintenance) -> Notice {
     Notice::Complete(if context.is_rollback() {
-        "The rollback is complete: no node has a setting or a release from the last roll.".into()
+        let job = run.job.iter().filter(|it| !it.changes.settings.is_empty());
+        let kept: Vec<_> = job
+            .flat_map(|job| {
+                job.early.iter().filter(|it| {
+                    job.former
+                        .get(it)
+                        .and_then(|it| it.settings.as_ref())
+                        .is_none_or(Settings::is_empty)
+                })
+            })
+            .map(|it| view.name(*it))
+            .collect();
+        if kept.is_empty() {
+            "The rollback is complete: no node has a setting or a release from the last roll."
+                .into()
+        } else {
+            format!(
+                "The rollback is complete, but the change stays on {}: it was there before that roll. To change it, use `roll --set`, or the journal of the earlier run.",
+                listed(&kept)
+            )
+        }
     } else if context.postpones_move() {
         format!(
             "The upgrade is complete, on release {}. The topology is still on gossip. To move it, \

@@ -24,9 +24,7 @@ use crate::{
 };
 use k8s_openapi::jiff::SignedDuration;
 
-const PENDING: &str = "The journal has another roll, whose last request to stop a node may still \
-                       arrive. Finish that roll. To give it up, make sure that no node restarts, \
-                       and delete the journal.";
+const PENDING: &str = "Another roll is unfinished, and its last request to stop a node may still arrive. Finish it with --resume. Or make sure that no node restarts, and give it up with --abandon.";
 
 /// The pause between two readings once a server answers. It delays each node, so it is short at first.
 const RETURN_EVERY: SignedDuration = SignedDuration::from_millis(200);

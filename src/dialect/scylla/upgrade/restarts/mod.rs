@@ -2,6 +2,7 @@
 //! demands, and [`brakes`] what the user of a command has asked for.
 
 mod brakes;
+mod earlier;
 mod machines;
 mod pods;
 
@@ -65,6 +66,7 @@ impl<'a> Restarts<'a> {
         let mut record = stored.cloned().unwrap_or_default();
         roll::include(&mut record, view, &hosts);
         let mut step = Self { context, view, terms, job, record, is_stored: stored.is_some() };
+        step.job.early.extend(step.early());
         step.find_stranded();
         step.apply_wishes(ahead);
         Some(step)
@@ -197,6 +199,7 @@ impl UpgradeStep for Restarts<'_> {
             roll::preview(&self.record, view, &terms).map_err(|all| self.objections(&all))?;
         let hosts = order.iter().flatten().copied().collect();
         preflight::check(context, &self.job, &hosts)?;
+        let earlier = self.judge_earlier()?;
         let mut plan = text::plan(&self.job, &run.request, view, &terms, &order);
         plan.entries.extend(preflight::diffs(context, &self.job, &hosts));
         if let (Goal::Release(to), Some(from)) = (self.job.goal, context.releases().min()) {
@@ -207,6 +210,7 @@ impl UpgradeStep for Restarts<'_> {
         let clients = self.clients().describe()?;
         Ok([plan, promise]
             .into_iter()
+            .chain(earlier)
             .chain(clients)
             .chain(preflight::summary(context, &self.job, &hosts))
             .collect())

@@ -111,6 +111,7 @@ impl simulation::World for World<Upgrade> {
 
     async fn apply(&mut self, action: &Action) -> Result<(), Failure> {
         let of = action.pod().unwrap().ordinal as usize;
+        self.story.actions += 1;
         match action {
             Action::RemoveForcedGossip { .. } => self.configure(of, GOSSIP_KEY, None),
             Action::EnableRaftSchema { .. } => self.configure(of, RAFT_KEY, Some(&"true".into())),
@@ -133,8 +134,28 @@ impl simulation::World for World<Upgrade> {
         Ok(())
     }
 
+    fn record(&self) -> Value {
+        self.story.record.clone()
+    }
+
+    async fn keep(&mut self, record: Value) {
+        let is_open =
+            record["runs"].as_object().unwrap().values().any(|it| it["open"][0].is_object());
+        self.story.record = record;
+        if is_open {
+            self.survive(|| "the record".into()).await;
+        }
+    }
+
+    fn is_unlocked(&mut self) -> &mut bool {
+        &mut self.story.is_unlocked
+    }
+
     async fn store(&mut self, journal: Value) {
-        let recovery = journal.pointer("/status/journal/databaseRecovery").unwrap_or(&journal);
+        let mut unmarked = journal.clone();
+        unmarked["record"].take();
+        let recovery =
+            unmarked.get("status").map_or(&unmarked, |it| &it["journal"]["databaseRecovery"]);
         let step =
             self.story.killed_after.as_ref().map(|_| {
                 recovery.to_string().replace(|it: char| it.is_ascii_digit() || it == '.', "")
@@ -152,6 +173,7 @@ impl simulation::World for World<Upgrade> {
 impl World<Upgrade> {
     /// Never returns if the program is killed after this write.
     async fn survive(&mut self, write: impl FnOnce() -> String) {
+        self.sleep_if_due();
         let is_new = self.story.killed_after.as_mut().is_some_and(|seen| seen.insert(write()));
         if is_new
             || (self.story.is_rough && self.dice.chance(20_000))

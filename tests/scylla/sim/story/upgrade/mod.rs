@@ -14,6 +14,7 @@ mod rollbacks;
 mod routes;
 mod schema;
 mod stops;
+mod takeovers;
 
 use super::{Story, assert_harmless};
 use crate::sim::{
@@ -108,6 +109,12 @@ pub struct Upgrade {
     loses_view: bool,
     has_compared_views: bool,
     journal: Value,
+    /// The record on the machines.
+    record: Value,
+    is_unlocked: bool,
+    /// The writes that are left until the program sleeps, and what another person does meanwhile.
+    sleep: Option<(usize, takeovers::Colleague)>,
+    actions: usize,
     /// The writes after which the program was killed, if it is killed after each.
     killed_after: Option<BTreeSet<String>>,
     /// The observations of this command. A loop in which no time passes must end, too.

@@ -21,7 +21,7 @@ impl World<Upgrade> {
         });
     }
 
-    fn undo_release(&mut self) {
+    pub(super) fn undo_release(&mut self) {
         self.complete(UNDO, |it| it.ended.is_none() && it.machine.release != Some(Family::V2026_2));
     }
 
@@ -35,7 +35,7 @@ impl World<Upgrade> {
 }
 
 /// The order of the stops is not judged in it.
-fn cluster(count: usize) -> World<Upgrade> {
+pub(super) fn cluster(count: usize) -> World<Upgrade> {
     let mut world = on_raft(count);
     world.story.leader = 0;
     world.arm([(Trap::Crash, true)]);
@@ -118,7 +118,7 @@ fn the_way_back_ends_with_the_last_node() {
     assert_eq!(paused().with_kills(World::undo_release), [1, 2, 3, 4, 5]);
     let mut world = paused();
     expect(&mut world, "roll --rollback --yes", 1, "`upgrade --rollback`");
-    world.story.journal.take();
+    (world.story.journal, world.story.record) = Default::default();
     expect(&mut world, UNDO, 1, "Add --install");
     expect(&mut world, &format!("{UNDO} --install apt"), 0, "Roll 5 nodes back");
     for (broken, code) in [(None, 0), (Some(0), 2)] {
@@ -183,7 +183,7 @@ fn without_the_journal_a_node_that_is_down_is_rolled_back_too() {
     let mut world = cluster(5);
     world.story.broken = Some(3);
     expect(&mut world, INSTALL, 2, "--rollback");
-    world.story.journal.take();
+    (world.story.journal, world.story.record) = Default::default();
     expect(&mut world, &format!("{UNDO} --install apt"), 0, "Roll 3 nodes back");
     assert_eq!(world.story.stopped, [1, 2, 3, 3, 1, 2]);
 }

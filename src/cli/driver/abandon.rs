@@ -1,0 +1,47 @@
+//! Ends an unfinished run in its journal and its record, and changes no node.
+
+use super::{
+    console::Console,
+    end::{COMPLETE, NOT_CONFIRMED, PLANNED, STOPPED},
+};
+use crate::{
+    model::{
+        error::Error,
+        open_run::OpenRun,
+        outline::{Entry, Section},
+        progress::{End, Outcome},
+    },
+    platform::machines::record::{Recorded, copies::Copies, keeper::Keeper, store::Store},
+};
+
+/// `run` has the run, and the journal without it.
+pub(in crate::cli) async fn abandon(
+    run: Option<(OpenRun, impl Recorded)>,
+    (mut keeper, copies): (Keeper<Store>, Copies),
+    mut console: Console,
+) -> Result<End, Error> {
+    let Some((run, journal)) = run else {
+        console.events.say("This command has no unfinished run here.");
+        return Ok(Outcome::NotNeeded.with_code(0));
+    };
+    if let Err(why) = keeper.hold(copies).await {
+        console.yield_to(why);
+        return Ok(Outcome::OtherRun.with_code(STOPPED.exit_code));
+    }
+    let effect =
+        "Every node stays as it is. No later run knows of its halt, or of the work that it owes.";
+    let entries =
+        [run.progress].into_iter().chain(run.halt).chain([effect.into()]).map(Entry::Item);
+    console.show_plan(vec![Section::new(format!("Abandon {}.", run.what), entries)]);
+    if keeper.is_dry_run() {
+        return Ok(PLANNED);
+    } else if !console.confirms("Abandon it?").await {
+        return Ok(NOT_CONFIRMED);
+    }
+    keeper.write(&journal).await.map_err(|it| Error::mistake(it.reason()))?;
+    keeper.confirm().await.map_err(|_| {
+        Error::mistake("the machines have not taken the record; see `health --ssh`")
+    })?;
+    console.events.say("The run is abandoned.");
+    Ok(COMPLETE)
+}
