@@ -60,6 +60,7 @@ pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<ExplainedF
     all.extend(cluster.of_voters());
     all.extend(cluster.shortfalls());
     all.extend(cluster.of_pods());
+    all.extend(cluster.fragile_logins());
     all.extend(cluster.of_operations());
     all.extend(rule.iter().flat_map(|rule| cluster.metadata(*rule)));
     all.extend(cluster.would_be_joiners());

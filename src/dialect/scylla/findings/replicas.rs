@@ -13,7 +13,7 @@ use crate::{
         placement::WHOLE_CLUSTER,
         shortfall::{self, Counts, alter, possible, usual},
     },
-    model::finding::Code,
+    model::{finding::Code, text::counted},
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,6 +32,24 @@ impl Cluster<'_> {
             finding.remedy(it.remedy).graded(grade).cured_by(Cure::Change)
         };
         shortfall::of(&activity.keyspaces, places).into_iter().map(finding).collect()
+    }
+
+    /// A recovery must log in to the survivors, and `system_auth` may have the role only on a lost node.
+    pub(super) fn fragile_logins(&self) -> Option<ExplainedFinding> {
+        let facts = self.reference;
+        let is_exposed = facts.needs_login == Some(true)
+            && facts.schema == Migration::Raft
+            && facts.auth != Migration::Raft
+            && !facts.is_group0_node();
+        let is_whole = facts.unread.is_empty()
+            && self.members.iter().all(|it| it.failure.is_none())
+            && !self.is_moving();
+        let copies: usize = facts.auth_copies.values().sum();
+        (is_exposed && is_whole && (1..self.members.len().min(3)).contains(&copies)).then(|| {
+let message = format!("The keyspace system_auth has {}. After the loss of nodes, the login of a recovery may fail.", counted(copies, "replica"));
+ExplainedFinding::new(Code::RecoveryObstacle, message).remedy(format!(
+"Run this in cqlsh, and at once `nodetool repair system_auth` on every node. Logins can fail in between: {}", alter("system_auth", &usual(&self.nodes_by_place(facts)))))
+})
     }
 
     /// Checks the keyspaces whose content has not moved to Raft yet.

@@ -13,6 +13,10 @@ ENTRY_POINT = {f"docker/{it}": f"/{it}" for it in (
     f"common/supervisor/{it}": f"/opt/scylladb/supervisor/{it}" for it in ("scylla-server.sh", "scylla_util.sh")}
 # The seed, the order of the pods and the fence each end one run.
 RUNS_MAX = 4
+REPAIR = """from urllib.request import urlopen
+api = "http://127.0.0.1:10000/storage_service/"
+number = int(urlopen(api + "repair_async/system_auth", b"").read())
+assert b"SUCCESSFUL" in urlopen(f"{api}repair_status?id={number}").read()"""
 
 
 def create(database, source):
@@ -41,11 +45,22 @@ def health(database, *options):
     return " ".join(subprocess.run(line, capture_output=True, text=True).stdout.split())
 
 
+def protect_logins(database, statement):
+    """Follows the finding of a release before 6.0. Its `nodetool repair` needs Java, and sends this request."""
+    with database.client() as client:
+        client.cql(statement)
+    for pod in database.pods:
+        database.inside(pod, f"python3 -c '{REPAIR}'")
+    until("safe logins", lambda: ": healthy" in (it := health(database)) and "system_auth" not in it, 120)
+
+
 def read(database):
     """`health` reads the pods as they are, names the permission that it lacks, and sees a crash."""
     screen = until("a healthy cluster", lambda: ": healthy" in (it := health(database)) and it, 180)
     say(screen)
     assert all(it in screen for it in ("RecoveryObstacle", "The seeds name db-0", "OrderedReady"))
+    for statement in re.findall(r'ALTER KEYSPACE "?system_auth.*?;', screen):
+        protect_logins(database, statement)
     until("the end of each relay", lambda: "relay" not in database.inside("db-0", "cat /proc/*/cmdline; true"), 30)
     database.kubectl("create", "role", "reader", "--verb=get,list,create", "--resource=statefulsets,pods,pods/portforward,secrets,services")
     database.kubectl("create", "rolebinding", "reader", "--role=reader", "--user=reader")
