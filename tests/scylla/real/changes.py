@@ -1,4 +1,5 @@
 """Bad and harmless changes under an application, and the rollbacks that are printed."""
+import itertools
 import json
 import shlex
 import subprocess
@@ -14,12 +15,13 @@ PROGRAM = "var/opt/scylla-server"
 CRASH = "(until grep -q ':2352 00000000:0000 0A' /proc/net/tcp; do sleep 1; done; sleep 5; kill -s SEGV $$) >/dev/null &"
 
 
-def found(user, count):
+def found(user, count, places=("dc1",)):
     cluster = user.cluster
     cluster.secure()
-    for number in range(count):
-        cluster.add(rack=f"r{number % 3}").start(user.programs.old)
-    cluster.nodes[0].cql("CREATE KEYSPACE shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 3}")
+    for place, number in itertools.product(places, range(count)):
+        cluster.add(place, f"r{number % 3}").start(user.programs.old)
+    replication = {"class": "NetworkTopologyStrategy"} | dict.fromkeys(places, 3)
+    cluster.nodes[0].cql(f"CREATE KEYSPACE shop WITH replication = {replication}")
     cluster.nodes[0].cql("CREATE TABLE shop.rows (id int PRIMARY KEY, item text)")
     healthy(user)
     return Batches(cluster)
@@ -40,10 +42,11 @@ class Batches(Application):
         self.errors["stale read"] += not row
 
 
-def run(user, line, code, words, restarts):
+def run(user, line, code, words, restarts, folder=""):
     """Demands the exit code, some words, and the number of restarted nodes. Returns the last printed command."""
-    events = []
-    with subprocess.Popen([*line, "--yes", "--wait", "10m", "-o", "json"], cwd=user.cluster.folder, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE) as process:
+    events, folder = [], user.cluster.folder / folder
+    folder.mkdir(exist_ok=True)
+    with subprocess.Popen([*line, "--yes", "-o", "json"], cwd=folder, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE) as process:
         for event in map(json.loads, process.stdout):
             events.append(event)
             user.say(" ".join(str(event[it]) for it in ("event", "node", "state", "text", "commands") if it in event))
@@ -54,7 +57,7 @@ def run(user, line, code, words, restarts):
 
 
 def expect(user, code, words, restarts, *arguments):
-    return run(user, user.command(*arguments, hosts=user.cluster.nodes[:1]), code, words, restarts)
+    return run(user, user.command(*arguments, "--wait", "10m", hosts=user.cluster.nodes[:1]), code, words, restarts)
 
 
 def files(user):
@@ -62,7 +65,7 @@ def files(user):
 
 
 def undo(user, printed, restarts=1):
-    run(user, printed, 0, "rollback is complete", restarts)
+    run(user, [*printed, "--wait", "10m"], 0, "rollback is complete", restarts)
     healthy(user)
 
 
@@ -82,6 +85,22 @@ def bad_settings(user):
     first.rest("POST", f"/storage_service/repair_async/system_distributed?ranges_parallelism=1&ranges={ranges}")
     assert "A repair runs" in user.run("ok-to-stop", first.address).stdout
     expect(user, 0, "waiting: A repair runs", 1, "roll", first.address)
+
+
+def takeover(user):
+    """The data centre without clients sorts first. Each command runs in an empty folder."""
+    application, before = found(user, 3, ["dc1", "backup"]), files(user)
+    line = user.command("roll", "--wait", "10m", "--watch", "5s", *(f"--set=batch_size_{it}_threshold_in_kb=1" for it in ("fail", "warn")))
+    for folder in "first", "retry":
+        run(user, line, 2, "get more errors", 1, folder)
+        changed = [old != new for old, new in zip(before, files(user), strict=True)]
+        assert (sum(changed[:3]), sum(changed[3:])) == (1, 0), changed
+    user.say(user.run("health").stdout)
+    [halted] = json.loads(user.run("health", "-o", "json").stdout)["clusters"][0]["runs"]
+    run(user, shlex.split(halted["rollbackCommand"]), 0, "rollback is complete", 1, "third")
+    assert files(user) == before and "Run" not in user.run("health").stdout
+    assert all(it.rest("GET", "/v2/config/batch_size_fail_threshold_in_kb") != 1 for it in user.cluster.nodes)
+    application.verify(user)
 
 
 def harmless(user):
