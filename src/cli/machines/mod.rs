@@ -21,7 +21,7 @@ use super::{
     terminal::Output,
 };
 use crate::{
-    dialect::scylla::recovery::{self, RecoveryInput},
+    dialect::scylla::recovery::{self, RecoveryInput, leader::give_up},
     model::{
         crd::{ConfirmedDead, Group0Upgrade},
         error::Error,
@@ -172,6 +172,9 @@ async fn plan_recovery(
             return Ok(code);
         }
     };
+    if hooks.replace.is_none() {
+        remarks.extend(outcome.iter().flat_map(|it| give_up::offer(&situation, it)));
+    }
     let lost = situation.lost;
     if lost.is_empty() {
         return Err(Error::mistake(

@@ -1,9 +1,9 @@
-"""A cluster of 6.0 to 2025.1 loses one of its two data centres. The administrator does only what `recover` prints."""
+"""A cluster loses one of its two data centres. The administrator does only what `recover` prints."""
 import json
 import re
 import subprocess
 
-from loss import ROWS, lose, start, verify, write
+from loss import ROWS, fill, lose, start, verify, voters, write
 from recover import PATIENCE
 from user import User
 
@@ -48,3 +48,26 @@ def story(user: User, program: str, rebuilds: bool) -> None:
         assert len(node.cql("SELECT id FROM shop.rows", "LOCAL_ONE")) == ROWS
     assert len(first.cql("SELECT id FROM shop.rows", "QUORUM")) == ROWS
     verify(user, loss, json.loads(journal.read_text())["status"]["journal"]["databaseRecovery"].get("loss", []))
+
+
+def give_up_with_tablets(user: User, program: str) -> None:
+    """With `recovery_leader`, the keyspaces change before the lost nodes can go."""
+    nodes = start(user, program, ["us", "us", "eu", "eu"])
+    tables, voting = fill(user, dict.fromkeys(["shop", "ring"], "'us': 2, 'eu': 2")), voters(user)
+    loss = lose(user, program, tables, max(nodes[:2], nodes[2:], key=lambda half: sum(it in voting for it in half)))
+    line = ["timeout", str(PATIENCE), *user.command("recover", "--lost", ",".join(loss.lost), "-o", "json")]
+    statements: list[str] = []
+    with subprocess.Popen(line, cwd=user.cluster.folder, stdout=subprocess.PIPE, stdin=subprocess.PIPE, text=True) as process:
+        try:
+            for event in map(json.loads, process.stdout or ()):
+                user.say(text := event.get("text") or "\n".join(event.get("lines", [])))
+                statements += re.findall(r"ALTER KEYSPACE .*?;", text)
+                if event["event"] == "question":
+                    print("yes", file=process.stdin, flush=True)
+                while event["event"] == "todo" and statements:
+                    loss.survivors[0].cql(statements.pop(0))
+            assert process.wait() == 0
+        finally:
+            process.terminate()
+    assert all(len(node.cql(f"SELECT id FROM {table}", "QUORUM")) == ROWS for node in loss.survivors for table in tables)
+    verify(user, loss, [])

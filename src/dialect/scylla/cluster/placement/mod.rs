@@ -76,7 +76,7 @@ impl Replication {
         let nearby = || others.iter().filter(|at| at.data_center == own.data_center);
         self.0.iter().all(|(place, replicas)| match &own.data_center {
             _ if place == WHOLE_CLUSTER => others.len() >= *replicas,
-            Some(data_center) if data_center != place => true,
+            Some(data_center) if data_center != place || *replicas == 0 => true,
             Some(_) => {
                 let named = self.1.get(place).zip(own.rack.as_ref());
                 let needs_rack =

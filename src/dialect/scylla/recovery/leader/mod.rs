@@ -1,6 +1,7 @@
 //! The procedure with the setting `recovery_leader`: its choices, and how far it has come. The answers
 //! of the survivors show that, so the plan can be made anew at any point. [`steps`] lists what is left.
 
+pub(crate) mod give_up;
 mod refill;
 mod steps;
 
@@ -227,11 +228,19 @@ impl<'a> LeaderRecovery<'a> {
         let begun = input.begun.as_ref();
         let frozen = begun.filter(|_| has_begun).and_then(|it| it.led.clone());
         let frozen = frozen.filter(|led| led.fates.keys().map(|host| &host.0).eq(&input.lost));
-        // A host that was to be removed can still be replaced.
+        // A host that was to be removed can still be replaced, and a data centre can still be given up.
+        let is_given_up = |host: &HostId| {
+            begun.is_some_and(|it| it.replacements().is_empty())
+                && give_up::lost_place(self.survivors, &input.lost, host.0).is_some()
+                && self.choices(&lost, &owners).fates.get(host).is_some_and(|it| !it.is_replaced)
+        };
         let is_changed = |(host, fate): (&HostId, &Fate)| {
-            !fate.is_replaced
-                && input.to_replace.contains(&host.0)
-                && leader.facts.in_topology.contains(&host.0)
+            leader.facts.in_topology.contains(&host.0)
+                && if fate.is_replaced {
+                    !input.is_in_pods && is_given_up(host)
+                } else {
+                    input.to_replace.contains(&host.0)
+                }
         };
         let frozen = frozen.filter(|led| !led.fates.iter().any(is_changed));
         // The first replacement or removal overwrites the evidence.

@@ -209,6 +209,7 @@ impl LeaderRecovery<'_> {
             self.survivors.iter().all(|it| Some(&it.facts.data_center) != place.as_ref())
         };
         if self.new_group().is_none()
+            && (self.input.is_in_pods || !self.input.is_carried_out)
             && self.leader.facts.peers.iter().any(|it| is_gone(&it.data_center))
         {
             note += " To give up the lost data centre instead, stop before this step. Lower each \

@@ -1,0 +1,99 @@
+//! Lets the user give a lost data centre up. Its nodes can be removed only once no keyspace has replicas there, and
+//! only the new group 0 can change that.
+
+use crate::{
+    dialect::scylla::{
+        cluster::answer::quoted,
+        placement::Replication,
+        recovery::{
+            RecoveryInput, RecoveryPlan,
+            survivors::{self, Survivor},
+        },
+    },
+    model::{outline::command, text::cql_string},
+};
+use std::collections::BTreeSet;
+use uuid::Uuid;
+
+/// Returns the data centre of this host, if all its members are lost.
+pub(super) fn lost_place(
+    survivors: &[Survivor<'_>],
+    lost: &BTreeSet<Uuid>,
+    host: Uuid,
+) -> Option<String> {
+    let members = survivors::members(survivors);
+    let place = members.get(&host)?.data_center.clone()?;
+    members
+        .iter()
+        .all(|(it, at)| lost.contains(it) || at.data_center.as_ref().is_some_and(|it| *it != place))
+        .then_some(place)
+}
+
+/// Tablets allow only one replica less in each statement.
+fn statements(name: &str, mut replication: Replication, places: &BTreeSet<String>) -> Vec<String> {
+    let mut all = Vec::new();
+    while let Some((_, count)) =
+        replication.0.iter_mut().find(|it| places.contains(it.0) && *it.1 > 0)
+    {
+        *count -= 1;
+        let each = replication.0.iter().map(|(place, count)| {
+            let racks = replication
+                .1
+                .get(place)
+                .map(|it| it.iter().take(*count).map(|it| cql_string(it)).collect::<Vec<_>>());
+            format!(
+                "{}: {}",
+                cql_string(place),
+                racks.map_or_else(|| count.to_string(), |it| format!("[{}]", it.join(", ")))
+            )
+        });
+        all.push(format!(
+            "ALTER KEYSPACE {} WITH replication = {{'class': 'NetworkTopologyStrategy', {}}};",
+            quoted(name),
+            each.collect::<Vec<_>>().join(", ")
+        ));
+    }
+    all
+}
+
+/// Returns the lines that offer this, if the plan replaces a whole data centre only because keyspaces need it.
+pub(crate) fn offer(input: &RecoveryInput, plan: &RecoveryPlan) -> Vec<String> {
+    let survivors = survivors::of(input);
+    let replaced = plan
+        .led
+        .iter()
+        .flat_map(|it| &it.fates)
+        .filter(|it| it.1.is_replaced && !input.to_replace.contains(&it.0.0));
+    let places: BTreeSet<_> =
+        replaced.filter_map(|it| lost_place(&survivors, &input.lost, it.0.0)).collect();
+    let keyspaces = super::choose(&survivors)
+        .into_iter()
+        .flat_map(|it| &it.details.keyspaces)
+        .filter(|it| it.0 != "system_auth");
+    let mut lines = Vec::new();
+    for (name, replication) in keyspaces {
+        let own = statements(name, replication.clone(), &places);
+        if own.is_empty() || replication.0.iter().any(|it| !places.contains(it.0) && *it.1 > 0) {
+            lines.extend(own.iter().map(command));
+        } else {
+            lines.push(format!("All replicas of {name} are lost. Save its schema, drop it, and create it anew elsewhere."));
+        }
+    }
+    if !lines.is_empty() {
+        lines.insert(0, "To give the lost data centre up instead, run this in cqlsh once the recovery asks for the first new node. It then offers to remove the lost nodes:".into());
+    }
+    lines
+}
+
+#[test]
+fn replicas_go_one_at_a_time_and_named_racks_stay() {
+    let replication = Replication(
+        [("eu".into(), 2), ("us".into(), 1)].into(),
+        [("us".into(), ["a".into()].into())].into(),
+    );
+    let all = statements("shop", replication, &["eu".into()].into());
+    assert!(
+        all.len() == 2 && all[0].ends_with("'eu': 1, 'us': ['a']};") && all[1].contains("'eu': 0"),
+        "{all:?}"
+    );
+}
