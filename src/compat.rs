@@ -802,7 +802,7 @@ pub mod quorum_loss {
 
         pub fn lines(plan: &Plan, namespace: &str) -> Vec<String> {
             let steps = plan.steps.iter().map(Step::for_text).collect();
-            let plan = moved!(plan.clone() => today::RecoveryPlan { procedure, group, lost, losses, afterwards; steps, led: None, completion: None, later_steps: Vec::new(), data: None });
+            let plan = moved!(plan.clone() => today::RecoveryPlan { procedure, group, lost, losses, afterwards; steps, led: None, completion: None, later_steps: Vec::new(), strangers: Vec::new(), data: None });
             today::text::status_lines(
                 &plan,
                 &crate::dialect::scylla::procedure::commands::Commands::in_pods(

@@ -4,6 +4,7 @@ use super::{
     cluster::{
         answer::Api,
         facts::{Facts, Migration},
+        identity::{belongs, main_cluster},
         survey::Samples,
     },
     heartbeats::HeartbeatPair,
@@ -11,9 +12,10 @@ use super::{
 };
 use crate::model::{
     input,
-    observe::{self, HostId, NodeFacts},
+    observe::{self, HostId, NodeFacts, Part},
 };
-use std::time::Duration;
+use std::{borrow::Cow, collections::BTreeSet, time::Duration};
+use uuid::Uuid;
 
 /// The observation of a ScyllaDB cluster.
 pub type Observation = observe::Observation<ScyllaNode>;
@@ -92,4 +94,22 @@ impl NodeFacts for ScyllaNode {
     fn heard(&self) -> impl Iterator<Item = (HostId, Duration)> {
         std::iter::empty()
     }
+}
+
+/// Returns the observation in which the nodes of other clusters are silent. A seed that has lost its volume founds
+/// such a cluster. To a recovery it is a lost pod, not a survivor.
+pub(super) fn without_strangers<'a>(
+    observed: &'a Observation,
+    own: &BTreeSet<Uuid>,
+) -> Cow<'a, Observation> {
+    let cluster = main_cluster(observed.answers().map(|it| &it.facts), own);
+    let is_stranger =
+        |view: &NodeView| view.node.known().is_some_and(|it| !belongs(&it.facts, &cluster));
+    let mut ours = Cow::Borrowed(observed);
+    if observed.nodes.values().any(is_stranger) {
+        for view in ours.to_mut().nodes.values_mut().filter(|it| is_stranger(it)) {
+            view.node = Part::Unknown("it belongs to another cluster".into());
+        }
+    }
+    ours
 }

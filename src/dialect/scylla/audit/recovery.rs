@@ -5,7 +5,7 @@
 use crate::{
     dialect::scylla::{
         cluster::facts::{Facts, Migration},
-        node::Observation,
+        node::{Observation, without_strangers},
         recovery::writes::is_in_recovery_mode,
     },
     model::{
@@ -39,6 +39,7 @@ pub(in crate::dialect::scylla) fn audit(
     let Some(recovery) = plan.journal.active_database_recovery() else {
         return vec!["to recover the cluster without a recovery in the journal".into()];
     };
+    let observed = &*without_strangers(observed, &plan.journal.own_hosts);
     let audit = Audit { spec, observed, recovery };
     if recovery.completion.as_ref().is_some_and(|it| it.has_begun) {
         let is_harmless =

@@ -8,8 +8,8 @@
 use super::{absent, addresses, answers, completion, due, obstacles, rescue, task};
 use crate::{
     dialect::scylla::{
-        cluster::{facts::Migration, release::Behavior, states::Work},
-        node::PlanInput,
+        cluster::{facts::Migration, release::Behavior, states::Work, survey::Survey},
+        node::{PlanInput, without_strangers},
         placement::{AUDIT, keyspace_of},
         procedure::{commands::Commands, runner},
         recovery::{
@@ -71,7 +71,11 @@ pub(in crate::dialect::scylla) enum Outcome {
 }
 
 /// Decides whether a recovery is needed, and what the operator does for it now.
-pub(in crate::dialect::scylla) fn decide(input: &PlanInput<'_>) -> Outcome {
+pub(in crate::dialect::scylla) fn decide(whole: &PlanInput<'_>) -> Outcome {
+    let input = &PlanInput {
+        observed: &without_strangers(whole.observed, &whole.journal.own_hosts),
+        ..*whole
+    };
     let mut lost: BTreeSet<Uuid> = input.spec.recovery.declared_dead().map(|host| host.0).collect();
     let active = input.journal.active_database_recovery();
     let settled = input
@@ -82,7 +86,7 @@ pub(in crate::dialect::scylla) fn decide(input: &PlanInput<'_>) -> Outcome {
         .unwrap_or_default();
     let is_settled = |host: &Uuid| settled.contains(&HostId(*host));
     if active.is_none() && !lost.is_empty() && lost.iter().all(is_settled) {
-        return end(input, &situation(input, lost));
+        return end(input, &situation(input, &answers::survey(whole), lost));
     }
     lost.retain(|host| !is_settled(host));
     if let Some(begun) = active.filter(|recovery| recovery.is_irreversible) {
@@ -114,7 +118,7 @@ pub(in crate::dialect::scylla) fn decide(input: &PlanInput<'_>) -> Outcome {
     if lost.is_empty() {
         return proceed_without(input, Vec::new(), None);
     }
-    let situation = situation(input, lost);
+    let situation = situation(input, &answers::survey(whole), lost);
     if let unread @ [_, ..] = situation.unread().as_slice() {
         let step = format!("read the keyspaces and the Raft log of {}", listed(unread));
         let reads = vec![Blocker::RecoveryStepRunning { step }];
@@ -267,13 +271,14 @@ fn proceed_without(
     Outcome::Continue { journal: Box::new(input.journal.clone()), blockers, report }
 }
 
-fn situation(input: &PlanInput<'_>, lost: BTreeSet<Uuid>) -> RecoveryInput {
+/// The survey still shows which silent pods run a stranger.
+fn situation(input: &PlanInput<'_>, survey: &Survey, lost: BTreeSet<Uuid>) -> RecoveryInput {
     let nodes = input.observed.nodes.values();
     let of_pods = nodes.filter_map(|view| fresh(input.spec, &view.node).ok());
     let remote = input.observed.reach.remote.values();
     let databases = of_pods.chain(remote.filter_map(|it| answers::remote_answer(it).ok()));
     let details = databases.filter_map(|it| Some((it.facts.host_id, it.details.clone()?)));
-    let read = RecoveryInput::of(&answers::survey(input), details.collect(), lost);
+    let read = RecoveryInput::of(survey, details.collect(), lost);
     let hosting = &input.observed.reach.hosting;
     let mut situation = RecoveryInput {
         begun: input.journal.active_database_recovery().cloned(),

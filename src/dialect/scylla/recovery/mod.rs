@@ -164,6 +164,9 @@ pub struct RecoveryPlan {
     /// The titles of that work.
     #[serde(skip)]
     pub later_steps: Vec<String>,
+    /// The lost nodes to replace, in whose place a node of another cluster runs.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub strangers: Vec<String>,
 }
 
 /// Returns the plan, or all reasons why there is none.
@@ -241,6 +244,7 @@ pub fn plan(situation: &RecoveryInput) -> Result<RecoveryPlan, Vec<Refusal>> {
         led: None,
         data,
         completion,
+        strangers: Vec::new(),
         later_steps: completion::titles(&covered, situation),
     })
 }

@@ -11,6 +11,7 @@ use crate::{
     model::{
         observe::HostId,
         outline::{command, item},
+        text::listed,
     },
 };
 use uuid::Uuid;
@@ -129,7 +130,17 @@ fn summary(plan: &RecoveryPlan) -> String {
         .data
         .as_deref()
         .map_or_else(|| "Rows that only the lost nodes had are lost.".into(), exposure::summary);
-    format!("In short: {loss} The lost nodes can never return, and that cannot be undone.")
+    let strangers = if plan.strangers.is_empty() {
+        String::new()
+    } else {
+        format!(
+            " ANOTHER CLUSTER runs in {} now, and is deleted: first save the rows that you need of it.",
+            listed(&plan.strangers)
+        )
+    };
+    format!(
+        "In short: {loss} The lost nodes can never return, and that cannot be undone.{strangers}"
+    )
 }
 
 /// Returns the plan for a person who lets the program run its commands. Only the first step is that person's.

@@ -78,11 +78,27 @@ def recover(database):
     verify(database)
 
 
+def recover_emptied(database):
+    """Only the volumes of the pods 0 and 1 are lost. The empty seed founds a second cluster, which pod 1 joins."""
+    database.fill()
+    hosts = []
+    for pod in database.lost:
+        with database.client(pod) as client:
+            hosts += client.cql("SELECT host_id FROM system.local")[0]
+    database.kubectl("delete", "--wait=false", *(f"pvc/data-{it}" for it in database.lost))
+    database.kubectl("delete", "pod", "--grace-period=1", *database.lost)
+    database.lost = hosts
+    database.ready()
+    say(until("the strangers", lambda: "Stranger" in (it := health(database)) and it, 180))
+    assert "ANOTHER CLUSTER" in " ".join(obey(database).split())
+    verify(database)
+
+
 def obey(database):
     for _ in range(RUNS_MAX):
         code, text = outages.recover(database, "--add-nodes")
         if code == 0:
-            return
+            return text
         assert code == 3 and outages.printed(text)
         for command in outages.printed(text):
             say(f"person: {command}")

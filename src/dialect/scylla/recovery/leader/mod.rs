@@ -15,6 +15,7 @@ use super::{
 };
 use crate::{
     dialect::scylla::cluster::{
+        answer::ReadFailure,
         facts::{Member, Migration},
         liveness::{Liveness, Views},
         quorum::created,
@@ -268,6 +269,7 @@ impl<'a> LeaderRecovery<'a> {
             },
             steps: self.steps(&led),
             afterwards: afterwards(data.as_deref(), &led, input.skips_repair),
+            strangers: strangers(input, &led),
             lost,
             led: Some(led),
             data,
@@ -313,6 +315,14 @@ impl<'a> LeaderRecovery<'a> {
         let fates = lost.keys().zip(names_of_the_lost(input)).map(fate).collect();
         LeaderPlan { leader: HostId(self.leader.facts.host_id), fates }
     }
+}
+
+fn strangers(input: &RecoveryInput, led: &LeaderPlan) -> Vec<String> {
+    let all =
+        input.nodes.iter().filter(|it| matches!(it.answer, Err(ReadFailure::Stranger { .. })));
+    all.map(|it| it.name.clone())
+        .filter(|name| led.fates.values().any(|it| it.is_replaced && it.node == *name))
+        .collect()
 }
 
 /// Returns the group whose log the survivors keep beside that of their present one, if there is
