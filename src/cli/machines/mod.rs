@@ -150,6 +150,11 @@ async fn plan_recovery(
         events.say(WITHOUT_JOURNAL);
     }
     let outcome = recovery::plan(&situation);
+    let has_leader = cluster.survey.facts().any(|it| it.recovery_leader.is_some());
+    if begun.is_none() && outcome.is_ok() && recovery::is_over(&situation) && !has_leader {
+        events.say("Group 0 is recovered, and only its journal would let this command finish the rest. `recovery-plan` with the same --lost prints what is left, such as the repair.");
+        return Ok(RECOVERY_REFUSED);
+    }
     let ways = match &outcome {
         Ok(plan) => {
             routes::of_recovery(&source, hooks, &mut cluster, plan, arguments.accept.is_some())

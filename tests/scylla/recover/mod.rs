@@ -38,3 +38,8 @@ fn a_removal_fills_no_survivor() {
 fn a_newer_release_needs_its_option() {
     tell("newer");
 }
+
+#[test]
+fn a_run_without_journal_and_ssh_names_the_loss_and_the_repair() {
+    tell("without_journal");
+}

@@ -79,6 +79,12 @@ def setbacks():
     assert any(it["event"] == "progress" for it in events) and not count("repair") and "Repair all data" in str(events[-1])
 
 
+def without_journal():
+    assert run(RECOVER, lambda write: write[1] == "repair")[0] == -9
+    code, events = run([*RECOVER, "--journal", "other.json"])
+    assert code == 2 and "the loss is not known" in str(events) and "repair" in events[-1]["text"], code
+
+
 def room():
     cluster.used = 850
     line = stops([*RECOVER, "--remove-host", ",".join(cluster.hosts[3:])], "850.0 GB")
