@@ -30,8 +30,11 @@ pub(crate) struct Job {
     /// The hosts that had the change before this roll, while others lacked it.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub early: BTreeSet<Uuid>,
-    /// The release before the roll.
+    /// The oldest release before the roll.
     pub former_release: Option<String>,
+    /// The hosts that had a later patch level of that series, with that release.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub former_releases: BTreeMap<Uuid, String>,
     /// The goal of the roll that this one undoes. `changes.settings` then are the values that must go.
     pub undoes: Option<Goal>,
     #[serde(default)]
@@ -52,6 +55,7 @@ impl Job {
             corrected: Vec::new(),
             early: BTreeSet::new(),
             former_release: None,
+            former_releases: BTreeMap::new(),
             undoes: None,
             watch,
         }
@@ -69,6 +73,12 @@ impl Job {
     /// Returns the release to which a rollback leads.
     pub fn restored_release(&self) -> Option<&str> {
         self.former_release.as_deref().filter(|_| matches!(self.undoes, Some(Goal::Release(_))))
+    }
+
+    /// The same for one host, because the nodes may have had different patch levels.
+    pub fn restored_release_of(&self, host: Uuid) -> Option<&str> {
+        let oldest = self.restored_release()?;
+        Some(self.former_releases.get(&host).map_or(oldest, String::as_str))
     }
 
     /// Returns the command that has begun this roll, or the one that it undoes.

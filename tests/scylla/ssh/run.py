@@ -11,6 +11,7 @@ import unittest
 from case import Case, until
 from changes import BadChanges, Installs  # noqa: F401
 from machines import Forms, Locks  # noqa: F401
+from mixed import Mixed  # noqa: F401
 from records import Records, Surroundings  # noqa: F401
 from replayed import SETTINGS, prepare
 from rolls import Rolls  # noqa: F401

@@ -25,6 +25,9 @@ pub(crate) fn plan(
     let count = counted(order.iter().map(Batch::len).sum(), "node");
     let title = match job.goal {
         Goal::Release(target) => format!("Install {target} on {count}, in this order:"),
+        _ if job.restored_release().is_some() && !job.former_releases.is_empty() => {
+            format!("Roll {count} back to their own former patch levels, in this order:")
+        }
         _ if let Some(release) = job.restored_release() => {
             format!("Roll {count} back to release {release}, in this order:")
         }

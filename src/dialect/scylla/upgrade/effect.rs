@@ -53,6 +53,7 @@ pub(super) fn wanted(context: Context<'_>, goal: Goal) -> Job {
     let mut job = Job {
         chosen,
         former_release: rollback::oldest_release(context),
+        former_releases: rollback::later_patches(context, goal),
         ..Job::new(goal, changes, context.new_start(goal))
     };
     // A roll that corrects a value is compared with the time before the wrong one, and its rollback leads there.
@@ -116,7 +117,7 @@ pub(super) fn of(context: Context<'_>, view: &View<'_>, job: &Job, turn: &Turn) 
     let running = roll::release(view, turn.host).map(|it| it.to_string());
     let miss = miss.or_else(|| {
         running
-            .zip(job.restored_release())
+            .zip(job.restored_release_of(turn.host))
             .filter(|(is, wanted)| is != wanted)
             .map(|(is, wanted)| format!("it runs release {is}, not {wanted}"))
     });

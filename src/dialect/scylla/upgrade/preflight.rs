@@ -214,7 +214,7 @@ impl Machine<'_> {
     }
 
     fn release(&self) -> Option<String> {
-        if let Some(former) = self.job.restored_release() {
+        if let Some(former) = self.job.restored_release_of(self.host) {
             let can = self.job.changes.install.is_some()
                 || rollback::has_former_packages(self.context, self.job, self.host) == Some(true);
             return (!can).then(|| {

@@ -12,7 +12,7 @@ use crate::{
         request::{Changes, Goal, Origin},
     },
 };
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 fn releases(context: Context<'_>) -> BTreeSet<Release> {
@@ -21,6 +21,17 @@ fn releases(context: Context<'_>) -> BTreeSet<Release> {
 
 pub(super) fn oldest_release(context: Context<'_>) -> Option<String> {
     releases(context).first().map(ToString::to_string)
+}
+
+pub(super) fn later_patches(context: Context<'_>, goal: Goal) -> BTreeMap<Uuid, String> {
+    let oldest = releases(context).pop_first();
+    let open = context.facts().filter(|it| goal.miss(it).is_some());
+    let each = open.filter_map(|it| Some((it.host_id, it.version.parse::<Release>().ok()?)));
+    each.filter(|(_, it)| {
+        oldest.is_some_and(|oldest| *it != oldest && it.series() == oldest.series())
+    })
+    .map(|(host, it)| (host, it.to_string()))
+    .collect()
 }
 
 fn turns(context: Context<'_>) -> impl Iterator<Item = &Turn> {
@@ -70,6 +81,7 @@ pub(super) fn job(context: Context<'_>) -> Option<Job> {
             early: job.early,
             watch: job.watch,
             former_release,
+            former_releases: job.former_releases,
             undoes: Some(job.goal),
             ..Job::new(Goal::Restart, changes, context.new_start(Goal::Restart))
         };
@@ -103,7 +115,7 @@ pub(super) fn spare_later_edits(context: Context<'_>, job: &mut Job) {
 /// Whether the packages of this host are known to be those of the former release.
 pub(super) fn has_former_packages(context: Context<'_>, job: &Job, host: Uuid) -> Option<bool> {
     let installed: Release = context.inspection(host)?.release.as_ref()?.parse().ok()?;
-    Some(installed.to_string() == job.restored_release()?)
+    Some(installed.to_string() == job.restored_release_of(host)?)
 }
 
 /// Whether the node is drained, and this roll has begun its preparation.
@@ -121,7 +133,7 @@ pub(super) fn is_settled(context: Context<'_>, view: &View<'_>, job: &Job, host:
     {
         return false;
     }
-    if let Some(wanted) = job.restored_release() {
+    if let Some(wanted) = job.restored_release_of(host) {
         let has_packages = has_former_packages(context, job, host);
         return match (roll::release(view, host), former) {
             (Some(runs), _) => {
@@ -192,7 +204,8 @@ pub(super) fn refusal(context: Context<'_>, view: &View<'_>) -> Option<String> {
     let silent = view.those(|it| it.failure.is_some());
     let is_open = if let Some(Goal::Release(_)) = job.undoes {
         staying.any(|it| {
-            roll::release(view, it.host_id).map(|it| it.to_string()) == job.former_release
+            roll::release(view, it.host_id).map(|it| it.to_string()).as_deref()
+                == job.restored_release_of(it.host_id)
         }) || silent.iter().any(|it| {
             has_former_packages(context, &job, it.host_id) == Some(true)
                 && context.inspection(it.host_id).is_some_and(|it| it.claim.is_some())

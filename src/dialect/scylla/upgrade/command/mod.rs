@@ -237,6 +237,11 @@ fn complete(context: Context<'_>, view: &View<'_>, run: &Maintenance) -> Notice 
                 listed(&kept)
             )
         }
+    } else if let Some(to) = run.request.target.filter(|it| it.patch.is_none() && !run.is_open) {
+        format!(
+            "The upgrade is complete, and nothing was installed: every node runs {to} already. For a later patch level than {}, name it in --to. {}",
+            view.reference.version, context.verdict.summary
+        )
     } else if context.postpones_move() {
         format!(
             "The upgrade is complete, on release {}. The topology is still on gossip. To move it, \

@@ -96,7 +96,12 @@ fn refusal(view: &View<'_>, target: Target) -> Option<String> {
         .filter(|it| !target.is(*it))
         .collect();
     former.iter().find_map(|it| target.refusal(*it)).or_else(|| {
-        let newest = former.last().filter(|_| former.len() > 1)?;
+        // Patch levels may differ, but no cluster may run three series.
+        let mut others = former.iter().filter(|it| it.series() != target.series);
+        let (oldest, newest) = (others.next()?, others.next_back()?);
+        if oldest.series() == newest.series() {
+            return None;
+        }
         Some(format!(
             "The nodes run different releases. First finish that upgrade, with --to {newest}."
         ))

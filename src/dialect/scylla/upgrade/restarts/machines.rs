@@ -59,6 +59,10 @@ impl Restarts<'_> {
         if hosts.is_empty() {
             hosts.extend(open().find(|it| is_rollback && it.is_suspect).map(|it| it.host));
         }
+        // One request installs one release.
+        if is_rollback && !self.job.former_releases.is_empty() {
+            (hosts, self.terms.is_parallel) = (hosts.into_iter().take(1).collect(), false);
+        }
         // Its peers may know a silent node by another name.
         for turn in self.record.turns.iter_mut().filter(|it| hosts.contains(&it.host)) {
             turn.node = view.name(turn.host);
@@ -66,13 +70,17 @@ impl Restarts<'_> {
         self.terms.stranded = hosts;
     }
 
-    /// Returns the release to install. All nodes get the patch level of the first.
-    fn release(&self) -> Option<String> {
+    /// Returns the release to install. All nodes get the latest patch level that any has.
+    pub(super) fn release(&self, host: Uuid) -> Option<String> {
         let Goal::Release(target) = self.job.goal else {
-            return self.job.restored_release().map(Into::into);
+            return self.job.restored_release_of(host).map(Into::into);
         };
-        let known =
-            self.view.facts().filter_map(|it| it.version.parse().ok()).find(|it| target.is(*it));
+        let known = self
+            .view
+            .facts()
+            .filter_map(|it| it.version.parse().ok())
+            .filter(|it| target.is(*it))
+            .max();
         Some(known.map_or_else(|| target.to_string(), |it| it.to_string()))
     }
 
@@ -100,7 +108,7 @@ impl Restarts<'_> {
     /// Returns the peers of this host, if its next release may not read its hints for them.
     fn hinted(&self, host: Uuid) -> Vec<std::net::IpAddr> {
         let jump =
-            roll::release(self.view, host).zip(self.release().and_then(|it| it.parse().ok()));
+            roll::release(self.view, host).zip(self.release(host).and_then(|it| it.parse().ok()));
         let is_needed = jump.is_some_and(|(from, to)| caveats::changes_hints(from, to))
             && !self.terms.stranded.contains(&host);
         self.view
@@ -125,7 +133,7 @@ impl Restarts<'_> {
         let work = Preparation {
             settings: settings.clone(),
             replaced: file.map(|it| it.undoing(settings)).unwrap_or_default(),
-            release: self.release(),
+            release: self.release(host),
             tag: self.job.tag(),
             snapshot: matches!(goal, Goal::Release(_)) && !snapshots.contains(&host),
             keyspaces: self.keyspaces(),
@@ -187,7 +195,7 @@ impl Restarts<'_> {
                 .changes
                 .install
                 .clone()
-                .zip(self.release())
+                .zip(batch.first().and_then(|it| self.release(*it)))
                 .map(|(command, release)| Install { command, release }.into()),
             needs_clean_stop: stranded.is_empty() && !context.accepts(Risk::UncleanStop),
         };

@@ -197,12 +197,15 @@ impl UpgradeStep for Restarts<'_> {
         }
         let order =
             roll::preview(&self.record, view, &terms).map_err(|all| self.objections(&all))?;
-        let hosts = order.iter().flatten().copied().collect();
+        let hosts: Batch = order.iter().flatten().copied().collect();
         preflight::check(context, &self.job, &hosts)?;
         let earlier = self.judge_earlier()?;
         let mut plan = text::plan(&self.job, &run.request, view, &terms, &order);
         plan.entries.extend(preflight::diffs(context, &self.job, &hosts));
         if let (Goal::Release(to), Some(from)) = (self.job.goal, context.releases().min()) {
+            let exact =
+                hosts.first().and_then(|it| self.release(*it)).filter(|it| *it != to.to_string());
+            plan.entries.extend(exact.map(|it| Entry::Item(format!("Each gets {it}, which a node runs already. For a later patch level, name it in --to."))));
             plan.entries.extend(caveats::of_jump(from, to.release()).map(Entry::Item));
             plan.entries.extend(context.postpones_move().then(|| Entry::item(POSTPONED)));
         }

@@ -133,7 +133,7 @@ fn no_spelling_and_no_other_roll_ends_a_halt() {
     expect(&mut world, &INSTALL.replace("5s", "2m"), 2, "crashed");
     world.story.is_unstable = false;
     world.pass(90 * SECOND);
-    expect(world.elsewhere(), "upgrade --to 2026.2.9 --install $RELEASE", 1, "releases");
+    expect(world.elsewhere(), "upgrade --to 2026.2.9 --install $RELEASE", 3, "Install 2026.2.9");
     expect(world.elsewhere(), "roll --yes", 0, "interrupts");
     for to in ["2026.2.5", "2026.2"] {
         expect(world.elsewhere(), &INSTALL.replace("2026.2", to), 2, "--accept crash");
