@@ -141,10 +141,12 @@ pub(crate) enum Risk {
     RiskySetting,
     UnparsedFile,
     ChangedRoles,
+    LostHints,
+    OtherPackages,
 }
 
 impl Risk {
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 11] = [
         Self::ClientErrors,
         Self::Crash,
         Self::UncleanStop,
@@ -154,6 +156,8 @@ impl Risk {
         Self::RiskySetting,
         Self::UnparsedFile,
         Self::ChangedRoles,
+        Self::LostHints,
+        Self::OtherPackages,
     ];
 
     /// Its word after `--accept`.
@@ -168,6 +172,8 @@ impl Risk {
             Self::RiskySetting => "risky-setting",
             Self::UnparsedFile => "unparsed-file",
             Self::ChangedRoles => "changed-roles",
+            Self::LostHints => "lost-hints",
+            Self::OtherPackages => "other-packages",
         }
     }
 }

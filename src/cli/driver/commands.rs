@@ -18,7 +18,7 @@ use clap::{Args as _, Command};
 use uuid::Uuid;
 
 /// The options that a record may pass on to another person. None is a secret, a command, a consent or a limit.
-const PASSED_ON: [&str; 12] = [
+const PASSED_ON: [&str; 13] = [
     "consistency",
     "ignore-keyspace",
     "allow",
@@ -29,6 +29,7 @@ const PASSED_ON: [&str; 12] = [
     "return-within",
     "metrics-port",
     "unit",
+    "config-file",
     "add-nodes",
     "skip-repair",
 ];

@@ -19,6 +19,7 @@ class Forms(ThreeNodes):
         self.expect(0, "Release 2026.1.11 is installed", *line, "--unit", "db@a")
         self.assertEqual(machine.whole_log().count("Stopping db@a"), 1)
         self.assertEqual(machine.run("cat /etc/other.yaml.before-group0-*"), "num_tokens: 8\n")
+        self.expect(0, "- num_tokens: 8", "roll", machine.address, "--dry-run", "--unset=num_tokens", "--restart=true", "--config-file=/etc/other.yaml", *self.ssh)
 
     def hook(self, option, script):
         """Enters the machine of $NODE as `docker exec` would."""
@@ -33,12 +34,13 @@ class Forms(ThreeNodes):
                  *self.hook("--configure", 'echo "$KEY: $VALUE" >/etc/scylla/scylla.yaml')]
         self.assertIn("Not covered", self.expect(0, "Add --show-config", "roll", "--set", "num_tokens=8", *hooks))
         hooks += [*self.hook("--show-config", "cat /etc/scylla/scylla.yaml"), *self.hook("--is-running", "systemctl is-active scylla-server"),
-                  *self.hook("--show-log", "journalctl -o cat -u scylla-server"), "--show-release", "echo 2026.1.11", "--show-free-space", "echo 1000000"]
+                  *self.hook("--show-log", "journalctl -o cat -u scylla-server"), *self.hook("--show-release", "systemctl -q is-active scylla-server && scylla --version"),
+                  "--show-free-space", "echo 1000000"]
         install = self.hook("--install", "! systemctl is-active scylla-server && echo 2026.2.5 >/etc/scylla/release")
         self.assertNotIn("Add --", self.expect(0, "1.0 GB", "upgrade", "--to", "2026.2", "--pause", "0", *install, *hooks))
         self.assertEqual((self.restarts(), self.files()), ([2, 2, 2], {b"num_tokens: 8\n"}))
-        hooks[hooks.index("echo 2026.1.11")] = "echo 2026.2.5"
         self.expect(2, "a broken value", "roll", "--set", "ldap_bind_passwd=broken", *hooks)
+        self.expect(0, "restarts first", "roll", "--rollback", "--dry-run", *hooks)
 
     def test_an_alias_finds_an_api_on_the_private_address_and_a_wait_floods_no_log(self):
         machine = self.machines[0]

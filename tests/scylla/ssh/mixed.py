@@ -17,3 +17,15 @@ class Mixed(Changed):
         self.assertEqual(self.releases(), ["2026.1.5", "2026.1.9", "2026.2.5"])
         self.undo(text)
         self.assertEqual(self.releases(), before)
+
+    def test_no_start_comes_into_an_install_and_former_packages_hold_the_last_node(self):
+        install = f"systemctl start scylla-server; if systemctl is-active scylla-server; then false; else {INSTALL}; fi"
+        pin = f'test "$NODE" != {self.machines[2].address} || echo 2026.1.11 >{self.machines[1].folder}/release'
+        self.upgrade(2, "2026.1.11 is installed now", "2026.2.5", "--check", pin, install=install)
+        self.assertEqual((self.restarts(), self.machines[1].run("find /run/units -name 'group0*'")), ([0, 1, 1], ""))
+
+    def test_a_preparation_has_time_while_it_prints_and_stuck_hints_can_be_given_up(self):
+        self.write("hook.py", 'for it in "POST", "GET": served.scene["rest"][f"{it} /hinted_handoff/sync_point"] = {address: [{"status": 200, "body": "A"}] * 2}')
+        self.start_on(*["6.1.5"] * 3)
+        self.upgrade(2, "--accept lost-hints", "6.2.3", "--return-within", "6s", "--prepare", "for n in $(seq 9); do echo $n; sleep 1; done")
+        self.upgrade(0, "Repair all data", "6.2.3", "--accept", "lost-hints", "--stop-after", "1")

@@ -90,10 +90,27 @@ fn faults(context: Context<'_>, job: &Job, hosts: &Batch) -> Vec<Entry> {
             all.entry(why).or_default().push(&node.name);
         }
     }
+    for (node, why) in other_packages(context, job) {
+        all.entry(why).or_default().push(&node.name);
+    }
     for nodes in all.values_mut() {
         nodes.sort();
     }
     all.iter().map(|(why, nodes)| Entry::Item(format!("{}: {why}", listed(nodes)))).collect()
+}
+
+/// Finds the nodes that run the new release, but would start with another. After the last node, that start fails.
+fn other_packages<'a>(context: Context<'a>, job: &Job) -> Vec<(&'a PodName, String)> {
+    let Goal::Release(target) = job.goal else { return Vec::new() };
+    let finished = context
+        .facts()
+        .filter(|it| job.goal.miss(it).is_none() && !context.accepts(Risk::OtherPackages));
+    let each = finished.filter_map(|it| {
+let seen = context.inspection(it.host_id).filter(|it| it.age.is_zero())?;
+let installed = seen.release.as_ref()?.parse().ok().filter(|it| !target.is(*it))?;
+Some((context.node(it.host_id)?, format!("the node runs {target}, but {installed} is installed now, so it may not start again. Lift the pin, or suspend the tool, that has done this. Then install {target} there again. If that report is wrong, add --accept {}", Risk::OtherPackages.name())))
+});
+    each.collect()
 }
 
 /// Names a key to remove that neither a server nor a file knows.
@@ -170,8 +187,9 @@ impl Machine<'_> {
                     });
             }
             Some(Err(why)) => {
-                return (!self.job.changes.is_empty() || !self.request.means.has_hooks)
-                    .then(|| why.clone());
+                return (!self.job.changes.is_empty() || !self.request.means.has_hooks).then(
+                    || format!("{why}. If the file is elsewhere, name it with --config-file"),
+                );
             }
             Some(Ok(file)) => file,
         };

@@ -32,6 +32,9 @@ pub(crate) struct Hooks {
     /// The systemd unit of the server. The default is scylla-server.
     #[arg(long, value_name = "NAME", value_parser = unit)]
     pub unit: Option<String>,
+    /// The path of scylla.yaml on each machine, such as the file that a container mounts. The default is that of the unit.
+    #[arg(long, value_name = "PATH", conflicts_with = "configure")]
+    pub config_file: Option<String>,
     /// Restarts the node at $NODE.
     #[arg(long, value_name = "COMMAND")]
     pub restart: Option<String>,

@@ -59,7 +59,12 @@ fn lacking(option: &str) -> Failure {
 impl<'a> Host<'a> {
     fn built_in(self) -> Option<Systemd<'a>> {
         let user = if self.hooks.only_reads { User::Own } else { User::Root };
-        Some(Systemd { machine: self.route.ssh()?, unit: self.hooks.unit(), user })
+        Some(Systemd {
+            machine: self.route.ssh()?,
+            unit: self.hooks.unit(),
+            file: self.hooks.config_file.as_deref(),
+            user,
+        })
     }
 
     /// Returns the built-in form if it runs the server.
@@ -238,7 +243,22 @@ impl<'a> Host<'a> {
             .map(drop)
     }
 
-    pub async fn prepare(self, command: &str) -> Result<(), Failure> {
+    /// Fails if the command prints nothing for this time. On this computer, that is all the time that it has.
+    pub async fn prepare(self, command: &str, patience: Duration) -> Result<(), Failure> {
+        let (mut work, mut left) = (Box::pin(self.run_preparation(command)), patience);
+        while !left.is_zero() {
+            if let Ok(result) = timeout(left, &mut work).await {
+                return result;
+            }
+            let silence = timeout(READING_MAX, async { self.manager()?.silence().await }).await;
+            left = patience.saturating_sub(silence.ok().flatten().unwrap_or(patience));
+        }
+        Err(Failure::Refused(
+            "its preparation has shown no advance for the time of --return-within".into(),
+        ))
+    }
+
+    async fn run_preparation(self, command: &str) -> Result<(), Failure> {
         match self.manager() {
             Some(machine) => machine.prepare(command).await,
             None => self.hooks.act(&mut shell(&format!("set -e\n{command}"), self.route)).await,

@@ -27,6 +27,8 @@ use uuid::Uuid;
 pub(super) struct Systemd<'a> {
     pub machine: &'a SshMachine,
     pub unit: &'a str,
+    /// The path of `scylla.yaml`, if the user has given it.
+    pub file: Option<&'a str>,
     pub user: User,
 }
 
@@ -89,7 +91,8 @@ impl Systemd<'_> {
     }
 
     async fn attempt(self, task: &str, variables: &[(&str, &str)]) -> Result<Output, Failure> {
-        let own = [("task", task), ("unit", self.unit)];
+        let own =
+            [("task", task), ("unit", self.unit), ("given_file", self.file.unwrap_or_default())];
         let all: Vec<_> =
             own.iter().chain(variables).map(|(name, value)| (*name, value.as_bytes())).collect();
         self.run(&format!("systemd.sh {task} {}", self.unit), &all, include_str!("systemd.sh"))
@@ -157,6 +160,18 @@ impl Systemd<'_> {
 
     pub async fn advance(self) -> Option<String> {
         Some(self.task("advance", &[]).await.ok()?.text())
+    }
+
+    /// Returns for how long the running command has printed nothing.
+    pub async fn silence(self) -> Option<std::time::Duration> {
+        self.task("silence", &[])
+            .await
+            .ok()?
+            .text()
+            .trim()
+            .parse()
+            .ok()
+            .map(std::time::Duration::from_secs)
     }
 
     pub async fn check(self, script: &str) -> Result<(), Failure> {

@@ -4,6 +4,7 @@
 set -euf
 log=/var/log/group0-roll.log
 error=/run/group0-roll.error
+installing=/run/group0-installs-now
 
 property() { systemctl show -p "$1" -- "$unit" 2>/dev/null | cut -d= -f2-; }
 
@@ -31,6 +32,7 @@ settings() {
     sub(/^SCYLLA_CONF=/, "") { conf = $0 }
     sub(/^SCYLLA_HOME=/, "") { home = $0 "/conf" }
     END { print option ? option : (conf ? conf : home ? home : "/etc/scylla") "/scylla.yaml" }')
+  file=${given_file:-$file}
 }
 
 # Changes with the process, and with the file of its successor.
@@ -77,6 +79,25 @@ install() {
   fi
   rm -f "$kept"
   return $result
+}
+
+# Makes systemd skip each start of the server, such as one by Puppet or by a package. The link leads nowhere once this
+# process has ended, so neither a kill nor a reboot leaves the server barred.
+bar() {
+  folders=$(systemctl show -p UnitPath | cut -d= -f2- | tr ' ' '\n')
+  units=$(echo "$folders" | grep -x /run/systemd/system || echo "$folders" | grep -m 1 '^/run/' || echo /run/systemd/system)
+  own=$units/$(property Id).d
+  mkdir -p "$own"
+  printf '%s\n' '[Unit]' "ConditionPathExists=!$installing" >"$own/group0-install.conf"
+  systemctl daemon-reload
+  ln -sfn "/proc/$$" "$installing"
+  trap unbar EXIT
+}
+
+unbar() {
+  trap - EXIT
+  rm -f "$installing" "$own/group0-install.conf"
+  systemctl daemon-reload
 }
 
 # A start can take hours or hang, and a rollback must be able to end it. So the lock ends once systemd has the job.
@@ -134,6 +155,9 @@ advance)
     journalctl -u "$unit" -n 5000 -o cat | sed -E 's/[0-9-]{10}[ T][0-9:,.]+//'
   } | sort -u | cksum
   ;;
+silence)
+  echo $(($(date +%s) - $(date -r "$log" +%s)))
+  ;;
 keep)
   [ ! -e "$copy" ] || exit 0
   cp -aL -- "$file" "$copy.new"
@@ -163,18 +187,20 @@ restart)
   rm -f "$error"
   systemctl reset-failed -- "$unit" 2>/dev/null || true
   if [ -z "$command$needs_clean_stop" ]; then start restart; exit; fi
+  [ -z "$command" ] || bar
   systemctl stop -- "$unit"
   stop=$(property Result)
   systemctl reset-failed -- "$unit" 2>/dev/null || true
   if [ -n "$needs_clean_stop" ] && [ "${stop:-success}" != success ]; then
     # Only the same release is sure to read the commit log that is left.
     lines=$(journalctl -u "$unit" -n 8 -o cat | cut -c-300)
+    [ -z "$command" ] || unbar
     start start
     printf '%s\n' "it did not stop cleanly (systemd reports $stop), so it was not drained. It was only started again. To go on after such a stop, add --accept unclean-stop" "$lines" | report
     exit 1
   elif [ -n "$command" ]; then
     install
-    systemctl daemon-reload
+    unbar
   fi
   start start
   ;;

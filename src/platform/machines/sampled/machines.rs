@@ -85,14 +85,20 @@ impl<R: Reader> Sampled<R> {
         if is_planning
             || request.undoes.is_some()
             || matches!(stage, TurnStage::Waiting | TurnStage::Prepared)
+            || (stage == TurnStage::Done && request.target.is_some())
         {
-            host.survey(
-                seen,
-                request.target.is_some()
-                    && !request.snapshots_only_system
-                    && (is_planning || stage == TurnStage::Waiting),
-            )
-            .await?;
+            let read = host
+                .survey(
+                    seen,
+                    request.target.is_some()
+                        && !request.snapshots_only_system
+                        && (is_planning || stage == TurnStage::Waiting),
+                )
+                .await;
+            // The user's command may need a running container.
+            if self.reading.answer(node).is_some() {
+                read?;
+            }
         }
         // A preparation may bring the script of the install, which is therefore checked after it.
         let first = request.changes.prepare.as_ref().or(request.changes.install.as_ref());

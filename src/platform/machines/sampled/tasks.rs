@@ -51,23 +51,37 @@ impl<R: Reader> Sampled<R> {
         changes: &Changes,
     ) -> Result<(), Failure> {
         let (host, release) = (self.host(route), work.release.as_deref());
-        host.configure(&work.settings, Some((&work.tag, &work.replaced))).await?;
+        let limit =
+            self.run().map(|it| it.request.return_within.unsigned_abs()).unwrap_or_default();
+        let slow =
+            |what: &str| Failure::Refused(format!("{what} takes longer than --return-within"));
+        timeout(limit, host.configure(&work.settings, Some((&work.tag, &work.replaced))))
+            .await
+            .map_err(|_| slow("the change of its scylla.yaml"))??;
         if let Some(name) = &work.command {
-            host.prepare(&Script { name, changes }.run(release, "")).await?;
+            host.prepare(&Script { name, changes }.run(release, ""), limit).await?;
         }
         match &changes.install {
             Some(name) if changes.installs_packages() => {
-                host.prepare(&Script { name, changes }.run(release, "download")).await?;
+                host.prepare(&Script { name, changes }.run(release, "download"), limit).await?;
             }
-            Some(name) => host.check(Script { name, changes }).await.map_err(Failure::Refused)?,
+            Some(name) => timeout(limit, host.check(Script { name, changes }))
+                .await
+                .map_err(|_| slow("the check of --install"))?
+                .map_err(Failure::Refused)?,
             None => {}
         }
         if work.snapshot {
-            self.channels.access.snapshot(route, &work.tag, &work.keyspaces).await?;
+            timeout(limit, self.channels.access.snapshot(route, &work.tag, &work.keyspaces))
+                .await
+                .map_err(|_| slow("its snapshot"))??;
         }
         if !work.hinted.is_empty() {
             self.channels.events.say(format!("wait until {route} has delivered its hints"));
-            self.channels.access.deliver_hints(route, &work.hinted).await?;
+            let stuck = "it has not delivered its hints within --return-within. To go on without them, add --accept lost-hints, and repair all data afterwards";
+            timeout(limit, self.channels.access.deliver_hints(route, &work.hinted))
+                .await
+                .map_err(|_| Failure::Refused(stuck.into()))??;
         }
         Ok(())
     }
@@ -98,17 +112,8 @@ impl<R: Reader> Sampled<R> {
                 file::replace(Path::new(file), text.as_bytes()).map_err(Failure::Refused)?;
             }
             Task::Prepare(work) => {
-                let prepared = Box::pin(self.prepare(route, work, changes));
-                let limit = self
-                    .run()
-                    .map(|it| it.request.return_within.unsigned_abs())
-                    .unwrap_or_default();
-                let slow = |_| {
-                    Failure::Refused("its preparation takes longer than --return-within".into())
-                };
-                timeout(limit, prepared)
+                Box::pin(self.prepare(route, work, changes))
                     .await
-                    .map_err(slow)?
                     .map_err(|why| self.host(route).excusing(why))?;
             }
             Task::Restart { nodes, install, needs_clean_stop } => {

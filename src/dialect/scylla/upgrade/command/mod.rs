@@ -26,7 +26,7 @@ use crate::{
         observe::Part,
         outline::{Entry, Section},
         plan::Plan,
-        request::{Scope, Settings},
+        request::{Risk, Scope, Settings},
         text::listed,
     },
 };
@@ -203,6 +203,12 @@ else if job.former.is_empty() || (job.origin() == run.request.origin() && (run.r
 } else { ("interrupts", Some("That roll stays open, with its changes and its halt.")) };
 Section::new(format!("This plan {verb} the roll of {:.0}. {}", job.began_at, ending::states(record)), remark.map(Entry::item))
 });
+    remarks.extend(context.accepts(Risk::LostHints).then(|| {
+        Section::new(
+            "No node waits for its hints, so they may be lost. Repair all data afterwards.",
+            [],
+        )
+    }));
     let gaps = &run.request.means.gaps;
     remarks.extend(
         (!gaps.is_empty()).then(|| Section::new("Not covered:", gaps.iter().map(Entry::item))),

@@ -110,7 +110,8 @@ impl Restarts<'_> {
         let jump =
             roll::release(self.view, host).zip(self.release(host).and_then(|it| it.parse().ok()));
         let is_needed = jump.is_some_and(|(from, to)| caveats::changes_hints(from, to))
-            && !self.terms.stranded.contains(&host);
+            && !self.terms.stranded.contains(&host)
+            && !self.context.accepts(Risk::LostHints);
         self.view
             .reference
             .members
