@@ -362,7 +362,7 @@ impl Platform for KubernetesPlatform {
             }
             Dialect::ScyllaDb => {
                 let nodes = self.scylla.observe(&cached, upgrade, &self.client, &namespace).await;
-                let is_any_silent = nodes.values().any(|it| it.node.known().is_none());
+                let is_any_silent = super::scylla::lacks_a_member(&nodes);
                 self.scylla
                     .add_replacement(&self.client, &self.reader, &mut cached.sets, is_any_silent)
                     .await;

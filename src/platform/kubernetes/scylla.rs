@@ -22,7 +22,11 @@ use crate::{
                 poll::{self, Focus, Refuses, Shared},
                 route::Route,
             },
-            cluster::{addresses::addresses, rows::HOSTS_MAX},
+            cluster::{
+                addresses::addresses,
+                identity::{belongs, main_cluster},
+                rows::HOSTS_MAX,
+            },
         },
     },
     model::{
@@ -46,6 +50,13 @@ use tokio::sync::Notify;
 const READ_EVERY: Duration = Duration::from_mins(1);
 /// The time between two reads of the owners of the StatefulSets, and between two rehearsals.
 const READ_OWNER_EVERY: Duration = Duration::from_secs(10);
+
+/// Whether a pod is silent, or runs a node of another cluster than the rest.
+pub(super) fn lacks_a_member(nodes: &BTreeMap<PodName, NodeView>) -> bool {
+    let answers = || nodes.values().filter_map(|it| Some(&it.node.known()?.facts));
+    let cluster = main_cluster(answers(), &[].into());
+    answers().filter(|it| belongs(it, &cluster)).count() < nodes.len()
+}
 
 /// The ScyllaDB nodes of one cluster, which are polled for their state.
 pub struct Nodes {
