@@ -29,29 +29,43 @@ pub(super) fn lost_place(
         .then_some(place)
 }
 
-/// Tablets allow only one replica less in each statement.
-fn statements(name: &str, mut replication: Replication, places: &BTreeSet<String>) -> Vec<String> {
+fn alter(name: &str, Replication(counts, racks): &Replication) -> String {
+    let each = counts.iter().map(|(place, count)| {
+        let racks = racks
+            .get(place)
+            .map(|it| it.iter().take(*count).map(|it| cql_string(it)).collect::<Vec<_>>());
+        format!(
+            "{}: {}",
+            cql_string(place),
+            racks.map_or_else(|| count.to_string(), |it| format!("[{}]", it.join(", ")))
+        )
+    });
+    format!(
+        "ALTER KEYSPACE {} WITH replication = {{'class': 'NetworkTopologyStrategy', {}}};",
+        quoted(name),
+        each.collect::<Vec<_>>().join(", ")
+    )
+}
+
+/// Tablets allow a change of only one replica in each statement. A keyspace that would have none left first gets one
+/// in the data centre `refuge`. That is usual for `audit`, which lies only in the first data centre.
+fn statements(
+    name: &str,
+    mut replication: Replication,
+    places: &BTreeSet<String>,
+    refuge: &str,
+) -> Vec<String> {
     let mut all = Vec::new();
+    let mut used = replication.0.iter().filter(|it| *it.1 > 0).peekable();
+    if used.peek().is_some() && used.all(|it| places.contains(it.0)) {
+        replication.0.insert(refuge.into(), 1);
+        all.push(alter(name, &replication));
+    }
     while let Some((_, count)) =
         replication.0.iter_mut().find(|it| places.contains(it.0) && *it.1 > 0)
     {
         *count -= 1;
-        let each = replication.0.iter().map(|(place, count)| {
-            let racks = replication
-                .1
-                .get(place)
-                .map(|it| it.iter().take(*count).map(|it| cql_string(it)).collect::<Vec<_>>());
-            format!(
-                "{}: {}",
-                cql_string(place),
-                racks.map_or_else(|| count.to_string(), |it| format!("[{}]", it.join(", ")))
-            )
-        });
-        all.push(format!(
-            "ALTER KEYSPACE {} WITH replication = {{'class': 'NetworkTopologyStrategy', {}}};",
-            quoted(name),
-            each.collect::<Vec<_>>().join(", ")
-        ));
+        all.push(alter(name, &replication));
     }
     all
 }
@@ -66,21 +80,13 @@ pub(crate) fn offer(input: &RecoveryInput, plan: &RecoveryPlan) -> Vec<String> {
         .filter(|it| it.1.is_replaced && !input.to_replace.contains(&it.0.0));
     let places: BTreeSet<_> =
         replaced.filter_map(|it| lost_place(&survivors, &input.lost, it.0.0)).collect();
-    let keyspaces = super::choose(&survivors)
-        .into_iter()
-        .flat_map(|it| &it.details.keyspaces)
-        .filter(|it| it.0 != "system_auth");
-    let mut lines = Vec::new();
-    for (name, replication) in keyspaces {
-        let own = statements(name, replication.clone(), &places);
-        if own.is_empty() || replication.0.iter().any(|it| !places.contains(it.0) && *it.1 > 0) {
-            lines.extend(own.iter().map(command));
-        } else {
-            lines.push(format!("All replicas of {name} are lost. Save its schema, drop it, and create it anew elsewhere."));
-        }
-    }
+    let Some(newest) = super::choose(&survivors) else { return Vec::new() };
+    let keyspaces = newest.details.keyspaces.iter().filter(|it| it.0 != "system_auth");
+    let all = keyspaces
+        .flat_map(|(name, it)| statements(name, it.clone(), &places, &newest.facts.data_center));
+    let mut lines: Vec<_> = all.map(command).collect();
     if !lines.is_empty() {
-        lines.insert(0, "To give the lost data centre up instead, run this in cqlsh once the recovery asks for the first new node. It then offers to remove the lost nodes:".into());
+        lines.insert(0, "To give the lost data centre up instead, run this in cqlsh once the recovery asks for the first new node. A keyspace that was only there gets one empty replica: add more before you restore it. The recovery then offers to remove the lost nodes:".into());
     }
     lines
 }
@@ -91,9 +97,12 @@ fn replicas_go_one_at_a_time_and_named_racks_stay() {
         [("eu".into(), 2), ("us".into(), 1)].into(),
         [("us".into(), ["a".into()].into())].into(),
     );
-    let all = statements("shop", replication, &["eu".into()].into());
+    let all = statements("shop", replication, &["eu".into()].into(), "us");
     assert!(
         all.len() == 2 && all[0].ends_with("'eu': 1, 'us': ['a']};") && all[1].contains("'eu': 0"),
         "{all:?}"
     );
+    let only_there = Replication([("eu".into(), 1)].into(), [].into());
+    let all = statements("audit", only_there, &["eu".into()].into(), "us");
+    assert!(all[0].ends_with("'eu': 1, 'us': 1};") && all[1].ends_with("'eu': 0, 'us': 1};"));
 }

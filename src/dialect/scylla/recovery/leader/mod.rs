@@ -18,6 +18,7 @@ use crate::{
         answer::ReadFailure,
         facts::{Member, Migration},
         liveness::{Liveness, Views},
+        placement::{AUTH, INTERNAL, Replication, WHOLE_CLUSTER},
         quorum::created,
         release::Behavior,
         states::Standing,
@@ -290,11 +291,17 @@ impl<'a> LeaderRecovery<'a> {
             .map(|(_, at)| at)
             .collect();
         let fate = |(host, node): (&Uuid, String)| {
+            // ScyllaDB gives its own keyspaces three replicas in a cluster of any size. They keep no data centre alive.
+            let is_deserted = give_up::lost_place(self.survivors, &input.lost, *host).is_some();
+            let counts = |name: &str, it: &Replication| {
+                !(is_deserted
+                    && (name == AUTH
+                        || (INTERNAL.contains(&name) && it.0.contains_key(WHOLE_CLUSTER))))
+            };
             let is_needed = owners.get(host).is_some_and(|own| {
-                details
-                    .keyspaces
-                    .values()
-                    .any(|it| !it.fits_without(own, details.has_tablets, &living))
+                details.keyspaces.iter().any(|(name, it)| {
+                    counts(name, it) && !it.fits_without(own, details.has_tablets, &living)
+                })
             });
             let earlier =
                 input.begun.as_ref().and_then(|it| it.led.as_ref()?.fates.get(&HostId(*host)));
