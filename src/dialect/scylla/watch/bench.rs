@@ -92,8 +92,8 @@ impl Cluster {
 #[test]
 #[ignore = "a benchmark"]
 fn false_halts_and_missed_harm() {
-    let number = |name, usual| std::env::var(name).map_or(usual, |it| it.parse().unwrap());
-    let (first, count) = (number("SEED", 0), number("SEEDS", 200));
+    // The thresholds were tuned on lower seeds.
+    let (first, count) = (1_000, 100);
     println!("requests/s  harmless rolls halted  harms ended at node 1  mean wait a node");
     for (rate, row) in [5.0, 50.0, 500.0, 5_000.0, 20_000.0].into_iter().zip(0..) {
         let (mut halted, mut caught, mut waited) = (0, 0, 0.0);
