@@ -183,7 +183,7 @@ fn few_requests_and_heartbeats_prove_nothing() {
 #[test]
 fn clients_must_return_in_each_data_center() {
     let with_rate = |halt: Option<usize>, rate: fn(usize, Moment) -> f64| {
-        expect(halt.map(|it| (it, "not returned")), |of, at| (rate(of, at), 0.0, 0.0))
+        expect(halt.map(|it| (it, "not returned")), |of, at| (rate(of, at), 0.0, 0.0));
     };
     with_rate(None, |of, at| when(of + 1 != at.changed || at.since_return > 90.0, 100.0));
     with_rate(Some(1), |of, at| 150.0 + when(of >= at.changed, 850.0));
