@@ -46,10 +46,15 @@ impl Cluster<'_> {
             && !self.is_moving();
         let copies: usize = facts.auth_copies.values().sum();
         (is_exposed && is_whole && (1..self.members.len().min(3)).contains(&copies)).then(|| {
-let message = format!("The keyspace system_auth has {}. After the loss of nodes, the login of a recovery may fail.", counted(copies, "replica"));
-ExplainedFinding::new(Code::RecoveryObstacle, message).remedy(format!(
-"Run this in cqlsh, and at once `nodetool repair system_auth` on every node. Logins can fail in between: {}", alter("system_auth", &usual(&self.nodes_by_place(facts)))))
-})
+            let message = format!(
+                "The keyspace system_auth has {}. After the loss of nodes, the login of a recovery may fail.",
+                counted(copies, "replica")
+            );
+            ExplainedFinding::new(Code::RecoveryObstacle, message).remedy(format!(
+                "Run this in cqlsh, and at once `nodetool repair system_auth` on every node. Logins can fail in between: {}",
+                alter("system_auth", &usual(&self.nodes_by_place(facts)))
+            ))
+        })
     }
 
     /// Checks the keyspaces whose content has not moved to Raft yet.

@@ -219,16 +219,22 @@ impl<'a> Clients<'a> {
             return Ok(None);
         };
         let text = match &run.clients {
-None => {
-let mut wait = Wait::inspecting(self.context.all_nodes());
-wait.guidance.needs.traffic = Some(PROBE_FOR[usize::from(!run.probe.is_empty())]);
-return Err(wait);
-}
-_ if self.are_watched() => format!("CQL clients must use the first changed node of each data centre for {:#}. The run halts if they keep getting more errors on any node, or stay away from a changed one.", run.request.watch),
-Some(Err(why)) => format!("The errors of clients are not covered: {why}."),
-Some(Ok(())) => "The errors of clients are not covered: no request was counted before the first node had the change.".into(),
-};
-        let consent = self.context.accepts(Risk::ClientErrors).then(|| Entry::item("--accept client-errors covers only what a halt has shown. --watch 0 ignores clients."));
+            None => {
+                let mut wait = Wait::inspecting(self.context.all_nodes());
+                wait.guidance.needs.traffic = Some(PROBE_FOR[usize::from(!run.probe.is_empty())]);
+                return Err(wait);
+            }
+            _ if self.are_watched() => format!(
+                "CQL clients must use the first changed node of each data centre for {:#}. The run halts if they keep getting more errors on any node, or stay away from a changed one.",
+                run.request.watch
+            ),
+            Some(Err(why)) => format!("The errors of clients are not covered: {why}."),
+            Some(Ok(())) => "The errors of clients are not covered: no request was counted before the first node had the change.".into(),
+        };
+        let consent = self
+            .context
+            .accepts(Risk::ClientErrors)
+            .then(|| Entry::item("--accept client-errors covers only what a halt has shown. --watch 0 ignores clients."));
         Ok(Some(Section::new(text, consent)))
     }
 

@@ -106,10 +106,16 @@ fn other_packages<'a>(context: Context<'a>, job: &Job) -> Vec<(&'a PodName, Stri
         .facts()
         .filter(|it| job.goal.miss(it).is_none() && !context.accepts(Risk::OtherPackages));
     let each = finished.filter_map(|it| {
-let seen = context.inspection(it.host_id).filter(|it| it.age.is_zero())?;
-let installed = seen.release.as_ref()?.parse().ok().filter(|it| !target.is(*it))?;
-Some((context.node(it.host_id)?, format!("the node runs {target}, but {installed} is installed now, so it may not start again. Lift the pin, or suspend the tool, that has done this. Then install {target} there again. If that report is wrong, add --accept {}", Risk::OtherPackages.name())))
-});
+        let seen = context.inspection(it.host_id).filter(|it| it.age.is_zero())?;
+        let installed = seen.release.as_ref()?.parse().ok().filter(|it| !target.is(*it))?;
+        Some((
+            context.node(it.host_id)?,
+            format!(
+                "the node runs {target}, but {installed} is installed now, so it may not start again. Lift the pin, or suspend the tool, that has done this. Then install {target} there again. If that report is wrong, add --accept {}",
+                Risk::OtherPackages.name()
+            ),
+        ))
+    });
     each.collect()
 }
 

@@ -197,12 +197,23 @@ fn ask(
             }
         });
     let earlier = unfinished.map(|(job, record)| {
-        let (verb, remark) = if effect::continues(context, job) { ("continues", None) } else if context.is_rollback() { ("undoes", None) }
-else if job.former.is_empty() || (job.origin() == run.request.origin() && (run.request.is_upgrade || job.changes.overlaps(&run.request.changes))) {
-("abandons", Some("Its changes stay, unless this plan replaces them. To undo them, use --rollback first."))
-} else { ("interrupts", Some("That roll stays open, with its changes and its halt.")) };
-Section::new(format!("This plan {verb} the roll of {:.0}. {}", job.began_at, ending::states(record)), remark.map(Entry::item))
-});
+        let (verb, remark) = if effect::continues(context, job) {
+            ("continues", None)
+        } else if context.is_rollback() {
+            ("undoes", None)
+        } else if job.former.is_empty()
+            || (job.origin() == run.request.origin()
+                && (run.request.is_upgrade || job.changes.overlaps(&run.request.changes)))
+        {
+            ("abandons", Some("Its changes stay, unless this plan replaces them. To undo them, use --rollback first."))
+        } else {
+            ("interrupts", Some("That roll stays open, with its changes and its halt."))
+        };
+        Section::new(
+            format!("This plan {verb} the roll of {:.0}. {}", job.began_at, ending::states(record)),
+            remark.map(Entry::item),
+        )
+    });
     remarks.extend(context.accepts(Risk::LostHints).then(|| {
         Section::new(
             "No node waits for its hints, so they may be lost. Repair all data afterwards.",

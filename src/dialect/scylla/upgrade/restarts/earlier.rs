@@ -63,10 +63,12 @@ impl Restarts<'_> {
             return None;
         }
         let way = match turn.alarm.filter(|_| repeats(&earlier.changes, &self.job.changes)) {
-            Some(risk) => format!(
-                "This command has the same change. Correct it, or add --accept {}",
-                risk.name()
-            ),
+            Some(risk) => {
+                format!(
+                    "This command has the same change. Correct it, or add --accept {}",
+                    risk.name()
+                )
+            }
             None if self.record.turns.iter().any(|it| it.host == turn.host) => return None,
             None => "Name that node, too: it must go first".into(),
         };
@@ -94,9 +96,13 @@ impl Restarts<'_> {
         let mut turns = context.input.journal.roll.iter().flat_map(|it| &it.turns);
         let crash = || {
             early.iter().filter(|_| !context.accepts(Risk::Crash)).find_map(|&host| {
-let mishap = context.inspection(host)?.mishap.as_ref().filter(|it| it.is_crash)?;
-Some(format!("{} has this change already, and {}. To spread the change all the same, add --accept crash.", self.view.name(host), mishap.text.lines().next()?))
-})
+                let mishap = context.inspection(host)?.mishap.as_ref().filter(|it| it.is_crash)?;
+                Some(format!(
+                    "{} has this change already, and {}. To spread the change all the same, add --accept crash.",
+                    self.view.name(host),
+                    mishap.text.lines().next()?
+                ))
+            })
         };
         if let Some(why) = turns.find_map(|it| self.inherited_halt(earlier?, it)).or_else(crash) {
             return Err(Wait::telling(Notice::Refused(vec![Entry::Item(why)])));
@@ -106,10 +112,15 @@ Some(format!("{} has this change already, and {}. To spread the change all the s
             .filter(|it| !self.job.former.contains_key(it))
             .map(|it| self.view.name(*it))
             .collect();
-        Ok((!unknown.is_empty()).then(|| Section::new(
-format!("The cluster is partly changed: the change is on {} already, and no unfinished run is known.", listed(&unknown)),
-[Entry::item("An earlier run may have halted there. Only its journal has the reason and the former values: give it with --journal.")],
-)))
+        Ok((!unknown.is_empty()).then(|| {
+            Section::new(
+                format!(
+                    "The cluster is partly changed: the change is on {} already, and no unfinished run is known.",
+                    listed(&unknown)
+                ),
+                [Entry::item("An earlier run may have halted there. Only its journal has the reason and the former values: give it with --journal.")],
+            )
+        }))
     }
 }
 
