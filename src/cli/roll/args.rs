@@ -90,7 +90,7 @@ pub(super) struct Options {
     /// Undo an unfinished upgrade, or the settings of the last roll. A failed node goes first, also if it is down.
     #[arg(long, group = "direction", conflicts_with_all = ["stop_after", "stop_before_last", "check", "from"])]
     rollback: bool,
-    /// Continue the unfinished run with its own change, whoever has begun it.
+    /// Continue the unfinished run, even if another person began it.
     #[arg(long, conflicts_with_all = ["rollback", "prepare", "from"])]
     resume: bool,
     /// End the unfinished run, and leave every node as it is.
