@@ -254,7 +254,11 @@ fn complete(context: Context<'_>, view: &View<'_>, run: &Maintenance) -> Notice 
                 listed(&kept)
             )
         }
-    } else if let Some(to) = run.request.target.filter(|it| it.patch.is_none() && !run.is_open) {
+    } else if let Some(to) = run
+        .request
+        .target
+        .filter(|it| it.patch.is_none() && !run.is_open && !context.postpones_move())
+    {
         format!(
             "The upgrade is complete, and nothing was installed: every node runs {to} already. For a later patch level than {}, name it in --to. {}",
             view.reference.version, context.verdict.summary
