@@ -143,10 +143,11 @@ pub(crate) enum Risk {
     ChangedRoles,
     LostHints,
     OtherPackages,
+    NoRollback,
 }
 
 impl Risk {
-    pub const ALL: [Self; 11] = [
+    pub const ALL: [Self; 12] = [
         Self::ClientErrors,
         Self::Crash,
         Self::UncleanStop,
@@ -158,6 +159,7 @@ impl Risk {
         Self::ChangedRoles,
         Self::LostHints,
         Self::OtherPackages,
+        Self::NoRollback,
     ];
 
     /// Its word after `--accept`.
@@ -174,6 +176,7 @@ impl Risk {
             Self::ChangedRoles => "changed-roles",
             Self::LostHints => "lost-hints",
             Self::OtherPackages => "other-packages",
+            Self::NoRollback => "no-rollback",
         }
     }
 }
@@ -233,7 +236,12 @@ impl Changes {
     /// variable, or else the shipped script for the package manager that it calls.
     pub fn reinstall(&self) -> Option<&str> {
         let name = self.install.as_ref()?;
-        let text = self.scripts.get(name).unwrap_or(name);
+        let lines = self.scripts.get(name).unwrap_or(name).lines();
+        let code: Vec<_> = lines
+            .filter(|it| !it.trim_start().starts_with('#'))
+            .filter_map(|it| it.split(" # ").next())
+            .collect();
+        let text = code.join("\n");
         if text.contains("$RELEASE") || text.contains("${RELEASE") {
             return Some(name);
         }
@@ -242,6 +250,11 @@ impl Changes {
             "dnf" | "yum" => Some("dnf"),
             _ => None,
         })
+    }
+
+    /// Returns the shipped script that a rollback would use.
+    pub fn package_manager(&self) -> Option<&str> {
+        self.reinstall().filter(|it| matches!(*it, "apt" | "dnf"))
     }
 
     /// Whether both may change the same thing. Nothing shows what a preparation changes.

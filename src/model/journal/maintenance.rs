@@ -34,6 +34,9 @@ pub struct Maintenance {
     /// The tags of the snapshots that this run, or one that it continues or undoes, has requested.
     #[serde(default)]
     pub(crate) snapshot_tags: BTreeSet<String>,
+    /// Whether machines have stored packages for a rollback.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) has_kept_packages: bool,
     /// The restarts of the finished rolls of this upgrade.
     #[serde(default)]
     pub(crate) earlier_restarts: usize,
@@ -118,6 +121,9 @@ pub struct Preparation {
     pub replaced: Settings,
     /// The release whose packages are downloaded.
     pub release: Option<String>,
+    /// Whether the installed packages are stored for a rollback.
+    #[serde(default)]
+    pub keeps_packages: bool,
     /// Whether a snapshot is taken.
     pub snapshot: bool,
     /// The keyspaces of the snapshot. Empty for all.

@@ -19,6 +19,10 @@ pub struct Inspection {
     pub in_effect: Option<InEffect>,
     /// The release of the next start.
     pub release: Option<String>,
+    /// The answer of the package manager, from before the plan.
+    pub packages: Option<Arc<super::Packages>>,
+    /// The flags of x86-64-v3 that its processor lacks.
+    pub missing_flags: Option<String>,
     /// The free space for data.
     pub free_bytes: Option<u64>,
     /// The size of the data, without snapshots.

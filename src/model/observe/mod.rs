@@ -8,6 +8,7 @@
 mod facts;
 mod hosting;
 mod inspection;
+mod packages;
 mod pod;
 mod set;
 mod traffic;
@@ -20,6 +21,7 @@ pub use group0_types::{
 };
 pub use hosting::{Claim, Copied, Fence, Home, Hosting, Seeding, Traces};
 pub use inspection::{Configuration, InEffect, Inspection, Mishap, Service};
+pub use packages::Packages;
 pub use pod::{KubernetesNode, Pod, PodState};
 pub use set::{Owner, Set};
 pub use traffic::Traffic;

@@ -7,7 +7,7 @@ import subprocess
 import settings
 from driver import Application
 from health import healthy
-from packages import publish_deb, set_apt_up
+from packages import publish_deb, set_apt_up, trust
 from upgrade import installing, release
 
 PROGRAM = "var/opt/scylla-server"
@@ -124,7 +124,7 @@ def bad_releases(user):
     publish(old, user.programs.old)
     publish(f"{series}.0", user.programs.new, CRASH)
     for node in user.cluster.nodes:
-        node.run(f"{set_apt_up(root, old)}; {installing('/' + PROGRAM)}")
+        node.run(f"{set_apt_up(root, old)}; {trust('apt', root, new)}; {installing('/' + PROGRAM)}")
     upgrade = "upgrade", "--to", series, "--snapshot", "system", "--install"
     expect(user, 1, "is missing", 0, *upgrade, "/opt/missing.sh")
     usual = f"sed -i 's/scylladb-[0-9.]*/scylladb-{series}/' /etc/apt/sources.list.d/scylla.list; apt-get update; apt-get install -y scylla"

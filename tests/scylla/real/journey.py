@@ -9,7 +9,7 @@ import settings
 from cluster import record, until
 from driver import Application
 from health import give_up_replicas, healthy
-from packages import publish_deb, set_apt_up
+from packages import publish_deb, set_apt_up, trust
 from upgrade import installing, run
 
 PROGRAM = "var/opt/scylla-server"
@@ -128,6 +128,8 @@ def journey(user, is_late=False):
     use_apt(user)
     for program in [*user.programs.via, user.programs.new]:
         release, application = publish(user, program), Application(user.cluster)
+        for node in user.cluster.nodes:
+            node.run(trust("apt", user.cluster.folder / "apt", release))
         printed = shlex.split(until("a route", lambda: user.check()["routeCommand"]))
         series = printed[printed.index("--to") + 1]
         assert release.startswith(series), f"the route leads to {series}, so give that release"

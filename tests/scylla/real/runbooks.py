@@ -6,6 +6,7 @@ import subprocess
 from pathlib import Path
 
 import journey
+from packages import follow_key_advice
 
 PAGES = Path(__file__).parents[3] / "docs/scylladb"
 
@@ -17,7 +18,7 @@ def commands(page):
 
 def follow(user):
     first, cluster = journey.found(user, 3, has_login=False), user.cluster
-    journey.publish(user, user.programs.new)
+    release = journey.publish(user, user.programs.new)
     journey.use_apt(user)
     options = [it.split() for it in " ".join(user.command("", hosts=[first])).split(" --")[1:]]
     contexts = cluster.folder / "contexts.yaml"
@@ -26,19 +27,33 @@ def follow(user):
 
     def run(line, code=0):
         user.say(f"$ {line}")
-        assert subprocess.run(["sh", "-c", line], input="yes\n", cwd=cluster.folder, env=environment, text=True, check=False).returncode == code
+        result = subprocess.run(["sh", "-c", line], input="yes\n", cwd=cluster.folder, env=environment, text=True, stdout=subprocess.PIPE, check=False)
+        user.say(result.stdout)
+        assert result.returncode == code
+        return result.stdout
 
     check, plan, most, *rest = commands("upgrade")
     run(check, 1)
     back = [it for it in commands("rollback") if "# after roll" not in it]
-    for line in [plan, most, *back, most, *rest]:
+    repository, advice = cluster.folder / "apt", re.findall(r"(?m)^ +(gpg .*)", run(plan, 1))
+    for node in cluster.nodes:
+        node.run(follow_key_advice(repository, release, advice))
+    for line in plan, most:
+        run(line)
+    gone = repository.rename(cluster.folder / "gone")
+    for line in back:
+        run(line)
+    gone.rename(repository)
+    for line in most, *rest:
         run(line)
 
     lost = ",".join(it.rest("GET", "/storage_service/hostid/local") for it in cluster.nodes[1:])
     for node in cluster.nodes[1:]:
         node.switch_off()
     user.expect(1, "NoAnswer", "QuorumLost")
-    find, *rest = commands("recover")
+    find, *rest, verify = commands("recover")
     run(find, 2)
     for line in rest:
         run(re.sub("HOST_ID[,A-Z_]*", lost, line))
+    # No node was added, so a keyspace has more replicas than nodes.
+    assert re.findall(r"(?m)^problem (\w+)", run(verify, 1)) == ["TooFewNodes"]

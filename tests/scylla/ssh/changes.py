@@ -1,16 +1,12 @@
 """A bad change is refused or reaches one node, and the printed rollback undoes it."""
 import os
 import pty
-import shutil
 import signal
 import subprocess
-import unittest
 
 from case import until
 from replayed import SETTINGS
 from rolls import ThreeNodes
-
-import packages  # isort: skip
 
 SHARES = "--set", "compaction_static_shares=100"
 UPGRADE = "upgrade", "--to", "2026.2", "--install"
@@ -87,35 +83,3 @@ class BadChanges(Changed):
         self.assertEqual((process.returncode, "Interrupted" in screen.read_text(), self.restarts()), (130, True, [0, 1, 1]))
         self.undo(screen.read_text())
         self.assertEqual(set(self.releases()), {"2026.1.11"})
-
-
-class Installs(Changed):
-    def there_and_back(self, manager, sources):
-        text = self.expect(0, "the change on 1 node", *UPGRADE, manager, "--pause", "0", "--stop-after", "1", *self.yes)
-        self.assertEqual(self.releases(), ["2026.1.11", "2026.1.11", "2026.2.10"])
-        self.assertEqual(sum("scylladb-2026.2" in it.run(f"cat {sources}") for it in self.machines), 1)
-        self.undo(text)
-        self.assertEqual((set(self.releases()), self.files()), ({"2026.1.11"}, {SETTINGS}))
-
-    @unittest.skipUnless(shutil.which("dpkg-scanpackages"), "skipped: apt, which needs the package dpkg-dev")
-    def test_apt_mends_a_failed_install_and_goes_back(self):
-        root = self.cluster.folder / "apt"
-        for it in "2026.1.11", "2026.2.5", "2026.2.10":
-            packages.publish_deb(root, it, f"# {it}\n", {"etc/scylla/release": it})
-        for machine in self.machines:
-            machine.run(packages.set_apt_up(root, "2026.1.11") + "; apt-mark hold scylla")
-        self.expect(2, "It was not stopped", "upgrade", "--to", "2026.2.1", "--install", "apt", *self.yes)
-        (self.cluster.folder / "my script").write_bytes(b"\xef\xbb\xbf#!/bin/bash\r\n[[ $RELEASE ]] && echo >/etc/scylla/scylla.yaml\r\n")
-        self.expect(2, "The former file is back", *UPGRADE, "@my script", *self.yes)
-        usual = "sed -i s/2026.1/2026.2/ /etc/apt/sources.list.d/*; apt-get update; apt-get install -y --allow-change-held-packages scylla"
-        self.undo(self.expect(2, "conffile prompt", *UPGRADE, usual, *self.yes))
-        self.there_and_back("apt", "/etc/apt/sources.list.d/scylla.list")
-
-    @unittest.skipUnless(all(map(shutil.which, ["dnf", "rpmbuild", "createrepo_c"])), "skipped: dnf, which needs the packages dnf, rpm and createrepo-c")
-    def test_dnf_installs_and_goes_back(self):
-        root = self.cluster.folder / "dnf"
-        for it in "2026.1.11", "2026.2.5", "2026.2.10":
-            packages.publish_rpm(root, it)
-        for machine in self.machines:
-            machine.run(packages.set_dnf_up(root, "2026.1.11"))
-        self.there_and_back("dnf", "/etc/yum.repos.d/scylla.repo")

@@ -9,7 +9,8 @@ import sys
 import unittest
 
 from case import Case, until
-from changes import BadChanges, Installs  # noqa: F401
+from changes import BadChanges  # noqa: F401
+from installs import Installs, Jumps  # noqa: F401
 from machines import Forms, Locks  # noqa: F401
 from mixed import Mixed  # noqa: F401
 from records import Records, Surroundings  # noqa: F401

@@ -49,6 +49,7 @@ pages! {
     "scylladb/recover-reference",
     "scylladb/rollback-kubernetes",
     "scylladb/route",
+    "scylladb/packages",
     "scylladb/statefulset",
     "scylladb/upgrade-kubernetes",
     "scylladb/upgrade-reference",

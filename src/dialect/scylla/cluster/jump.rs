@@ -8,27 +8,58 @@ use std::{fmt, str::FromStr};
 
 pub(crate) use crate::model::request::Target;
 
-/// Returns the series that may follow this one, the newest last. From 2025.4 on, minor releases may be skipped.
-pub(super) const fn successors(series: (u32, u32)) -> &'static [(u32, u32)] {
-    match series {
-        (4, 6) => &[(5, 0)],
-        (5, 0) => &[(5, 1)],
-        (5, 1) => &[(5, 2)],
-        (5, 2) => &[(5, 4), (2023, 1)],
-        (5, 4) => &[(6, 0), (2024, 1)],
-        (6, 0) => &[(6, 1), (2024, 2)],
-        (2023, 1) => &[(2024, 1)],
-        (6, 1) => &[(6, 2)],
-        (2024, 1) => &[(2024, 2), (2025, 1)],
-        (6 | 2024, 2) => &[(2025, 1)],
-        (2025, 1) => &[(2025, 2), (2025, 4), (2026, 1)],
-        (2025, 2) => &[(2025, 3), (2025, 4), (2026, 1)],
-        (2025, 3) => &[(2025, 4), (2026, 1)],
-        (2025, 4) => &[(2026, 1)],
-        (2026, 1) => &[(2026, 2), (2026, 3)],
-        (2026, 2) => &[(2026, 3)],
-        _ => &[],
-    }
+type Series = (u32, u32);
+
+const OPEN: &str = "scylla";
+const ENTERPRISE: &str = "scylla-enterprise";
+
+struct Row {
+    series: Series,
+    /// Begins the name of each package, and is a folder in the address of their repository.
+    product: &'static str,
+    /// The key that signs that repository, by `docs/getting-started` and the cloud images. Empty if unknown.
+    key: &'static str,
+    /// The newest comes last. From 2025.4 on, minor releases may be skipped.
+    next: &'static [Series],
+}
+
+#[rustfmt::skip]
+static TABLE: [Row; 18] = [
+    Row { series: (4, 6),    product: OPEN,       key: "",                 next: &[(5, 0)] },
+    Row { series: (5, 0),    product: OPEN,       key: "",                 next: &[(5, 1)] },
+    Row { series: (5, 1),    product: OPEN,       key: "",                 next: &[(5, 2)] },
+    Row { series: (5, 2),    product: OPEN,       key: "",                 next: &[(5, 4), (2023, 1)] },
+    Row { series: (5, 4),    product: OPEN,       key: "D0A112E067426AB2", next: &[(6, 0), (2024, 1)] },
+    Row { series: (6, 0),    product: OPEN,       key: "491C93B9DE7496A7", next: &[(6, 1), (2024, 2)] },
+    Row { series: (6, 1),    product: OPEN,       key: "491C93B9DE7496A7", next: &[(6, 2)] },
+    Row { series: (6, 2),    product: OPEN,       key: "A43E06657BAC99E3", next: &[(2025, 1)] },
+    Row { series: (2023, 1), product: ENTERPRISE, key: "",                 next: &[(2024, 1)] },
+    Row { series: (2024, 1), product: ENTERPRISE, key: "D0A112E067426AB2", next: &[(2024, 2), (2025, 1)] },
+    Row { series: (2024, 2), product: ENTERPRISE, key: "A43E06657BAC99E3", next: &[(2025, 1)] },
+    Row { series: (2025, 1), product: OPEN,       key: "A43E06657BAC99E3", next: &[(2025, 2), (2025, 4), (2026, 1)] },
+    Row { series: (2025, 2), product: OPEN,       key: "A43E06657BAC99E3", next: &[(2025, 3), (2025, 4), (2026, 1)] },
+    Row { series: (2025, 3), product: OPEN,       key: "A43E06657BAC99E3", next: &[(2025, 4), (2026, 1)] },
+    Row { series: (2025, 4), product: OPEN,       key: "A43E06657BAC99E3", next: &[(2026, 1)] },
+    Row { series: (2026, 1), product: OPEN,       key: "C503C686B007F39E", next: &[(2026, 2), (2026, 3)] },
+    Row { series: (2026, 2), product: OPEN,       key: "C503C686B007F39E", next: &[(2026, 3)] },
+    Row { series: (2026, 3), product: OPEN,       key: "C503C686B007F39E", next: &[] },
+];
+
+fn row(series: Series) -> Option<&'static Row> {
+    TABLE.iter().find(|it| it.series == series)
+}
+
+/// Returns the series that may follow this one.
+pub(super) fn successors(series: Series) -> &'static [Series] {
+    row(series).map_or(&[], |it| it.next)
+}
+
+pub(crate) fn product(series: Series) -> &'static str {
+    row(series).map_or(OPEN, |it| it.product)
+}
+
+pub(crate) fn signing_key(series: Series) -> Option<&'static str> {
+    row(series).map(|it| it.key).filter(|it| !it.is_empty())
 }
 
 impl Target {
@@ -44,6 +75,16 @@ impl Target {
     /// Whether its nodes start in a cluster whose topology is on gossip.
     pub fn starts_on_gossip(self) -> bool {
         self.release() < Behavior::StartConditions.since()
+    }
+
+    /// Whether its packages need x86-64-v3: commit cbe8682149.
+    pub fn needs_newer_processor(self) -> bool {
+        self.series >= (2026, 3)
+    }
+
+    /// Whether the guide's rollback to this release restores the system tables from a snapshot.
+    pub fn rollback_restores_tables(self, from: Release) -> bool {
+        (product(from.series()), product(self.series)) == (OPEN, ENTERPRISE)
     }
 
     /// Says why a node of this release must not get the target.

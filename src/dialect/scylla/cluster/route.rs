@@ -3,7 +3,7 @@
 use super::{
     caveats,
     facts::{Facts, Migration},
-    jump::{Target, successors},
+    jump::{Target, signing_key, successors},
     release::{Behavior, Release},
 };
 use serde::{Serialize, Serializer};
@@ -70,6 +70,9 @@ fn legs(mut from: Release, mut is_on_gossip: bool, end: Target) -> Vec<Leg> {
         notes.extend(is_patch.then(|| {
             format!("A later patch level will do, too. {from} has a known defect on this route.")
         }));
+        let key = signing_key(to.series)
+            .filter(|it| signing_key(from.series()).is_some_and(|former| former != *it));
+        notes.extend(key.map(|it| format!("Its packages have the new signing key {it}.")));
         let (on, when) =
             if from.has_move() && !is_patch { (from, "before") } else { (to.release(), "after") };
         if is_on_gossip && on.has_move() {

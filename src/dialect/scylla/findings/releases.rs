@@ -6,6 +6,7 @@ use crate::{
         facts::Facts,
         release::{Behavior, Release, Rule},
         survey::Survey,
+        view::View,
     },
     model::finding::Code,
 };
@@ -20,6 +21,31 @@ pub(crate) fn rule(survey: &Survey) -> Option<Rule> {
         Rule::Move { topology, views, .. } => usize::from(*topology) + usize::from(*views),
         Rule::Finished => usize::MAX,
     })
+}
+
+/// Says how to replace a dead node between two releases. The oldest running release has every enabled feature, and
+/// enables no further one.
+pub(crate) fn replacement(view: &View<'_>) -> Option<String> {
+    let oldest: Release = view.facts().filter_map(|it| it.version.parse().ok()).min()?;
+    let dead = view.those(|it| it.state.is_dead() && it.mode.is_none());
+    let (first, others) = dead.split_first()?;
+    if view.is_quorum_lost() || view.is_moving() {
+        return None;
+    }
+    let mut keys = vec![format!("`replace_node_first_boot: {}`", first.host_id)];
+    if !others.is_empty() {
+        let ids: Vec<_> = others.iter().map(|it| it.host_id.to_string()).collect();
+        keys.push(format!(
+            "`ignore_dead_nodes_for_replace: {}`, which bans those for ever",
+            ids.join(",")
+        ));
+    }
+    Some(format!(
+        "Only if {} is permanently lost: keep its machine off, and replace it with release \
+         {oldest}. Start an empty node in its rack, with a living seed and {}. Wait until it serves.",
+        first.node,
+        keys.join(" and ")
+    ))
 }
 
 impl Cluster<'_> {
@@ -38,10 +64,11 @@ impl Cluster<'_> {
         if by_release.len() > 1 {
             let each =
                 by_release.iter().map(|(it, on)| format!("{} on {}", text(it), on.join(", ")));
+            let after_loss = replacement(self);
             let remedy = if self.is_quorum_lost() {
                 "Change no release now: a node with other features needs a majority to start."
             } else {
-                "First upgrade all nodes to the same release."
+                after_loss.as_deref().unwrap_or("First upgrade all nodes to the same release.")
             };
             let message = format!(
                 "The nodes run different releases: {}. {remedy}",

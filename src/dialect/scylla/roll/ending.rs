@@ -7,6 +7,9 @@ use crate::model::{
     text::listed,
 };
 
+/// The folder in which the scripts of `packaging/install` keep former packages.
+pub(crate) const STORE: &str = "/var/lib/group0-packages";
+
 pub(crate) fn states(roll: &Roll) -> String {
     let stages = [
         TurnStage::Done,
@@ -22,7 +25,7 @@ pub(crate) fn states(roll: &Roll) -> String {
     format!("The nodes of the roll are {}.", each.collect::<Vec<_>>().join("; "))
 }
 
-/// Returns the command that frees the space of the snapshots.
+/// Returns the commands that free the space of the snapshots and the former packages.
 pub(crate) fn clean_up(run: &Maintenance) -> Option<Advice> {
     (!run.snapshot_tags.is_empty()).then(|| Advice {
         text: "The snapshots take more and more space. Once the upgrade or its rollback is \
@@ -32,6 +35,7 @@ pub(crate) fn clean_up(run: &Maintenance) -> Option<Advice> {
             .snapshot_tags
             .iter()
             .map(|it| format!("nodetool clearsnapshot -t group0-{it}"))
+            .chain(run.has_kept_packages.then(|| format!("sudo rm -rf {STORE} /var/cache/group0")))
             .collect(),
         rollback: None,
     })
@@ -80,7 +84,9 @@ pub(crate) fn failure(job: &Job, roll: &Roll, turn: &Turn) -> impl Iterator<Item
         commands: lines.map(|it| format!("# {it}")).collect(),
         rollback: None,
     };
-    let way = if !turn.was_stopped() {
+    let way = if !turn.was_stopped() && turn.is_suspect {
+        "It may still be down. Remove the cause, and run this command or a corrected one."
+    } else if !turn.was_stopped() {
         "It was not stopped. Remove the cause, and run this command or a corrected one."
     } else if job.undoes.is_some() || turn.alarm == Some(Risk::ClientErrors) {
         "Remove the cause, and run this command again."

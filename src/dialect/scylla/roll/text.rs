@@ -2,6 +2,7 @@
 
 use super::{
     Batch,
+    ending::STORE,
     terms::{GOSSIP_KEY, Terms},
 };
 use crate::{
@@ -9,7 +10,7 @@ use crate::{
     model::{
         journal::Job,
         outline::{Entry, Section},
-        request::{BeforeLast, Goal, Request},
+        request::{BeforeLast, Changes, Goal, Request},
         text::{counted, listed},
     },
 };
@@ -104,7 +105,15 @@ fn tasks(job: &Job, request: &Request) -> Vec<Entry> {
              it is no backup."
         )));
     }
-    if let Some(install) = changes.install.as_ref().filter(|_| changes.installs_packages()) {
+    if let Some(install) = &changes.install
+        && changes.installs_packages()
+        && job.undoes.is_some()
+    {
+        all.push(Entry::Item(format!(
+            "Check that it may stop, stop it, restore its packages from {STORE}, \
+             and start it. If that folder lacks them, download them first with {install}."
+        )));
+    } else if let Some(install) = changes.install.as_ref().filter(|_| changes.installs_packages()) {
         all.push(Entry::Item(format!(
             "Download the packages with {install}. Check that it may stop, stop it, install them, \
              and start it."
@@ -116,11 +125,8 @@ fn tasks(job: &Job, request: &Request) -> Vec<Entry> {
             )),
             Entry::Command(install.into()),
         ]);
-        if job.undoes.is_none() && changes.reinstall().is_none() {
-            all.push(Entry::item(
-                "That command does not mention $RELEASE, so a rollback will need its own \
-                 --install.",
-            ));
+        if job.undoes.is_none() {
+            all.push(Entry::Item(way_back(changes)));
         }
     } else if matches!(job.goal, Goal::Release(_)) {
         all.push(Entry::item(
@@ -136,6 +142,19 @@ fn tasks(job: &Job, request: &Request) -> Vec<Entry> {
         )));
     }
     all
+}
+
+/// Says which command would undo the user's own install.
+fn way_back(changes: &Changes) -> String {
+    match (changes.package_manager(), changes.reinstall()) {
+        (Some(name), _) => {
+            format!("That command lacks $RELEASE, so a rollback uses --install {name}.")
+        }
+        (_, Some(_)) => {
+            "A rollback runs it with the former $RELEASE. No packages are kept for it.".into()
+        }
+        _ => "That command lacks $RELEASE, so a rollback will need its own --install.".into(),
+    }
 }
 
 /// Describes what the gate keeps working, and what it leaves out.

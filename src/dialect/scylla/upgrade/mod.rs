@@ -14,6 +14,7 @@ mod gossip_key;
 mod group0;
 mod list;
 mod logins;
+mod packages;
 mod permission;
 mod preflight;
 mod restarts;

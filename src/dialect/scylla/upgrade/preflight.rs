@@ -1,6 +1,6 @@
 //! Judges the machines of a roll: before the question, and again before each stop.
 
-use super::{effect::INSPECT_EVERY, rollback, step::Context};
+use super::{effect::INSPECT_EVERY, packages, rollback, step::Context};
 use crate::{
     dialect::scylla::{
         cluster::release::Release,
@@ -58,7 +58,7 @@ pub(super) fn recheck(context: Context<'_>, job: &Job, hosts: &Batch) -> Result<
 fn faults(context: Context<'_>, job: &Job, hosts: &Batch) -> Vec<Entry> {
     let endangered: BTreeSet<_> = with_returned_gossip_key(context.input).collect();
     let Some(run) = context.run() else { return Vec::new() };
-    let mut all = BTreeMap::<String, Vec<_>>::new();
+    let mut all = BTreeMap::<packages::Refusal, Vec<_>>::new();
     for &host in hosts {
         let Some((node, seen)) = context.node(host).zip(context.inspection(host)) else { continue };
         let machine = Machine { context, job, host, seen, request: &run.request };
@@ -86,17 +86,26 @@ fn faults(context: Context<'_>, job: &Job, hosts: &Batch) -> Vec<Entry> {
             .or_else(|| machine.settings())
             .or_else(|| machine.release())
             .or_else(|| machine.space());
-        if let Some(why) = fault {
+        for why in fault
+            .map(|it| (it, Vec::new()))
+            .into_iter()
+            .chain(packages::refusal(context, job, host))
+        {
             all.entry(why).or_default().push(&node.name);
         }
     }
     for (node, why) in other_packages(context, job) {
-        all.entry(why).or_default().push(&node.name);
+        all.entry((why, Vec::new())).or_default().push(&node.name);
     }
     for nodes in all.values_mut() {
         nodes.sort();
     }
-    all.iter().map(|(why, nodes)| Entry::Item(format!("{}: {why}", listed(nodes)))).collect()
+    let each = all.into_iter().flat_map(|((why, commands), nodes)| {
+        [Entry::Item(format!("{}: {why}", listed(&nodes)))]
+            .into_iter()
+            .chain(commands.into_iter().map(Entry::Command))
+    });
+    each.collect()
 }
 
 /// Finds the nodes that run the new release, but would start with another. After the last node, that start fails.

@@ -25,6 +25,7 @@ use crate::{
         outline::Section,
         plan::Plan,
         request::{Goal, Risk, Target},
+        text::listed,
     },
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -150,6 +151,15 @@ impl<'a> Context<'a> {
 
     pub fn nodes(self, hosts: impl IntoIterator<Item = Uuid>) -> BTreeSet<PodName> {
         hosts.into_iter().filter_map(|it| self.node(it).cloned()).collect()
+    }
+
+    /// Names these hosts in a sentence.
+    pub fn names(self, hosts: &BTreeSet<Uuid>) -> String {
+        let nodes = self.nodes(hosts.iter().copied());
+        if nodes.len() > 1 && nodes.len() == self.input.observed.nodes.len() {
+            return "all nodes".into();
+        }
+        listed(&nodes.iter().map(|it| &it.name).collect::<Vec<_>>())
     }
 
     pub fn all_nodes(self) -> BTreeSet<PodName> {

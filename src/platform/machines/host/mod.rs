@@ -18,7 +18,7 @@ use crate::{
     },
     model::{
         act::Failure,
-        observe::{Configuration, Inspection, Service},
+        observe::{Configuration, Inspection, Packages, Service},
         request::Settings,
         text::shortened,
     },
@@ -32,6 +32,9 @@ use uuid::Uuid;
 
 /// The time for a command that only reads. The `nodetool` of earlier releases starts a JVM.
 pub(super) const READING_MAX: Duration = Duration::from_mins(1);
+
+/// The time for a package manager to read all its repositories twice.
+const PACKAGES_MAX: Duration = Duration::from_mins(10);
 
 const ENDED: &str = "the server has ended";
 
@@ -182,7 +185,8 @@ impl<'a> Host<'a> {
     pub async fn survey(self, seen: &mut Inspection, measures: bool) -> Result<(), String> {
         let folder = seen.file().and_then(Configuration::data_folder).unwrap_or("/var/lib/scylla");
         let built_in = async { self.manager()?.survey(folder, measures).await };
-        let [mut release, mut free, data] = built_in.await.unwrap_or_default();
+        let [flags, mut release, mut free, data] = built_in.await.unwrap_or_default();
+        seen.missing_flags = Some(flags.trim().to_owned()).filter(|it| !it.is_empty());
         if let Some(command) = &self.hooks.show_release {
             release = hooks::read("--show-release", &mut shell(command, self.route)).await?.text();
         }
@@ -216,6 +220,16 @@ impl<'a> Host<'a> {
                 .await?;
         }
         Ok(())
+    }
+
+    /// Asks a shipped script what its install would do.
+    pub async fn packages(self, script: Script<'_>, release: &str) -> Result<Packages, String> {
+        let (machine, name) = (self.manager().ok_or("add --ssh")?, script.name);
+        match timeout(PACKAGES_MAX, machine.packages(&script.run(Some(release), "plan"))).await {
+            Ok(Ok(output)) => Ok(Packages::parse(&output)),
+            Ok(Err(why)) => Err(format!("{name} cannot be asked: {}", why.reason())),
+            Err(_) => Err(format!("{name} does not answer. Check its repositories")),
+        }
     }
 
     /// Fails if this script certainly cannot run.

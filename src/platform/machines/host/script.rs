@@ -1,6 +1,9 @@
 //! Turns a value of `--prepare` or `--install` into text for `sh`.
 
-use crate::{dialect::scylla::client::ssh::shell::with_variables, model::request::Changes};
+use crate::{
+    dialect::scylla::{client::ssh::shell::with_variables, cluster::jump},
+    model::request::{Changes, Target},
+};
 
 const APT: &str = include_str!("../../../../packaging/install/apt.sh");
 const DNF: &str = include_str!("../../../../packaging/install/dnf.sh");
@@ -29,7 +32,7 @@ impl<'a> Script<'a> {
     /// Returns the text that runs it with `$RELEASE`. Only a script gets the `arguments`.
     pub fn run(self, release: Option<&str>, arguments: &str) -> String {
         let script = match self.name {
-            _ if self.changes.install.as_deref() != Some(self.name) => self.local(),
+            _ if self.changes.package_manager() != Some(self.name) => self.local(),
             "apt" => Some(APT),
             "dnf" => Some(DNF),
             _ => self.local(),
@@ -43,7 +46,14 @@ impl<'a> Script<'a> {
                 )
             },
         );
-        release.map(|it| text(&[("export RELEASE", it)], "")).unwrap_or_default() + &command
+        let Some(release) = release else { return command };
+        let mut variables = vec![("export RELEASE", release)];
+        if let Ok(Target { series, .. }) = release.parse()
+            && matches!(script, Some(APT | DNF))
+        {
+            variables.push(("export PRODUCT", jump::product(series)));
+        }
+        text(&variables, &command)
     }
 
     /// Returns the text that fails if it cannot run.

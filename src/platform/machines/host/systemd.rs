@@ -147,15 +147,15 @@ impl Systemd<'_> {
         Ok((seen, file))
     }
 
-    /// Returns the installed release, the free KiB in this folder, and if it `measures` those of the data.
-    pub async fn survey(self, folder: &str, measures: bool) -> Option<[String; 3]> {
+    /// Returns the lines of the task `survey`.
+    pub async fn survey(self, folder: &str, measures: bool) -> Option<[String; 4]> {
         let text = self
             .task("survey", &[("folder", folder), ("measures", flag(measures))])
             .await
             .ok()?
             .text();
         let mut lines = text.lines();
-        Some([(); 3].map(|()| lines.next().unwrap_or_default().into()))
+        Some([(); 4].map(|()| lines.next().unwrap_or_default().into()))
     }
 
     pub async fn advance(self) -> Option<String> {
@@ -172,6 +172,10 @@ impl Systemd<'_> {
             .parse()
             .ok()
             .map(std::time::Duration::from_secs)
+    }
+
+    pub async fn packages(self, script: &str) -> Result<String, Failure> {
+        Ok(succeeded(self.run("ask the package manager", &[], script).await?)?.text())
     }
 
     pub async fn check(self, script: &str) -> Result<(), Failure> {

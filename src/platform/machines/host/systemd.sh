@@ -70,7 +70,10 @@ install() {
   kept=$(mktemp /run/group0-roll.XXXXXX)
   cp -pL -- "$file" "$kept"
   result=0
+  enabled=$(systemctl list-unit-files --state=enabled --no-legend 'scylla*' | cut -d' ' -f1)
   run_command install || result=1
+  # A renamed package disables its units, so the node would not return from its next reboot.
+  for it in $enabled; do systemctl -q is-enabled -- "$it" 2>/dev/null || systemctl -q enable -- "$it" 2>/dev/null || true; done
   if [ "$(sha256sum <"$kept")" != "$(sha256sum <"$file")" ]; then
     cp -pL -- "$file" "$file.from-install" || true
     cp -p -- "$kept" "$file"
@@ -140,12 +143,16 @@ inspect)
   cat -- "$file"
   ;;
 survey)
-  # Prints the installed release, the free KiB in $folder, and with $measures the KiB of its data. A line is empty if
-  # that is not known.
+  # Prints the flags of x86-64-v3 that the processor lacks, the installed release, the free KiB in $folder, and with
+  # $measures the KiB of its data. A line is empty if that is not known.
+  [ "$(uname -m)" != x86_64 ] || for it in avx avx2 bmi1 bmi2 f16c fma abm movbe xsave; do grep -qw "$it" /proc/cpuinfo || printf '%s ' "$it"; done
+  echo
   timeout 10 scylla --version 2>/dev/null | head -n 1 | grep . || echo
   df -Pk -- "$folder" 2>/dev/null | awk 'NR == 2 { print $4 }' | grep . || echo
   [ ! -d "$folder/data" ] || folder=$folder/data
-  [ -z "$measures" ] || timeout 20 du -sk --exclude=snapshots --exclude=backups -- "$folder/" 2>/dev/null | cut -f1
+  # With millions of files, du takes too long. All that the disk holds then counts as data.
+  [ -z "$measures" ] || timeout 20 du -sk --exclude=snapshots --exclude=backups -- "$folder/" 2>/dev/null | cut -f1 | grep . ||
+    df -Pk -- "$folder" 2>/dev/null | awk 'NR == 2 { print $3 }'
   ;;
 advance)
   # Prints a sum that changes with each new message of the install or the server. A repeated one is no advance.

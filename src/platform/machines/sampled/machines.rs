@@ -45,11 +45,41 @@ impl<R: Reader> Sampled<R> {
             seen.fault =
                 details.unwrap_or_else(|_| Err("its machine does not answer".into())).err();
         }
+        seen.packages = self.packages.get(node).cloned();
+        if let Some((script, release)) = self.question_on_packages()
+            && seen.fault.is_none()
+            && seen.packages.is_none()
+            && seen.claim.is_some()
+        {
+            match host.packages(script, &release).await {
+                Ok(answer) => seen.packages = Some(answer.into()),
+                Err(why) => seen.fault = Some(why),
+            }
+        }
         if !keys.is_empty() {
             seen.in_effect =
                 self.channels.sessions.in_effect(&self.channels.access, route, keys).await;
         }
         Inspection { service: is_restarting.then_some(Service::Busy).or(seen.service), ..seen }
+    }
+
+    /// Returns the script and the release about which a plan asks. An upgrade that has begun keeps its patch level.
+    fn question_on_packages(&self) -> Option<(Script<'_>, String)> {
+        let request = &self.run()?.request;
+        if request.means.has_hooks || !request.means.can_restart {
+            return None;
+        }
+        let (target, changes) = (request.target?, &request.changes);
+        let answers = self.reading.nodes.values().filter_map(|it| it.known());
+        let reached: Vec<_> = answers
+            .filter_map(|it| it.facts.version.parse().ok())
+            .filter(|it| target.is(*it))
+            .collect();
+        let release = match reached.iter().max() {
+            Some(begun) if reached.len() < self.reading.nodes.len() => begun.to_string(),
+            _ => target.to_string(),
+        };
+        Some((Script { name: changes.package_manager()?, changes }, release))
     }
 
     fn stage(&self, node: &PodName) -> Option<TurnStage> {
@@ -129,6 +159,9 @@ impl<R: Reader> Sampled<R> {
         });
         let sound: Vec<_> = sound.map(|it| it.0.clone()).collect();
         self.identified.extend(sound);
+        self.packages.extend(
+            seen.iter().filter_map(|(node, it)| Some((node.clone(), it.packages.clone()?))),
+        );
         self.inspections.renew(seen, Timestamp::now());
     }
 

@@ -27,7 +27,7 @@ use crate::{
         crd::{Group0Upgrade, Group0UpgradeStatus},
         guidance::Needs,
         journal::{Action, Maintenance},
-        observe::{Home, HostId, Hosting, Part, PodName, Traffic},
+        observe::{Home, HostId, Hosting, Packages, Part, PodName, Traffic},
         progress::Events,
         request::Request,
     },
@@ -38,6 +38,7 @@ use k8s_openapi::jiff::Timestamp;
 use reading::{Reader, Reading};
 use std::{
     collections::{BTreeMap, BTreeSet},
+    sync::Arc,
     time::Duration,
 };
 use tokio::{
@@ -71,6 +72,8 @@ pub(crate) struct Sampled<R> {
     pub recorded_at: Option<Timestamp>,
 
     inspections: Inspections,
+    /// Each package manager is asked once in a run.
+    packages: BTreeMap<PodName, Arc<Packages>>,
     /// The machines that ssh is known to reach under their name.
     identified: BTreeSet<PodName>,
     restarts: BTreeMap<PodName, JoinHandle<Result<(), Failure>>>,
@@ -101,6 +104,7 @@ impl<R: Reader> Sampled<R> {
             reader,
             reading,
             recorded_at: None,
+            packages: BTreeMap::new(),
             inspections,
             identified,
             restarts,

@@ -58,6 +58,11 @@ impl<R: Reader> Sampled<R> {
         timeout(limit, host.configure(&work.settings, Some((&work.tag, &work.replaced))))
             .await
             .map_err(|_| slow("the change of its scylla.yaml"))??;
+        if let Some(name) = changes.package_manager()
+            && work.keeps_packages
+        {
+            host.prepare(&Script { name, changes }.run(release, "keep"), limit).await?;
+        }
         if let Some(name) = &work.command {
             host.prepare(&Script { name, changes }.run(release, ""), limit).await?;
         }

@@ -8,7 +8,7 @@ use super::{
     effect, group0,
     list::{self, Steps},
     logins::RepairLogins,
-    preflight, rollback,
+    packages, preflight, rollback,
     step::{self, Consent, Context},
     topology::Settle,
     views,
@@ -26,7 +26,7 @@ use crate::{
         observe::Part,
         outline::{Entry, Section},
         plan::Plan,
-        request::{Risk, Scope, Settings},
+        request::{Origin, Risk, Scope, Settings},
         text::listed,
     },
 };
@@ -41,6 +41,11 @@ const MEANWHILE: &str = "Until the end, nobody may change the schema, repair, or
 pub(super) fn decide(context: Context<'_>, run: &Maintenance) -> Plan {
     let mut plan = next(context, run)
         .unwrap_or_else(|wait| runner::plan(context.input, Phase::Preflight, Err(wait)));
+    if let Some(Notice::Held(reasons) | Notice::Refused(reasons)) = &mut plan.report.guidance.notice
+        && run.request.origin() == Origin::Upgrade
+    {
+        reasons.extend(obstacles::after_loss(context, run));
+    }
     plan.report.guidance.news = group0::states(context);
     plan.report.guidance.news.extend(
         context
@@ -232,7 +237,7 @@ fn ask(
 }
 
 fn complete(context: Context<'_>, view: &View<'_>, run: &Maintenance) -> Notice {
-    Notice::Complete(if context.is_rollback() {
+    let text = if context.is_rollback() {
         let job = run.job.iter().filter(|it| !it.changes.settings.is_empty());
         let kept: Vec<_> = job
             .flat_map(|job| {
@@ -259,9 +264,19 @@ fn complete(context: Context<'_>, view: &View<'_>, run: &Maintenance) -> Notice 
         .target
         .filter(|it| it.patch.is_none() && !run.is_open && !context.postpones_move())
     {
+        let later = packages::offered(context, to)
+            .pop_first()
+            .filter(|it| context.releases().any(|runs| runs < *it));
+        let way = match later {
+            Some(it) => format!("For the newest patch level, give --to {it}"),
+            None => {
+                format!("For a later patch level than {}, name it in --to", view.reference.version)
+            }
+        };
         format!(
-            "The upgrade is complete, and nothing was installed: every node runs {to} already. For a later patch level than {}, name it in --to. {}",
-            view.reference.version, context.verdict.summary
+            "The upgrade is complete, and nothing was installed: every node runs {to} already. \
+             {way}. {}",
+            context.verdict.summary
         )
     } else if context.postpones_move() {
         format!(
@@ -276,5 +291,8 @@ fn complete(context: Context<'_>, view: &View<'_>, run: &Maintenance) -> Notice 
         )
     } else {
         "The roll is complete.".into()
-    })
+    };
+    Notice::Complete(
+        [text].into_iter().chain(packages::pins(context)).collect::<Vec<_>>().join(" "),
+    )
 }

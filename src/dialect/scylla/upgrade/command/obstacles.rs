@@ -3,7 +3,7 @@
 use crate::{
     dialect::scylla::{
         cluster::{release::Release, route, view::View},
-        findings::STUCK_AFTER,
+        findings::{STUCK_AFTER, releases},
         gate::advice,
         plan::due,
         procedure::runner::Wait,
@@ -131,4 +131,20 @@ fn stall(view: &View<'_>) -> Option<Notice> {
         dead: dead.iter().map(|it| it.host_id).collect(),
         survivors,
     })
+}
+
+/// Names the way on if a machine is lost during an install.
+pub(super) fn after_loss(context: Context<'_>, run: &Maintenance) -> Option<Entry> {
+    let installs = run.is_open
+        && run
+            .job
+            .as_ref()
+            .is_some_and(|it| matches!(it.undoes.unwrap_or(it.goal), Goal::Release(_)));
+    if !installs && context.releases().min() == context.releases().max() {
+        return None;
+    }
+    Some(Entry::Item(format!(
+        "{} Then run this command again.",
+        releases::replacement(context.view?)?
+    )))
 }

@@ -6,7 +6,7 @@ use crate::{
         cluster::caveats,
         procedure::runner::{self, Wait},
         roll::{self, Batch, text},
-        upgrade::{effect, preflight, rollback},
+        upgrade::{effect, packages, preflight, rollback},
     },
     model::{
         guidance::{Guidance, Needs, Notice},
@@ -70,7 +70,7 @@ impl Restarts<'_> {
         self.terms.stranded = hosts;
     }
 
-    /// Returns the release to install. All nodes get the latest patch level that any has.
+    /// Returns the release to install. All nodes get the latest patch level that any has, or else that of the plan.
     pub(super) fn release(&self, host: Uuid) -> Option<String> {
         let Goal::Release(target) = self.job.goal else {
             return self.job.restored_release_of(host).map(Into::into);
@@ -80,7 +80,8 @@ impl Restarts<'_> {
             .facts()
             .filter_map(|it| it.version.parse().ok())
             .filter(|it| target.is(*it))
-            .max();
+            .max()
+            .or_else(|| packages::offered(self.context, target).pop_first());
         Some(known.map_or_else(|| target.to_string(), |it| it.to_string()))
     }
 
@@ -136,6 +137,7 @@ impl Restarts<'_> {
             replaced: file.map(|it| it.undoing(settings)).unwrap_or_default(),
             release: self.release(host),
             tag: self.job.tag(),
+            keeps_packages: packages::are_kept(self.context, &self.job, host),
             snapshot: matches!(goal, Goal::Release(_)) && !snapshots.contains(&host),
             keyspaces: self.keyspaces(),
             command: changes.prepare.clone(),
@@ -218,6 +220,7 @@ impl Restarts<'_> {
             job.copies.insert(host, [file.place.clone(), file.copy(&job.tag())]);
         }
         run.snapshot_tags.extend(matches!(job.goal, Goal::Release(_)).then(|| job.tag()));
+        run.has_kept_packages |= packages::are_kept(self.context, job, host);
         if job.undoes.is_none() {
             let former = job
                 .former

@@ -8,7 +8,7 @@ mod pods;
 
 use super::{
     clients::Clients,
-    effect, logins, preflight, rollback,
+    effect, logins, packages, preflight, rollback,
     step::{Context, UpgradeStep},
 };
 use crate::{
@@ -203,8 +203,11 @@ impl UpgradeStep for Restarts<'_> {
         let mut plan = text::plan(&self.job, &run.request, view, &terms, &order);
         plan.entries.extend(preflight::diffs(context, &self.job, &hosts));
         if let (Goal::Release(to), Some(from)) = (self.job.goal, context.releases().min()) {
-            let exact =
-                hosts.first().and_then(|it| self.release(*it)).filter(|it| *it != to.to_string());
+            let exact = hosts
+                .first()
+                .and_then(|it| self.release(*it))
+                .filter(|it| *it != to.to_string() && context.releases().any(|runs| to.is(runs)));
+            plan.entries.extend(packages::describe(context, &self.job, &hosts));
             plan.entries.extend(exact.map(|it| Entry::Item(format!("Each gets {it}, which a node runs already. For a later patch level, name it in --to."))));
             plan.entries.extend(caveats::of_jump(from, to.release()).map(Entry::Item));
             plan.entries.extend(context.postpones_move().then(|| Entry::item(POSTPONED)));
