@@ -1,4 +1,4 @@
-//! The work that a person asks of `roll` or `upgrade`. In Kubernetes, the spec takes its place.
+//! The orders of a run: from the options of `roll` or `upgrade`, or from the spec of a `Group0Upgrade`.
 
 use super::finding::Code;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -9,6 +9,7 @@ use uuid::Uuid;
 /// The options of one run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Request {
+    pub source: Source,
     /// `false` for a plain roll.
     pub is_upgrade: bool,
     pub target: Option<Target>,
@@ -53,6 +54,15 @@ pub(crate) struct Request {
     pub resumes: bool,
     /// The options on pace and safety, as the user has written them.
     pub options: Vec<String>,
+}
+
+/// Who gives the orders, and so how a step is approved and carried out.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Source {
+    #[default]
+    Command,
+    /// A spec asks for a move to Raft.
+    Spec,
 }
 
 /// The part of an approved request with which another person continues its run.

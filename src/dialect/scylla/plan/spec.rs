@@ -1,6 +1,7 @@
 //! Finds the fields of a spec that mean nothing for ScyllaDB. Every field is named here, so that a new
 //! one does not compile until somebody has decided on it.
 
+use crate::dialect::scylla::roll::terms::RETURN_WITHIN;
 use crate::model::crd::{ClusterRef, Deadlines, Group0UpgradeSpec, Pacing, Recovery};
 
 /// Returns the paths of the fields that differ from their defaults, but have no effect.
@@ -48,7 +49,10 @@ pub(in crate::dialect::scylla) fn without_effect(spec: &Group0UpgradeSpec) -> Ve
         ("clusterRef.adminPort", *admin_port != usual.cluster_ref.admin_port),
         ("pacing.minSecondsBetweenNodes", *min_seconds_between_nodes > 0),
         ("pacing.bakeSeconds", *bake_seconds > 0),
-        ("deadlines.podReady", *pod_ready != usual.deadlines.pod_ready),
+        (
+            "deadlines.podReady",
+            *pod_ready != usual.deadlines.pod_ready && *pod_ready < RETURN_WITHIN.unsigned_abs(),
+        ),
         ("overrides", !overrides.is_empty()),
         ("backup", backup.enabled && *backup != usual.backup),
         ("recovery.deadAfter", *dead_after != usual.recovery.dead_after),

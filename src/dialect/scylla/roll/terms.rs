@@ -22,6 +22,9 @@ pub(crate) const GOSSIP_KEY: &str = GossipKey::Topology.name();
 /// ScyllaDB's upgrade guide checks each node again after this time.
 const RELEASE_PAUSE: SignedDuration = SignedDuration::from_mins(2);
 
+/// The least time for the stop and the start of a pod.
+pub(crate) const RETURN_WITHIN: SignedDuration = SignedDuration::from_mins(30);
+
 impl Goal {
     /// Says how a node misses this goal, if its facts show that.
     pub fn miss(self, facts: &Facts) -> Option<String> {
@@ -97,7 +100,7 @@ impl Terms {
             },
             is_parallel: false,
             prepares: true,
-            patience: SignedDuration::from_mins(30),
+            patience: RETURN_WITHIN,
             pause: SignedDuration::ZERO,
             order: Vec::new(),
             preference: Preference::default(),

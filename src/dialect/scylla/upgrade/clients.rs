@@ -27,7 +27,7 @@ const ENOUGH_REQUESTS: u64 = 100;
 fn is_wanted(context: Context<'_>) -> bool {
     context.hosting().inspects_on_demand
         && !context.is_rollback()
-        && context.run().is_some_and(|it| !it.request.watch.is_zero())
+        && !context.orders.watch.is_zero()
 }
 
 fn statements(traffic: &Traffic) -> u64 {
@@ -106,7 +106,7 @@ impl<'a> Clients<'a> {
 
     /// A roll that has begun with clients stays watched, also if they have all gone.
     pub fn are_watched(self) -> bool {
-        let has_clients = || self.context.run().is_some_and(|it| it.clients == Some(Ok(())));
+        let has_clients = || self.context.memory().is_some_and(|it| it.clients == Some(Ok(())));
         is_wanted(self.context)
             && if self.has_begun() { self.job.watch.has_baseline() } else { has_clients() }
     }
@@ -135,7 +135,7 @@ impl<'a> Clients<'a> {
     /// Returns the hosts with a fair part of the traffic: a tenth of the busiest, in a data centre with a tenth of
     /// the busiest.
     pub fn busy(self) -> Batch {
-        let Some(run) = self.context.run().filter(|_| self.are_watched()) else {
+        let Some(run) = self.context.memory().filter(|_| self.are_watched()) else {
             return Batch::new();
         };
         let of = |host| run.probe.get(&host).map_or(0, statements);
@@ -175,7 +175,7 @@ impl<'a> Clients<'a> {
             .in_stage(TurnStage::Restarting)
             .filter_map(|it| Some(it.back_at?.duration_since(it.requested_at?)));
         Pace {
-            watch: self.context.run().map(|it| it.request.watch).unwrap_or_default(),
+            watch: self.context.orders.watch,
             outage: outages.fold(SignedDuration::ZERO, Ord::max),
         }
     }
@@ -215,7 +215,7 @@ impl<'a> Clients<'a> {
 
     /// Describes the watch for the plan.
     pub fn describe(self) -> Result<Option<Section>, Wait> {
-        let Some(run) = self.context.run().filter(|_| is_wanted(self.context)) else {
+        let Some(run) = self.context.memory().filter(|_| is_wanted(self.context)) else {
             return Ok(None);
         };
         let text = match &run.clients {

@@ -20,11 +20,10 @@ pub(super) struct Compare<'a>(pub Context<'a>);
 impl Step for Compare<'_> {
     /// A difference holds only a command back, which may install a release next. A spec reports it.
     fn is_done(&self) -> bool {
-        let run = self.0.run();
         match self.0.input.journal.comparison {
-            _ if self.0.postpones_move() || run.is_some_and(|it| it.request.is_dry_run) => true,
+            _ if self.0.postpones_move() || self.0.orders.is_dry_run => true,
             Some(Comparison::Due) => false,
-            Some(Comparison::Differs(_)) => run.is_none() || self.0.accepts(Risk::ChangedRoles),
+            Some(Comparison::Differs(_)) => self.0.by_spec() || self.0.accepts(Risk::ChangedRoles),
             _ => true,
         }
     }

@@ -19,7 +19,7 @@ fn crash(why: impl Into<String>) -> Fault {
 
 /// Returns `None` on machines.
 fn pod<'a>(context: Context<'a>, turn: &Turn) -> Option<&'a Pod> {
-    context.input.pod(context.node(turn.host).filter(|_| context.run().is_none())?)
+    context.input.pod(context.node(turn.host).filter(|_| context.by_spec())?)
 }
 
 /// Whether the process that has returned no longer serves.
@@ -36,7 +36,7 @@ pub(super) fn note_process(context: Context<'_>, view: &View<'_>, turn: &mut Tur
     };
     let uid = pod(context, turn).map(|it| it.uid.clone()).unwrap_or_default();
     let is_excused =
-        context.run().is_some_and(|it| it.approved.is_none() || turn.stage == TurnStage::Done);
+        context.memory().is_some_and(|it| it.approved.is_none() || turn.stage == TurnStage::Done);
     let seen = context
         .inspection(turn.host)
         .filter(|it| is_excused && it.age.is_zero() && it.mishap.is_none());

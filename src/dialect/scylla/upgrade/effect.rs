@@ -35,13 +35,13 @@ pub(super) fn wanted(context: Context<'_>, goal: Goal) -> Job {
         return rollback::job(context)
             .unwrap_or_else(|| Job::new(goal, Changes::default(), context.new_start(goal)));
     }
-    let request = context.run().map(|it| &it.request);
+
     let changes = match GossipKey::of_goal(goal) {
         Some(key) => Changes { settings: key.settings(), ..Changes::default() },
-        None => request.map(|it| it.changes.clone()).unwrap_or_default(),
+        None => context.orders.changes.clone(),
     };
-    let chosen = request.map(|it| it.chosen.clone()).unwrap_or_default();
-    let stored = context.run().and_then(|it| it.job.as_ref()).filter(|it| it.undoes.is_none());
+    let chosen = context.orders.chosen.clone();
+    let stored = context.memory().and_then(|it| it.job.as_ref()).filter(|it| it.undoes.is_none());
     let is_same = |it: &&Job| {
         it.goal == goal
             && (goal != Goal::Restart
@@ -59,7 +59,7 @@ pub(super) fn wanted(context: Context<'_>, goal: Goal) -> Job {
     // A roll that corrects a value is compared with the time before the wrong one, and its rollback leads there.
     let is_corrected =
         |it: &&Job| it.undoes.unwrap_or(it.goal) == goal && it.changes.overlaps(&job.changes);
-    if let Some(wrong) = context.run().and_then(|it| it.job.as_ref()).filter(is_corrected) {
+    if let Some(wrong) = context.memory().and_then(|it| it.job.as_ref()).filter(is_corrected) {
         (job.former, job.early, job.watch) =
             (wrong.former.clone(), wrong.early.clone(), wrong.watch.inherited());
         job.corrected = wrong.corrected.iter().chain([&wrong.changes.settings]).cloned().collect();
@@ -69,13 +69,13 @@ pub(super) fn wanted(context: Context<'_>, goal: Goal) -> Job {
 
 /// Whether this run asks for the roll of the journal.
 pub(super) fn continues(context: Context<'_>, job: &Job) -> bool {
-    context.run().is_none_or(|run| match job.goal {
-        Goal::Restart => {
-            !run.request.is_upgrade && wanted(context, job.goal).began_at == job.began_at
-        }
-        Goal::WithoutForcedGossip | Goal::WithRaftSchema => run.request.is_upgrade,
-        Goal::Release(target) => run.request.target == Some(target),
-    })
+    let orders = context.orders;
+    match job.goal {
+        _ if context.by_spec() => true,
+        Goal::Restart => !orders.is_upgrade && wanted(context, job.goal).began_at == job.began_at,
+        Goal::WithoutForcedGossip | Goal::WithRaftSchema => orders.is_upgrade,
+        Goal::Release(target) => orders.target == Some(target),
+    }
 }
 
 /// Whether this run answers for the nodes of that roll. The move has its own checks.
@@ -96,7 +96,7 @@ fn has_expired(context: Context<'_>, job: &Job) -> bool {
 /// Returns the job of the journal's roll. A spec knows only one.
 pub(super) fn stored(context: Context<'_>) -> Option<Job> {
     context
-        .run()
+        .memory()
         .map_or_else(|| Some(wanted(context, context.gossip_key().goal())), |it| it.job.clone())
 }
 
@@ -125,7 +125,7 @@ pub(super) fn of(context: Context<'_>, view: &View<'_>, job: &Job, turn: &Turn) 
     Effect {
         miss: miss.or_else(|| values.filter(|_| job.goal == Goal::Restart)?.miss(settings)),
         is_reverted: is_reverted(context, job, turn.host),
-        is_unread: context.run().is_some()
+        is_unread: !context.by_spec()
             && context.hosting().inspects_on_demand
             && !settings.is_empty()
             && values.is_none(),
@@ -208,7 +208,7 @@ pub(super) fn follow(context: Context<'_>) -> (Journal, Vec<String>) {
     for turn in &mut record.turns {
         let is_read = context.inspection(turn.host).is_some();
         match (turn.stage, &mut journal.maintenance) {
-            (TurnStage::Failed, None) => {
+            (TurnStage::Failed, _) if context.by_spec() => {
                 crashes::retry_pod(context, view, turn, &of(context, view, &job, turn));
             }
             (TurnStage::Failed, Some(run))

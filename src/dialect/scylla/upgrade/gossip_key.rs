@@ -60,9 +60,9 @@ impl Step for RemoveGossipKey<'_> {
 
     fn gate(&self, _: Option<&Advance>) -> Result<Task, Wait> {
         let input = self.0.input;
-        if self.0.run().is_none() {
+        if self.0.by_spec() {
             let run_id = input.journal.run_id.clone();
-            if input.spec.enabled_roll().is_none() || input.spec.cancel {
+            if !self.0.orders.means.can_restart || input.spec.cancel {
                 return Err(self.by_hand());
             } else if input.spec.approved_run_id.as_ref() != Some(&run_id) {
                 return Err(Wait::on([Blocker::AwaitingApproval {
@@ -103,7 +103,7 @@ impl UpgradeStep for RemoveGossipKey<'_> {
         journal: &mut Journal,
         _: &mut Guidance,
     ) -> Result<Phase, Wait> {
-        Ok(if self.0.run().is_none() && self.0.has_begun() {
+        Ok(if self.0.by_spec() && self.0.has_begun() {
             topology::moving(journal, self.0.input.now)
         } else if journal.roll.is_some() {
             Phase::Rolling

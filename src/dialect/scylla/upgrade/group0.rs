@@ -73,7 +73,7 @@ impl Step for FollowSchema<'_> {
         let is_held =
             !self.rolls && self.trigger().is_none() && context.facts().any(|it| it.disables_raft);
         // A command has its own checks for the nodes that it cannot read.
-        let is_unseen = context.run().is_none()
+        let is_unseen = context.by_spec()
             && (context.facts().any(|it| it.schema != Migration::Raft)
                 || context.view.is_none_or(|it| it.members.iter().any(|it| it.failure.is_some())));
         is_held || !(is_open || is_unseen)
@@ -172,9 +172,11 @@ impl UpgradeStep for FollowSchema<'_> {
 
 /// Returns the state of each node, in a run that follows the move.
 pub(super) fn states(context: Context<'_>) -> Vec<String> {
-    let follows =
-        context.run().and_then(|it| it.approved.as_ref()).is_some_and(|it| it.steps.contains(NAME))
-            && context.has_schema_begun();
+    let follows = context
+        .memory()
+        .and_then(|it| it.approved.as_ref())
+        .is_some_and(|it| it.steps.contains(NAME))
+        && context.has_schema_begun();
     context
         .answering()
         .filter(|_| follows)

@@ -18,9 +18,8 @@ pub(super) type Steps<'a> = Vec<Box<dyn UpgradeStep + 'a>>;
 
 /// Returns the steps that are not done, in their order.
 pub(super) fn open(context: Context<'_>) -> Steps<'_> {
-    let request = context.run().map(|it| &it.request);
     let mut all = Steps::new();
-    if request.is_some_and(|it| !it.is_upgrade) {
+    if !context.orders.is_upgrade {
         add_roll(&mut all, context, Goal::Restart);
     } else if context.only_moves_schema() {
         all.push(Box::new(RemoveGossipKey(context)));
@@ -39,7 +38,7 @@ pub(super) fn open(context: Context<'_>) -> Steps<'_> {
         all.push(Box::new(Compare(context)));
         all.push(Box::new(VersionSchema(context)));
         all.push(Box::new(Settle(context)));
-        if let Some(target) = request.and_then(|it| it.target).filter(|_| early.is_none()) {
+        if let Some(target) = context.orders.target.filter(|_| early.is_none()) {
             add_roll(&mut all, context, Goal::Release(target));
         }
         all.push(Box::new(FollowViews(context)));
@@ -54,7 +53,7 @@ pub(super) fn open(context: Context<'_>) -> Steps<'_> {
 fn add_first_part<'a>(all: &mut Steps<'a>, context: Context<'a>) {
     let rolls = !context.postpones_move();
     let Some(target) = context.early_install() else {
-        if context.run().is_some() {
+        if !context.by_spec() {
             add_schema(all, context, rolls);
         }
         return;
@@ -93,7 +92,7 @@ fn add_roll<'a>(all: &mut Steps<'a>, context: Context<'a>, goal: Goal) {
     }
     let is_raised = all.iter().any(|it| it.name() == RaiseLogins::NAME && !it.is_done());
     if logins::are_at_stake(context, goal) && !is_raised {
-        let refusal = context.run().map_or_else(|| roll.foresee().err(), |_| None);
+        let refusal = if context.by_spec() { roll.foresee().err() } else { None };
         let obstacles = refusal.map(|it| it.blockers).unwrap_or_default();
         let raise = RaiseLogins::before(context, goal, obstacles.clone());
         if !raise.is_done() || all.iter().all(|it| it.name() != RaiseLogins::NAME) {

@@ -102,7 +102,7 @@ impl Step for RaiseLogins<'_> {
 
     fn gate(&self, _: Option<&Advance>) -> Result<Task, Wait> {
         let (context, statement) = (self.context, self.statement.clone().unwrap_or_default());
-        if context.run().is_none() {
+        if context.by_spec() {
             permit_in_pods(context, &self.obstacles)?;
             let obstacle = context.input.journal.logins.as_ref().map_or_else(
                 || {
@@ -176,18 +176,18 @@ pub(super) struct RepairLogins<'a> {
 
 impl Step for RepairLogins<'_> {
     fn is_done(&self) -> bool {
-        match (self.context.run(), &self.context.input.journal.logins) {
-            (Some(it), _) => it.has_repaired && !it.owes_repair,
-            (None, Some(it)) => {
+        match (self.context.memory(), &self.context.input.journal.logins) {
+            (Some(it), _) if !self.context.by_spec() => it.has_repaired && !it.owes_repair,
+            (_, Some(it)) => {
                 !it.owes_repair && (it.has_repaired || self.context.input.journal.roll.is_some())
             }
-            (None, None) => true,
+            (_, None) => true,
         }
     }
 
     fn gate(&self, _: Option<&Advance>) -> Result<Task, Wait> {
         let task = MaintenanceTask::RepairLogins;
-        if self.context.run().is_some() {
+        if !self.context.by_spec() {
             return Ok(self.context.on_any_node(task)?.into());
         } else if !owes_repair(self.context) {
             permit_in_pods(self.context, &self.obstacles)?;

@@ -3,7 +3,7 @@
 //! [`list`] names the steps. Each [`step`] says from the present observation whether it is done, so the plan
 //! also fits after a kill, a recovery, a revert or a step by hand. The first open step acts.
 //!
-//! A [`spec`] or a [`command`] gives the approval. They differ in how they ask and report, not in the steps.
+//! A [`spec`] or a [`command`] gives the orders and the approval. They differ in how they ask and report, not in the steps.
 
 mod clients;
 mod command;
@@ -40,8 +40,13 @@ pub(super) fn decide(input: &PlanInput<'_>, verdict: &Verdict) -> Plan {
     }
     let survey = answers::survey(input);
     let view = answers::view(input, &survey);
-    let before = Context { input, verdict, view: view.as_ref(), lacks: &[] };
+    let orders = &input
+        .journal
+        .maintenance
+        .as_ref()
+        .map_or_else(|| spec::orders(input), |it| it.request.clone());
+    let before = Context { input, orders, verdict, view: view.as_ref(), lacks: &[] };
     let (journal, lacks) = effect::follow(before);
     let context = Context { input: &input.with(&journal), lacks: &lacks, ..before };
-    context.run().map_or_else(|| spec::decide(context), |run| command::decide(context, run))
+    context.memory().map_or_else(|| spec::decide(context), |run| command::decide(context, run))
 }

@@ -30,7 +30,7 @@ fn answers(context: Context<'_>) -> impl Iterator<Item = &Packages> {
 
 /// Returns the releases that the machines would get.
 pub(super) fn offered(context: Context<'_>, target: Target) -> BTreeSet<Release> {
-    if context.run().is_none_or(|it| !it.request.changes.installs_packages()) {
+    if !context.orders.changes.installs_packages() {
         return BTreeSet::new();
     }
     answers(context)

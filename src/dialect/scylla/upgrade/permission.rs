@@ -101,8 +101,7 @@ pub(super) fn unproven(hosts: Vec<HostId>) -> Wait {
 /// Demands the approval of a spec, its window, and the proof that every member lives.
 pub(super) fn permit(context: Context<'_>, of: Approval) -> Result<(), Wait> {
     let input = context.input;
-    if context.run().is_none() && input.spec.approved_run_id.as_ref() != Some(&input.journal.run_id)
-    {
+    if context.by_spec() && input.spec.approved_run_id.as_ref() != Some(&input.journal.run_id) {
         return Err(Wait::on([Blocker::AwaitingApproval { of }]));
     }
     if let Some((closed, until)) =

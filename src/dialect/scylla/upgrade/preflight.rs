@@ -57,11 +57,13 @@ pub(super) fn recheck(context: Context<'_>, job: &Job, hosts: &Batch) -> Result<
 /// Returns the reasons for which these hosts cannot have their turn, each with its nodes.
 fn faults(context: Context<'_>, job: &Job, hosts: &Batch) -> Vec<Entry> {
     let endangered: BTreeSet<_> = with_returned_gossip_key(context.input).collect();
-    let Some(run) = context.run() else { return Vec::new() };
+    if context.by_spec() {
+        return Vec::new();
+    }
     let mut all = BTreeMap::<packages::Refusal, Vec<_>>::new();
     for &host in hosts {
         let Some((node, seen)) = context.node(host).zip(context.inspection(host)) else { continue };
-        let machine = Machine { context, job, host, seen, request: &run.request };
+        let machine = Machine { context, job, host, seen, request: context.orders };
         let returned_key = || {
             let key = context.gossip_key();
             let option = key.value().map_or_else(
@@ -331,8 +333,7 @@ pub(super) fn summary(context: Context<'_>, job: &Job, hosts: &Batch) -> Option<
         releases.entry(release).or_default().push(&node.name);
     }
     let least = seen().filter_map(|(node, it)| Some((it.free_bytes?, node))).min();
-    let snapshots = matches!(job.goal, Goal::Release(_))
-        && context.run().is_some_and(|it| !it.request.snapshots_only_system);
+    let snapshots = matches!(job.goal, Goal::Release(_)) && !context.orders.snapshots_only_system;
     let gap = |what, lacks: &dyn Fn(&Inspection) -> bool| {
         let nodes: Vec<_> = seen()
             .filter(|it| it.1.service.is_some() && lacks(it.1))

@@ -40,7 +40,7 @@ fn turns(context: Context<'_>) -> impl Iterator<Item = &Turn> {
 
 /// Returns the roll to undo. The nodes themselves show an unfinished upgrade, so that needs no journal.
 fn subject(context: Context<'_>) -> Option<Job> {
-    let (run, all) = (context.run()?, releases(context));
+    let (run, all) = (context.memory()?, releases(context));
     let stored = run.job.clone().filter(|it| {
         Some(it.origin()) == run.request.undoes && (run.is_open || it.undoes.is_none())
     });
@@ -60,10 +60,10 @@ fn subject(context: Context<'_>) -> Option<Job> {
 
 /// Returns the job of the rollback, or `None` if there is nothing to undo.
 pub(super) fn job(context: Context<'_>) -> Option<Job> {
-    let (mut job, given) = (subject(context)?, &context.run()?.request.changes);
+    let (mut job, given) = (subject(context)?, &context.orders.changes);
     if job.undoes.is_none() {
         // A journal of a former release has no record of the former state.
-        let is_stored = context.run()?.job.as_ref() == Some(&job);
+        let is_stored = context.memory()?.job.as_ref() == Some(&job);
         for turn in turns(context).filter(|it| is_stored && it.was_stopped()) {
             job.former.entry(turn.host).or_default().is_pending =
                 turn.stage == TurnStage::Restarting;
@@ -170,7 +170,7 @@ pub(super) fn has_failed(context: Context<'_>, host: Uuid) -> bool {
 
 /// Says why there is no rollback.
 pub(super) fn refusal(context: Context<'_>, view: &View<'_>) -> Option<String> {
-    let run = context.run().filter(|_| context.is_rollback())?;
+    let run = context.memory().filter(|_| context.is_rollback())?;
     let Some(job) = job(context) else {
         return match run.job.as_ref().map(Job::origin) {
             last if last == run.request.undoes => None,

@@ -29,8 +29,11 @@ impl Step for VersionSchema<'_> {
 
     /// The approval of a spec covers no schema change. The finding has the statement.
     fn gate(&self, _: Option<&Advance>) -> Result<Task, Wait> {
-        let action =
-            self.0.run().map(|_| self.0.on_any_node(MaintenanceTask::VersionSchema)).transpose()?;
+        let action = self
+            .0
+            .memory()
+            .map(|_| self.0.on_any_node(MaintenanceTask::VersionSchema))
+            .transpose()?;
         action
             .filter(|it| !self.0.input.journal.is_contested(it))
             .map(Task::from)
@@ -68,18 +71,16 @@ pub(super) struct SaveSchema<'a> {
 
 impl SaveSchema<'_> {
     fn file(&self) -> String {
-        format!(
-            "{}.schema-{}.cql",
-            self.context.run().map_or("", |it| &it.request.journal),
-            self.job.tag()
-        )
+        format!("{}.schema-{}.cql", self.context.orders.journal, self.job.tag())
     }
 }
 
 impl Step for SaveSchema<'_> {
     /// The first snapshot comes after the file.
     fn is_done(&self) -> bool {
-        self.context.run().is_none_or(|run| run.has_saved_schema || !self.job.snapshots.is_empty())
+        self.context
+            .memory()
+            .is_none_or(|run| run.has_saved_schema || !self.job.snapshots.is_empty())
     }
 
     fn gate(&self, _: Option<&Advance>) -> Result<Task, Wait> {

@@ -12,11 +12,34 @@ use crate::{
         node::PlanInput,
         plan::answers::nodes,
         readiness::{judge, verdict::Verdict},
+        roll::terms::RETURN_WITHIN,
     },
     model::{
-        blocker::Blocker, crd::Phase, finding::Code, observe::NodeFacts, ownership, plan::Plan,
+        blocker::Blocker,
+        crd::Phase,
+        finding::Code,
+        observe::NodeFacts,
+        ownership,
+        plan::Plan,
+        request::{Consistency, Means, Request, Source},
     },
 };
+use std::time::Duration;
+
+pub(super) fn orders(input: &PlanInput<'_>) -> Request {
+    let roll = input.spec.enabled_roll();
+    Request {
+        source: Source::Spec,
+        is_upgrade: true,
+        levels: Consistency::USUAL.into(),
+        ignored: roll.map(|it| it.ignore_keyspaces.clone()).unwrap_or_default(),
+        allowed: vec![Code::GossipForced, Code::SchemaNotOnRaft],
+        return_within: RETURN_WITHIN
+            .max(Duration::from(input.spec.deadlines.pod_ready).try_into().unwrap_or_default()),
+        means: Means { can_restart: roll.is_some(), ..Means::default() },
+        ..Request::default()
+    }
+}
 
 /// Returns the plan of an upgrade that is complete. It stays so, even if a later recovery moves the topology
 /// back to gossip.

@@ -24,7 +24,7 @@ use crate::{
         observe::{Home, HostId, Hosting, Inspection, PodName},
         outline::Section,
         plan::Plan,
-        request::{Goal, Risk, Target},
+        request::{Goal, Request, Risk, Source, Target},
         text::listed,
     },
 };
@@ -107,6 +107,7 @@ pub(super) enum Consent {
 #[derive(Clone, Copy)]
 pub(super) struct Context<'a> {
     pub input: &'a PlanInput<'a>,
+    pub orders: &'a Request,
     pub verdict: &'a Verdict,
     /// `None` if no node answers.
     pub view: Option<&'a View<'a>>,
@@ -115,17 +116,21 @@ pub(super) struct Context<'a> {
 }
 
 impl<'a> Context<'a> {
-    /// Returns the run of `roll` or `upgrade`. `None` if a spec gives the orders.
-    pub fn run(self) -> Option<&'a Maintenance> {
+    pub fn by_spec(self) -> bool {
+        self.orders.source != Source::Command
+    }
+
+    /// Returns what the run remembers beside its roll. A spec that only moves needs none of that.
+    pub fn memory(self) -> Option<&'a Maintenance> {
         self.input.journal.maintenance.as_deref()
     }
 
     pub fn accepts(self, risk: Risk) -> bool {
-        self.run().is_some_and(|it| it.request.accepted.contains(&risk))
+        self.orders.accepted.contains(&risk)
     }
 
     pub fn is_rollback(self) -> bool {
-        self.run().is_some_and(|it| it.request.undoes.is_some())
+        self.orders.undoes.is_some()
     }
 
     /// Returns the start of a new roll, which gives it a tag of its own.
@@ -133,7 +138,7 @@ impl<'a> Context<'a> {
         let (input, second) = (self.input, SignedDuration::from_secs(1));
         let began_at = input.journal.started_at.unwrap_or(input.now)
             + second * i32::from(matches!(goal, Goal::Release(_)));
-        self.run()
+        self.memory()
             .and_then(|it| it.job.as_ref())
             .map_or(began_at, |it| began_at.max(it.began_at + second))
     }
@@ -195,15 +200,16 @@ impl<'a> Context<'a> {
 
     /// Returns `None` if no node may be restarted.
     pub fn terms(self, goal: Goal) -> Option<Terms> {
-        if let Some(run) = self.run() {
-            let mut terms = Terms::of(&run.request, goal);
-            if self.early_install().map(Goal::Release) == Some(goal) {
-                terms.allowed.extend(ON_GOSSIP);
-            }
-            return Some(terms);
+        if self.orders.source == Source::Spec
+            && (!self.orders.means.can_restart || self.has_begun())
+        {
+            return None;
         }
-        let roll = self.input.spec.enabled_roll().filter(|_| !self.has_begun())?;
-        Some(Terms { ignored: roll.ignore_keyspaces.clone(), ..Terms::new(goal) })
+        let mut terms = Terms::of(self.orders, goal);
+        if self.early_install().map(Goal::Release) == Some(goal) {
+            terms.allowed.extend(ON_GOSSIP);
+        }
+        Some(terms)
     }
 
     pub fn gossip_key(self) -> GossipKey {
@@ -225,9 +231,8 @@ impl<'a> Context<'a> {
 
     /// Whether a spec asks for the schema's move, on a release that has no other.
     pub fn only_moves_schema(self) -> bool {
-        let is_wanted =
-            self.input.spec.enabled_roll().is_some() && self.facts().any(|it| it.disables_raft);
-        self.run().is_none()
+        let is_wanted = self.orders.means.can_restart && self.facts().any(|it| it.disables_raft);
+        self.orders.source == Source::Spec
             && self.gossip_key() == GossipKey::Schema
             && (is_wanted || self.input.journal.roll.is_some())
     }
@@ -242,14 +247,13 @@ impl<'a> Context<'a> {
 
     /// A move that has begun is always followed to its end.
     pub fn postpones_move(self) -> bool {
-        self.run().is_some_and(|it| it.request.postpones_move) && !self.has_begun()
+        self.orders.postpones_move && !self.has_begun()
     }
 
     /// Returns the wanted release, if it is installed while the topology is on gossip. That holds for a patch level,
     /// for an install that has begun so, and where the move is postponed or not yet possible.
     pub fn early_install(self) -> Option<Target> {
-        let target =
-            self.run()?.request.target.filter(|it| it.starts_on_gossip() && !self.has_begun())?;
+        let target = self.orders.target.filter(|it| it.starts_on_gossip() && !self.has_begun())?;
         (self.postpones_move()
             || self.releases().any(|it| it.series() == target.series || !it.has_move()))
         .then_some(target)
@@ -264,7 +268,7 @@ impl<'a> Context<'a> {
 
     /// A spec asks for nothing but the move, so it is refused on a release that has none.
     pub fn moves_topology(self) -> bool {
-        self.run().is_none()
+        self.by_spec()
             || (!self.postpones_move() && self.release_of_move().is_some_and(Release::has_move))
     }
 

@@ -44,7 +44,8 @@ impl Step for Move<'_> {
 
 /// Returns the request for a move that the approval of a recovery covers.
 pub(crate) fn approved_move(input: &PlanInput<'_>, verdict: &Verdict) -> Result<Action, Wait> {
-    let context = Context { input, verdict, view: None, lacks: &[] };
+    let context =
+        Context { input, orders: &super::spec::orders(input), verdict, view: None, lacks: &[] };
     request(context, || permission::prove_life(context))
 }
 
@@ -167,15 +168,15 @@ impl Settle<'_> {
 
     /// A command has checked the findings before it comes to a step.
     fn is_ready(&self) -> bool {
-        self.0.run().is_some() || (self.0.verdict.outcome == Outcome::Ready && self.0.has_begun())
+        !self.0.by_spec() || (self.0.verdict.outcome == Outcome::Ready && self.0.has_begun())
     }
 }
 
 impl Step for Settle<'_> {
     fn is_done(&self) -> bool {
         let input = self.0.input;
-        let is_needless =
-            self.0.run().is_some_and(|it| it.moving_at.is_none() || it.request.is_dry_run);
+        let is_needless = self.0.orders.is_dry_run
+            || (!self.0.by_spec() && self.0.memory().is_some_and(|it| it.moving_at.is_none()));
         self.is_ready() && (is_needless || was_on_raft(input) || settled_at(input) <= input.now)
     }
 

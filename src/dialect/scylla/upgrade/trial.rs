@@ -16,7 +16,7 @@ pub(super) fn before_change(
     batch: &Batch,
 ) -> Result<(), Wait> {
     let is_untried =
-        context.run().is_some_and(|it| it.request.check.is_some() && !it.has_tried_check);
+        context.orders.check.is_some() && context.memory().is_some_and(|it| !it.has_tried_check);
     if !is_untried || record.turns.iter().any(Turn::is_touched) || !clients.stale().is_empty() {
         return clients.permit(batch);
     }
@@ -50,7 +50,7 @@ pub(super) fn of(
         Some(Err(why)) => Err(Fault { why: why.clone(), alarm: None }),
         Some(Ok(())) => Ok(None),
         None => {
-            let check = context.run().and_then(|it| it.request.check.as_ref());
+            let check = context.orders.check.as_ref();
             Ok(clients.judge(turn)?.or(check.map(|_| "it is back, and your check runs".into())))
         }
     }

@@ -23,7 +23,7 @@ pub(super) struct Verify<'a>(pub Context<'a>);
 impl Verify<'_> {
     fn check(&self) -> Result<(), Wait> {
         let context = self.0;
-        match context.run() {
+        match context.memory().filter(|_| !context.by_spec()) {
             Some(run) if !run.request.is_upgrade => self.check_roll(),
             // A run that has changed nothing needs no access to the machines.
             Some(run) if !run.is_open => Ok(()),
@@ -35,7 +35,7 @@ impl Verify<'_> {
         let (context, job) = (self.0, effect::wanted(self.0, Goal::Restart));
         if context.is_rollback()
             && context
-                .run()
+                .memory()
                 .and_then(|it| it.job.as_ref())
                 .is_none_or(|it| it.began_at != job.began_at)
         {

@@ -23,8 +23,7 @@ use crate::{
 
 /// Whether the end of this run's install begins the move.
 pub(super) fn follow_install(context: Context<'_>) -> bool {
-    let target = context.run().and_then(|it| it.request.target);
-    target.is_some_and(|it| it.release().moves_views())
+    context.orders.target.is_some_and(|it| it.release().moves_views())
         && context.early_install().is_none()
         && !context.releases().all(Release::moves_views)
 }
@@ -51,7 +50,7 @@ pub(super) struct FollowViews<'a>(pub Context<'a>);
 
 impl Step for FollowViews<'_> {
     fn is_done(&self) -> bool {
-        let is_owed = self.0.run().is_some_and(|it| it.owes_views)
+        let is_owed = self.0.memory().is_some_and(|it| it.owes_views)
             && self.0.releases().all(Release::moves_views);
         let is_waived = self.0.accepts(Risk::ChangedRoles) && await_move(self.0).is_ok();
         !follow_install(self.0) && (!is_owed || is_waived)

@@ -20,7 +20,7 @@ use crate::{
 impl Restarts<'_> {
     /// Gives the terms their order, and the number of finished nodes at which the run ends.
     pub(super) fn apply_wishes(&mut self, ahead: usize) {
-        let Some(run) = self.context.run() else { return };
+        let Some(run) = self.context.memory() else { return };
         self.terms.order = run
             .approved
             .as_ref()
@@ -60,7 +60,7 @@ impl Restarts<'_> {
 
     pub(super) fn release_brakes(&self, batch: &Batch) -> Result<(), Wait> {
         let (context, done) = (self.context, self.record.in_stage(TurnStage::Done).count());
-        let Some(run) = context.run().filter(|_| !context.is_rollback()) else { return Ok(()) };
+        let Some(run) = context.memory().filter(|_| !context.is_rollback()) else { return Ok(()) };
         // A request that may still arrive must be seen to its end.
         if self.record.in_stage(TurnStage::Restarting).next().is_some() {
             return Ok(());

@@ -40,7 +40,7 @@ fn repeats(first: &Changes, second: &Changes) -> bool {
 impl Restarts<'_> {
     /// Returns the hosts that run with the change, unless all do, or the journal has this roll.
     pub(super) fn early(&self) -> Batch {
-        if self.is_stored || self.context.run().is_none() || self.context.is_rollback() {
+        if self.is_stored || self.context.by_spec() || self.context.is_rollback() {
             return Batch::new();
         }
         let has_change = |&host: &_| {
@@ -87,7 +87,7 @@ impl Restarts<'_> {
     /// Fails if the change has failed before. Otherwise tells the plan which nodes have it without a record.
     pub(super) fn judge_earlier(&self) -> Result<Option<Section>, Wait> {
         let (context, early) = (self.context, self.early());
-        let earlier = context.run().and_then(|it| it.job.as_ref()).filter(|it| {
+        let earlier = context.memory().and_then(|it| it.job.as_ref()).filter(|it| {
             !self.is_stored
                 && !context.is_rollback()
                 && it.undoes.is_none()

@@ -97,7 +97,7 @@ impl Restarts<'_> {
         ]
         .into_iter()
         .filter(exists);
-        let is_limited = self.context.run().is_some_and(|it| it.request.snapshots_only_system);
+        let is_limited = self.context.orders.snapshots_only_system;
         ["system", "system_schema"]
             .into_iter()
             .chain(replicated)

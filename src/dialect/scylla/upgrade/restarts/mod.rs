@@ -27,7 +27,7 @@ use crate::{
         journal::{Action, Advance, Job, Journal, MaintenanceTask, Roll, TurnStage},
         observe::PodName,
         outline::{Entry, Section},
-        request::Goal,
+        request::{Goal, Source},
         text::listed,
     },
 };
@@ -62,7 +62,7 @@ impl<'a> Restarts<'a> {
             Goal::Restart => job.chosen.clone(),
             _ => goal.missed_by(view),
         };
-        hosts.retain(|it| context.run().is_some() || context.node(*it).is_some());
+        hosts.retain(|it| !context.by_spec() || context.node(*it).is_some());
         let mut record = stored.cloned().unwrap_or_default();
         roll::include(&mut record, view, &hosts);
         let mut step = Self { context, view, terms, job, record, is_stored: stored.is_some() };
@@ -94,7 +94,7 @@ impl<'a> Restarts<'a> {
     }
 
     fn objections(&self, all: &[Objection]) -> Wait {
-        let Some(run) = self.context.run() else {
+        let Some(run) = self.context.memory().filter(|_| !self.context.by_spec()) else {
             return self.refusals(all);
         };
         let text = |it: &Objection| {
@@ -105,13 +105,15 @@ impl<'a> Restarts<'a> {
 
     fn prepare(&self, host: Option<&Uuid>) -> Result<Task, Wait> {
         let node = self.node(host)?.clone();
-        let action = match self.context.run().and(host) {
-            Some(host) => self.preparation(node, *host)?,
-            None => self.context.gossip_key().action(node),
+        let action = match host {
+            Some(host) if self.context.orders.source != Source::Spec => {
+                self.preparation(node, *host)?
+            }
+            _ => self.context.gossip_key().action(node),
         };
         // A person may have made a contested change since.
         if host.is_some_and(|it| effect::is_reverted(self.context, &self.job, *it))
-            || self.context.run().is_some()
+            || !self.context.by_spec()
         {
             return Ok(runner::uncontested(self.context.input, action)?.into());
         }
@@ -129,8 +131,7 @@ impl<'a> Restarts<'a> {
         if let Some(host) = batch.iter().find(|it| effect::is_reverted(context, &self.job, **it)) {
             return self.prepare(Some(host));
         }
-        if context.run().is_some() { self.restart(batch) } else { self.eviction(batch) }
-            .map(Task::from)
+        if context.by_spec() { self.eviction(batch) } else { self.restart(batch) }.map(Task::from)
     }
 
     /// Returns the hosts that this action stops.
@@ -157,7 +158,7 @@ impl Step for Restarts<'_> {
 
     fn gate(&self, _: Option<&Advance>) -> Result<Task, Wait> {
         let next = roll::next(&self.record, self.view, &self.terms);
-        if self.context.run().is_none() {
+        if self.context.by_spec() {
             self.permit_pods(&next)?;
         }
         if let Next::Prepare(batch) | Next::Stop(batch) = &next {
@@ -185,7 +186,7 @@ impl UpgradeStep for Restarts<'_> {
 
     fn describe(&self) -> Result<Vec<Section>, Wait> {
         let (context, mut terms) = (self.context, self.terms.clone());
-        let Some(run) = context.run() else { return Ok(Vec::new()) };
+
         let raised = self.raised();
         let later = self.view_with(raised.as_ref());
         let view = later.as_ref().unwrap_or(self.view);
@@ -200,7 +201,7 @@ impl UpgradeStep for Restarts<'_> {
         let hosts: Batch = order.iter().flatten().copied().collect();
         preflight::check(context, &self.job, &hosts)?;
         let earlier = self.judge_earlier()?;
-        let mut plan = text::plan(&self.job, &run.request, view, &terms, &order);
+        let mut plan = text::plan(&self.job, context.orders, view, &terms, &order);
         plan.entries.extend(preflight::diffs(context, &self.job, &hosts));
         if let (Goal::Release(to), Some(from)) = (self.job.goal, context.releases().min()) {
             let exact = hosts
@@ -260,7 +261,7 @@ impl UpgradeStep for Restarts<'_> {
         journal: &mut Journal,
         guidance: &mut Guidance,
     ) -> Result<Phase, Wait> {
-        if action.is_none() && !self.is_stored && self.context.run().is_none() {
+        if action.is_none() && !self.is_stored && self.context.by_spec() {
             return Ok(Phase::Preflight);
         }
         let (mut record, batch) =
