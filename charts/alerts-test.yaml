@@ -185,14 +185,14 @@ tests:
       - series: group0_operator_eviction_blocked{namespace="shop", name="db", value="db-1"}
         values: 1x40
       - series: group0_operator_eviction_blocked{namespace="blog", name="db", value="db-0"}
-        values: 1x10 stale
+        values: 1x1 stale
     alert_rule_test:
-      - {alertname: Group0EvictionBlocked, eval_time: 29m, exp_alerts: []}
+      - {alertname: Group0EvictionBlocked, eval_time: 1m, exp_alerts: []}
       - alertname: Group0EvictionBlocked
-        eval_time: 31m
+        eval_time: 3m
         exp_alerts:
           - exp_labels: {severity: warning, namespace: shop, name: db, value: db-1}
             exp_annotations:
               runbook_url: https://docs.example.org/scylladb/drains.html#if-a-drain-waits-for-long
-              summary: "A drain has waited for half an hour to evict the ScyllaDB pod shop/db-1"
+              summary: "A drain has waited for minutes to evict the ScyllaDB pod shop/db-1"
               description: "See why: kubectl events -n shop --for g0u/db. To overrule it: kubectl annotate -n shop pod/db-1 group0.dev/allow-eviction=true"

@@ -34,6 +34,9 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: AGE
       type: date
+    - jsonPath: .status.release
+      name: RELEASE
+      type: string
     - jsonPath: .status.step
       name: STEP
       priority: 1
@@ -474,6 +477,42 @@ spec:
                     maxItems: 100
                     type: array
                 type: object
+              rollout:
+                description: |-
+                  For ScyllaDB clusters only: the operator rolls out each change of the image, the pod template
+                  or scylla.yaml, and makes each move to Raft that a release allows.
+                nullable: true
+                properties:
+                  accept:
+                    description: >-
+                      The risks that a refusal or a halt has named, each as RISK@RUN. An entry holds
+                      for that run only.
+                    items:
+                      maxLength: 100
+                      pattern: ^[a-z-]+@.+$
+                      type: string
+                    maxItems: 32
+                    type: array
+                  enabled:
+                    default: false
+                    description: |-
+                      Restart each outdated pod, one at a time, and halt at the first that fails. The StatefulSets
+                      need the updateStrategy OnDelete. Under scylla-operator, hold its rollout by the readiness
+                      gate group0.dev/rollout. This includes roll.enabled.
+                    type: boolean
+                  snapshotOnlySystem:
+                    default: false
+                    description: Leave your own tables out of the snapshot before a new release.
+                    type: boolean
+                  watchSeconds:
+                    description: |-
+                      Clients must use the first changed pod for this time before a second one stops. The default
+                      is 15, and 0 ignores clients.
+                    maximum: 86400.0
+                    minimum: 0.0
+                    nullable: true
+                    type: integer
+                type: object
               window:
                 description: |-
                   The maintenance window in which the operator may restart nodes and pass the point of no
@@ -565,6 +604,16 @@ spec:
               completedAt:
                 description: When the last node had completed the upgrade.
                 format: date-time
+                nullable: true
+                type: string
+              completedRelease:
+                description: "With spec.rollout: the release of all nodes, while no rollout and no move is left."
+                maxLength: 80
+                nullable: true
+                type: string
+              completedRevision:
+                description: "With spec.rollout: the annotation group0.dev/revision of all pods, while no rollout and no move is left."
+                maxLength: 253
                 nullable: true
                 type: string
               conditions:
@@ -788,7 +837,9 @@ spec:
                       maxLength: 128
                       type: string
                     result:
-                      description: Complete or Cancelled for a run, Recovered or Withdrawn for a recovery.
+                      description: >-
+                        Complete or Cancelled for a move, RolledOut or RolledBack for a rollout,
+                        Recovered or Withdrawn for a recovery.
                       maxLength: 64
                       type: string
                     runID:
@@ -1381,6 +1432,11 @@ spec:
                 - planHash
                 - step
                 type: object
+              release:
+                description: "For ScyllaDB clusters only: the release of the nodes, or their oldest and their newest."
+                maxLength: 80
+                nullable: true
+                type: string
               runID:
                 default: ""
                 description: The id of the run. It changes when a cancelled upgrade starts again.

@@ -1,12 +1,10 @@
 //! Makes the decisions of one reconcile, without I/O. Decides how the reconcile starts, which
 //! actions it plans, and what it writes to the status before and after these actions.
 
-use super::{audit::audit, plan::plan, status};
+use super::{audit::audit, events, plan::plan, status};
 use crate::model::{
     act::{Event, Failure, Order},
-    blocker::Blocker,
-    crd::{Group0Upgrade, Group0UpgradeStatus, HealthFinding, HealthStatus, Phase},
-    finding::{Code, Severity},
+    crd::{Group0Upgrade, Group0UpgradeStatus, Phase},
     journal::{
         Action, Comparison, Contradiction, FailedAction, Intent, Journal, MaintenanceTask, Turn,
     },
@@ -182,7 +180,7 @@ pub fn decide<N: Rules>(
     let status = status::render(&plan, observed, &before, now);
     let change =
         if plan.actions.is_empty() { change(&before, &status) } else { StatusChange::Decisions };
-    let events = events(&plan, &before);
+    let events = [events::milestones(object, &status), events::of_waits(&plan, &before)].concat();
     Decision {
         plan,
         order,
@@ -193,53 +191,6 @@ pub fn decide<N: Rules>(
         before: LastRestart::of(journal),
         no_return_before: journal.point_of_no_return_at,
     }
-}
-
-/// Returns an event if the most important blocker has changed. A blocker causes an event only if it
-/// needs a person or is part of a recovery.
-fn events(plan: &Plan, before: &Group0UpgradeStatus) -> Vec<Event> {
-    let deserves_event = |blocker: &&Blocker| blocker.needs_human() || blocker.is_of_recovery();
-    let first = plan
-        .report
-        .blockers
-        .first()
-        .filter(deserves_event)
-        .filter(|blocker| blocker.reason() != before.reason());
-    let event = |why: &Blocker| Event {
-        reason: why.reason(),
-        pod: why.node().map(|pod| pod.name.clone()),
-        message: why.to_string(),
-        is_warning: why.needs_human(),
-    };
-    let is_new = before.recovery.as_ref().is_none_or(|it| it.to_restore.is_empty());
-    let loss = plan.report.restore_needed().filter(|_| is_new);
-    let loss =
-        loss.map(|message| Event { reason: "RestoreNeeded", pod: None, message, is_warning: true });
-    first.map(event).into_iter().chain(loss).chain(health_events(plan, before)).collect()
-}
-
-/// Returns an event for each new problem of the cluster's health, and one when the last has ended.
-fn health_events(plan: &Plan, before: &Group0UpgradeStatus) -> Vec<Event> {
-    let problems = |health: Option<&'_ HealthStatus>| -> Vec<HealthFinding> {
-        let findings = health.into_iter().flat_map(|health| &health.findings);
-        findings.filter(|it| it.severity == Severity::Problem.name()).cloned().collect()
-    };
-    let (now, known) = (problems(plan.report.health.as_ref()), problems(before.health.as_ref()));
-    let new = now
-        .iter()
-        .filter(|it| !known.iter().any(|old| (&old.code, &old.hosts) == (&it.code, &it.hosts)));
-    let warning = |finding: &HealthFinding| {
-        let reason = Code::ALL.iter().map(|code| code.name()).find(|it| *it == finding.code)?;
-        Some(Event { reason, pod: None, message: finding.message.clone(), is_warning: true })
-    };
-    let has_ended = now.is_empty() && !known.is_empty();
-    let ended = has_ended.then(|| Event {
-        reason: "ProblemsEnded",
-        pod: None,
-        message: "the cluster has no problem any more".into(),
-        is_warning: false,
-    });
-    new.filter_map(warning).chain(ended).collect()
 }
 
 fn plan_and_audit<N: Rules>(
@@ -277,6 +228,9 @@ impl Decision {
                 } else if let Some(logins) = &mut journal.logins {
                     logins.settle(task, error);
                     again_after = RETRY_REQUEST_AFTER;
+                }
+                if let (Some(rollout), None) = (&mut journal.rollout, error) {
+                    rollout.settle(journal.roll.as_mut(), node, task);
                 }
             }
             match outcome {

@@ -7,6 +7,7 @@
 pub mod act;
 pub mod audit;
 pub mod decision;
+mod events;
 pub mod plan;
 pub mod reconcile;
 mod record;

@@ -43,6 +43,13 @@ pub enum Approval {
         /// The id of the run.
         run_id: String,
     },
+    /// The restart of the last ScyllaDB pod that has the former release.
+    Release {
+        /// The id of the run.
+        run_id: String,
+        /// The new release.
+        release: String,
+    },
 }
 
 impl fmt::Display for Approval {
@@ -73,6 +80,12 @@ impl fmt::Display for Approval {
                  suspend ScyllaDB Manager, and take the key out of any source from which the \
                  ConfigMap is applied. Then, to approve restarts and move, set spec.approvedRunID \
                  to {run_id}"
+            ),
+            Self::Release { run_id, release } => write!(
+                f,
+                "all pods but one run {release}. The last one is the point of no return: after it, \
+                 only a backup brings the former release back. Watch your applications for as long \
+                 as you like. Then, to approve, set spec.approvedRunID to {run_id}"
             ),
             Self::Run { run_id } => {
                 write!(

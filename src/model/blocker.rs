@@ -153,7 +153,7 @@ blockers! {
     /// carry out a recovery plan. Ends when `spec.approvedRunID` or `recovery.approvedPlanHash` is
     /// set to the value in the message.
     AwaitingApproval { of: Approval }: ByDecision => match of {
-        Approval::Run { .. } | Approval::Topology { .. } | Approval::Roll { .. } | Approval::Schema { .. } => row(of.to_string()),
+        Approval::Run { .. } | Approval::Topology { .. } | Approval::Roll { .. } | Approval::Schema { .. } | Approval::Release { .. } => row(of.to_string()),
         Approval::Plan { .. } => row(of.to_string()).page("Approve"),
         Approval::DatabaseRecovery { .. } => {
             row(of.to_string()).how_to("scylladb/recover")
@@ -207,6 +207,18 @@ blockers! {
          `kubectl logs --all-containers {pod}`, also with --previous, and fix the cause. Then delete the pod once \
          `kubectl group0 ok-to-stop {pod}` says yes"
     )).how_to("scylladb/upgrade"),
+    /// With `spec.rollout`, a pod starts, clients are counted, or `spec.pacing` applies. Ends by itself, or with
+    /// `RolloutHalted`.
+    RolloutWaits { why: String }: AsSpecified => row(format!("the rollout waits for {why}")),
+    /// The new image or `scylla.yaml` must reach no further pod. Ends with the commit that the message names.
+    RolloutRefused { why: String }: ByRepair => row(format!("no pod gets the change: {why}")).how_to("scylladb/rollout"),
+    /// `spec.rollout` is on, but the StatefulSet lacks `OnDelete`, or the `ScyllaCluster` lacks the readiness gate. Ends when
+    /// it has that.
+    RolloutUnguarded { why: String }: ByRepair => row(format!("spec.rollout guards nothing yet: {why}")).how_to("scylladb/rollout"),
+    /// A pod has failed with the new image or `scylla.yaml`. Ends when the change is reverted or corrected.
+    RolloutHalted { pod: String, why: String, way: String }: ByRepair => row(format!(
+        "the rollout has halted at {pod}: {why}. {way}"
+    )).how_to("scylladb/rollout"),
     /// scylla-operator may replace a node by itself. If it did so during the upgrade, both the
     /// replacement and the upgrade would hang. Ends when automatic replacement is turned off.
     NodesReplaced { set: String, remedy: String }: ByRepair => row(format!(

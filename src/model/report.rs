@@ -13,6 +13,10 @@ pub struct ClusterReport {
     pub(crate) nodes: BTreeMap<PodName, NodeReport>,
     /// The number of nodes that have done the present part of the upgrade.
     pub(crate) done: usize,
+    /// The releases of the nodes, if the dialect has any.
+    pub(crate) release: Option<String>,
+    /// The revision with which the user has marked all pods.
+    pub(crate) revision: Option<String>,
     pub(crate) has_quorum: Option<bool>,
     pub(crate) has_group: Option<bool>,
     pub(crate) is_schema_on_raft: Option<bool>,

@@ -63,6 +63,8 @@ pub(crate) enum Source {
     Command,
     /// A spec asks for a move to Raft.
     Spec,
+    /// A spec asks that the pods get their present template and file.
+    Rollout,
 }
 
 /// The part of an approved request with which another person continues its run.

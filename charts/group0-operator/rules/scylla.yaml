@@ -24,3 +24,7 @@
 - apiGroups: [""]
   resources: [pods/log]
   verbs: [get]
+# To open the readiness gate by which spec.rollout holds scylla-operator.
+- apiGroups: [""]
+  resources: [pods/status]
+  verbs: [patch]

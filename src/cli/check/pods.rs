@@ -30,7 +30,7 @@ use crate::{
     platform::kubernetes::{
         client_of, credentials,
         homes::{self, Network},
-        inspection,
+        image, inspection,
         kubeconfig::{self, Choice},
         scylla_operator::{self, CLUSTER_LABEL},
     },
@@ -224,7 +224,7 @@ impl Namespace {
         let container = pods.first().map(|pod| pod.container.clone()).unwrap_or_default();
         let (namespace, options) = (self.name.clone(), self.options.clone());
         let mut facts = self.facts(&pods, sets, running).await;
-        self.add_crashes(&mut facts, &nodes, &container).await;
+        self.add_crashes(&mut facts, &nodes, running, &container).await;
         Found {
             nodes,
             shell: Shell::Pod { namespace, container: container.clone(), options },
@@ -251,14 +251,17 @@ impl Namespace {
             let file = inspection::file(&self.client, set, &cluster).await.and_then(Result::ok);
             for Candidate { pod, ordinal, ordered, .. } in own {
                 let is_ordered = *ordered && *ordinal > 0 && !scylla_operator::manages(set);
-                let machine = running
-                    .iter()
-                    .find(|it| it.name_any() == *pod)
-                    .and_then(|it| it.spec.as_ref()?.node_name.clone());
+                let found = running.iter().find(|it| it.name_any() == *pod);
+                let machine = found.and_then(|it| it.spec.as_ref()?.node_name.clone());
                 let is_own_seed = homes::is_own_seed(set, &cluster, pod, file.as_ref());
                 all.insert(
                     pod.clone(),
-                    PodFacts { is_own_seed, is_ordered, ..PodFacts::new(machine, file.as_ref()) },
+                    PodFacts {
+                        machine,
+                        is_own_seed,
+                        is_ordered,
+                        ..image::next_start(set, found, &cluster, file.as_ref())
+                    },
                 );
             }
         }
@@ -269,15 +272,18 @@ impl Namespace {
         &self,
         all: &mut BTreeMap<String, PodFacts>,
         nodes: &[Node],
+        running: &[Pod],
         container: &str,
     ) {
         let pods = &Api::namespaced(self.client.clone(), &self.name);
         let mut reads = Vec::new();
         for (name, facts) in all {
-            if nodes.iter().any(|it| it.name == *name && it.answer.is_err()) {
+            if nodes.iter().any(|it| it.name == *name && it.answer.is_err())
+                && let Some(pod) = running.iter().find(|it| it.name_any() == *name)
+            {
                 reads.push(async move {
                     facts.crash =
-                        inspection::crash(pods, name, container.into()).await.map(|it| it.text);
+                        inspection::crash(pods, pod, container.into()).await.map(|it| it.text);
                 });
             }
         }

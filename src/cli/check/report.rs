@@ -94,7 +94,7 @@ impl CheckReport {
             findings: verdict.findings,
             notes: verdict.notes,
             next,
-            route: route::of(answers, USUAL_END),
+            route: route::of(answers, USUAL_END, !matches!(shell, Shell::Machine)),
             route_command: None,
             command: is_curable.then(|| format!("group0-operator explain scylladb/{page}")),
         }

@@ -185,7 +185,11 @@ fn since(status: &Group0UpgradeStatus) -> Option<Timestamp> {
 fn progress(status: &Group0UpgradeStatus, dialect: Dialect) -> Option<NodesDone> {
     let (done, total) = status.progress.split_once('/')?;
     let is_final = status.point_of_no_return_at.is_some() || status.phase == Phase::Complete;
-    let means = profile(dialect).done_means[usize::from(is_final)];
+    let means = if status.journal.as_ref().is_some_and(|it| it.rolls_out()) {
+        "have the change"
+    } else {
+        profile(dialect).done_means[usize::from(is_final)]
+    };
     Some(NodesDone { done: done.parse().ok()?, total: total.parse().ok()?, means })
 }
 

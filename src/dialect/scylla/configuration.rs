@@ -12,6 +12,21 @@ use crate::model::{
     observe::{Configuration, InEffect},
     request::Settings,
 };
+use sha2::{Digest as _, Sha256};
+
+/// Moves and recoveries write these keys, and make the restarts that they need.
+const NOT_ROLLED_OUT: [&str; 6] = [
+    GOSSIP_KEY,
+    super::gossip_key::GossipKey::Schema.name(),
+    "recovery_leader",
+    "replace_node_first_boot",
+    "ignore_dead_nodes_for_replace",
+    "seed_provider",
+];
+
+fn hash(text: &str) -> String {
+    format!("{:.8x}", Sha256::digest(text))
+}
 
 impl Configuration {
     /// Reads a file. ScyllaDB's parser accepts more than ours, so each line counts alone if the whole fails.
@@ -48,6 +63,17 @@ impl Configuration {
         changed
             .map(|(key, _)| (key.clone(), written(&String::from_utf8_lossy(&self.bytes), key)))
             .collect()
+    }
+
+    /// Returns each key that a rollout brings to the pods, as `KEY=HASH`.
+    pub(crate) fn hashed_keys(&self) -> impl Iterator<Item = (&String, String)> {
+        let all = self.keys.iter().filter(|it| !NOT_ROLLED_OUT.contains(&it.0.as_str()));
+        all.map(|(key, value)| (key, format!("{key}={}", hash(&unquoted(value).to_string()))))
+    }
+
+    /// Changes with those keys, and not with comments or spelling.
+    pub(crate) fn fingerprint(&self) -> String {
+        hash(&self.hashed_keys().map(|it| it.1).collect::<String>())
     }
 
     pub(crate) fn forces_gossip(&self) -> bool {

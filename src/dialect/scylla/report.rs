@@ -5,6 +5,7 @@ use super::{
         answer::Node,
         facts::Migration,
         identity::{belongs, main_cluster},
+        release::Release,
         survey::Survey,
         view::View,
     },
@@ -23,18 +24,39 @@ use crate::model::{
     report::{ClusterReport, NodeAnswer, NodeReport, Preparation, RecoveryReport, recovery_id},
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use std::collections::BTreeSet;
 
 /// The characters of a plan's hash that name it in the history.
 const PLAN_NAME_CHARS: usize = 8;
 
 pub(super) fn report(plan: &Plan, observed: &Observation) -> ClusterReport {
+    let releases: BTreeSet<Release> =
+        observed.answers().filter_map(|it| it.facts.version.parse().ok()).collect();
+    let ends: BTreeSet<_> = releases.first().into_iter().chain(releases.last()).collect();
+    let revisions: BTreeSet<_> =
+        observed.reach.hosting.homes.values().map(|it| &it.revision).collect();
+    let done = if plan.journal.rolls_out() {
+        let open = plan
+            .journal
+            .roll
+            .as_ref()
+            .map(|it| it.turns.len() - it.in_stage(TurnStage::Done).count());
+        open.map_or(0, |it| observed.nodes.len().saturating_sub(it))
+    } else {
+        observed.answers().filter(|node| is_final(node)).count()
+    };
     ClusterReport {
+        release: ends
+            .iter()
+            .map(ToString::to_string)
+            .reduce(|oldest, newest| format!("{oldest},{newest}")),
+        revision: if let [one] = Vec::from_iter(revisions)[..] { one.clone() } else { None },
         nodes: observed
             .nodes
             .iter()
             .map(|(name, view)| (name.clone(), node(view, in_roll(plan, name))))
             .collect(),
-        done: observed.answers().filter(|node| is_final(node)).count(),
+        done,
         has_quorum: has_quorum(plan, observed),
         has_group: observed.every(|node| node.facts.group.is_some()),
         is_schema_on_raft: observed.every(|node| node.facts.schema == Migration::Raft),
@@ -78,10 +100,9 @@ fn has_quorum(plan: &Plan, observed: &Observation) -> Option<bool> {
 /// Returns the state of a pod in the roll, until the move begins.
 fn in_roll(plan: &Plan, pod: &PodName) -> Option<&'static str> {
     let journal = &plan.journal;
-    let roll = journal
-        .roll
-        .as_ref()
-        .filter(|_| journal.point_of_no_return_at.or(journal.cancelled_at).is_none())?;
+    let roll = journal.roll.as_ref().filter(|_| {
+        journal.rolls_out() || journal.point_of_no_return_at.or(journal.cancelled_at).is_none()
+    })?;
     Some(match roll.turns.iter().find(|it| it.node == pod.name)?.stage {
         TurnStage::Waiting | TurnStage::Prepared => "awaiting restart",
         TurnStage::Restarting => "restarting",

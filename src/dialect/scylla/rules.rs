@@ -63,6 +63,7 @@ impl Rules for ScyllaNode {
                 .blockers
                 .splice(0..0, racks.filter_map(|it| input.set_of(it).err()).take(1));
         }
+        upgrade::admit(input, &mut plan);
         due::leave_to_plugin(input, &mut plan);
         writers::report(input, &mut plan);
         plan.report.health = Some(status);

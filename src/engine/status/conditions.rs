@@ -125,6 +125,7 @@ fn is_stalled(plan: &Plan, cluster: &ClusterReport) -> bool {
                         | Approval::Topology { .. }
                         | Approval::Roll { .. }
                         | Approval::Schema { .. }
+                        | Approval::Release { .. }
                 }
                 | Blocker::Cancelled
         )

@@ -12,7 +12,7 @@ pub use journal::{journal, write as write_journal};
 use crate::model::{
     blocker::Blocker,
     crd::{FindingStatus, Group0UpgradeStatus, Phase, Run, Stall},
-    journal::Action,
+    journal::{Action, Work},
     manual,
     observe::{Object, Observation},
     plan::Plan,
@@ -32,8 +32,8 @@ const MAX_LINE_CHARS: usize = 256;
 const MAX_FINDINGS: usize = 16;
 /// The number of runs in the history.
 const MAX_RUNS: usize = 10;
-/// The maximum number of characters of an approver's name, as in the CRD.
-const MAX_APPROVER_CHARS: usize = 253;
+/// The maximum number of characters of an approver's name or a revision, as in the CRD.
+const MAX_NAME_CHARS: usize = 253;
 /// The maximum number of overridden safety checks that the history keeps for each run.
 const MAX_OVERRIDDEN: usize = 10;
 
@@ -96,6 +96,13 @@ fn of_report(
         history: history(plan, recovered, object, before, now),
         ..Group0UpgradeStatus::default()
     };
+    status.release = cluster.release.clone().or_else(|| before.release.clone());
+    if status.phase == Phase::Complete
+        && plan.journal.rollout.as_ref().is_some_and(|it| it.work == Work::Nothing)
+    {
+        status.completed_release.clone_from(&cluster.release);
+        status.completed_revision = cluster.revision.as_ref().map(|it| cut(it, MAX_NAME_CHARS));
+    }
     journal::write(&plan.journal, &mut status);
     status.conditions =
         conditions::all(plan, cluster, before, &status.message, object.generation, now);
@@ -126,7 +133,7 @@ fn history(
     now: Timestamp,
 ) -> Vec<Run> {
     let mut history = before.history.clone();
-    let ended = [recovered, run(plan, now)];
+    let ended = [recovered, rollout(plan), run(plan, now)];
     let approver = |run: &Run| {
         object.approvals.get(if run.plan_hash.is_empty() { &run.run_id } else { &run.plan_hash })
     };
@@ -135,9 +142,15 @@ fn history(
         // from the history. It must not be added again.
         let is_past = history.len() >= MAX_RUNS
             && history.iter().all(|known| known.ended_at.0 > run.ended_at.0);
-        if !is_past && history.iter().all(|known| known.run_id != run.run_id) {
-            let approved_by =
-                approver(&run).map_or_else(String::new, |by| cut(by, MAX_APPROVER_CHARS));
+        // The id of a recovery begins with that of the run, and a later run may have begun.
+        let is_same = |known: &Run| {
+            known.run_id == run.run_id
+                || (plan.journal.rollout.is_some()
+                    && !run.plan_hash.is_empty()
+                    && known.plan_hash == run.plan_hash)
+        };
+        if !is_past && !history.iter().any(is_same) {
+            let approved_by = approver(&run).map_or_else(String::new, |by| cut(by, MAX_NAME_CHARS));
             history.push(Run { approved_by, ..run });
         }
     }
@@ -156,17 +169,34 @@ fn run(plan: &Plan, now: Timestamp) -> Option<Run> {
         _ => return None,
     };
     Some(Run {
-        run_id: journal.run_id.clone(),
-        started_at: Time(journal.started_at.unwrap_or(now)),
-        ended_at: Time(ended_at.unwrap_or(now)),
+        overridden: journal.overridden.iter().take(MAX_OVERRIDDEN).cloned().collect(),
+        ..entry(&journal.run_id, journal.started_at.unwrap_or(now), ended_at.unwrap_or(now), result)
+    })
+}
+
+fn rollout(plan: &Plan) -> Option<Run> {
+    let last = plan.journal.rollout.as_ref()?.ended.as_ref()?;
+    Some(entry(
+        &last.run_id,
+        last.started_at,
+        last.at,
+        if last.is_rollback { "RolledBack" } else { "RolledOut" },
+    ))
+}
+
+fn entry(run_id: &str, started_at: Timestamp, ended_at: Timestamp, result: &str) -> Run {
+    Run {
+        run_id: run_id.into(),
+        started_at: Time(started_at),
+        ended_at: Time(ended_at),
         result: result.into(),
         approved_by: String::new(),
-        overridden: journal.overridden.iter().take(MAX_OVERRIDDEN).cloned().collect(),
+        overridden: Vec::new(),
         plan_hash: String::new(),
         excluded: Vec::new(),
         schema_changes_off_millis: None,
         waiting_for_proof_millis: None,
-    })
+    }
 }
 
 fn step(plan: &Plan) -> String {
@@ -190,6 +220,9 @@ fn message(plan: &Plan) -> String {
     }
     match plan.report.phase {
         Phase::Cancelled => "no node has the setting consistent_cluster_management any more".into(),
+        Phase::Complete if plan.journal.rollout.is_some() => {
+            "no rollout and no move is left: the operator waits for the next change".into()
+        }
         Phase::Complete => "every node has completed the upgrade and belongs to the same group 0: \
                             the operator has nothing left to do"
             .into(),

@@ -36,6 +36,7 @@ pub(super) fn journal<'a>(
         roll: None,
         changes: std::collections::BTreeMap::new(),
         maintenance: None,
+        rollout: None,
         contested: None,
         logins: None,
         comparison: None,

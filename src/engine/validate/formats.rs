@@ -1,7 +1,7 @@
 //! Checks values in the user's file against the patterns and formats of the CRD, and describes each
 //! pattern in words. A test fails if the CRD has a pattern that this module does not check.
 
-use crate::model::crd::{DURATION, HOST_ID, HOUR, OBJECT_NAME};
+use crate::model::crd::{CONSENT, DURATION, HOST_ID, HOUR, OBJECT_NAME};
 use k8s_openapi::jiff::Timestamp;
 use kube::core::Duration;
 
@@ -13,6 +13,7 @@ pub(super) fn wanted(
 ) -> Option<&'static str> {
     let (holds, what) = match (pattern, format) {
         (Some(DURATION), _) => (is_duration(text), "a duration like 90s, 5m or 1h30m"),
+        (Some(CONSENT), _) => (is_consent(text), "RISK@RUN, as a halt has printed it"),
         (Some(HOUR), _) => (is_hour(text), "a time of the day like 22:00"),
         (Some(HOST_ID), _) => {
             (uuid::Uuid::try_parse(text).is_ok() && text.len() == 36, "a host id (a UUID)")
@@ -39,6 +40,11 @@ fn is_duration(text: &str) -> bool {
         && text.parse::<Duration>().is_ok()
 }
 
+fn is_consent(text: &str) -> bool {
+    let (risk, run) = text.split_once('@').unwrap_or_default();
+    !risk.is_empty() && !run.is_empty() && risk.chars().all(|c| c.is_ascii_lowercase() || c == '-')
+}
+
 fn is_hour(text: &str) -> bool {
     let number =
         |part: &str, below: u8| part.len() == 2 && part.parse().is_ok_and(|n: u8| n < below);
@@ -63,7 +69,7 @@ mod tests {
         for line in yaml.lines().filter_map(|line| line.trim().strip_prefix("pattern: ")) {
             let pattern = line.trim_matches(['"', '\'']).replace("\\\\", "\\");
             assert!(
-                [DURATION, HOUR, HOST_ID, OBJECT_NAME].contains(&pattern.as_str()),
+                [CONSENT, DURATION, HOUR, HOST_ID, OBJECT_NAME].contains(&pattern.as_str()),
                 "{pattern}"
             );
         }

@@ -9,6 +9,7 @@ mod approvals;
 mod eviction;
 mod generate;
 mod meta;
+mod rollout;
 mod spec;
 mod spec_parts;
 mod status;
@@ -16,6 +17,8 @@ mod status_parts;
 
 pub use eviction::{ConsistencyLevel, EvictionSpec};
 pub use generate::{FILE_NAME, yaml};
+pub(crate) use rollout::CONSENT;
+pub use rollout::RolloutSpec;
 pub use spec::{Group0Upgrade, Group0UpgradeSpec};
 pub use spec_parts::{
     Backup, ClusterRef, ConfirmedDead, DURATION, Deadlines, Dialect, GuardOverride, HOST_ID, HOUR,

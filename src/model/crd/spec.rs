@@ -47,6 +47,7 @@ const NOT_AUTOMATIC: &str = "self.clusterRef.dialect != 'ScyllaDB' || !has(self.
         json_path = ".status.conditions[?(@.type==\"Stalled\")].status"
     ),
     printcolumn(name = "AGE", type_ = "date", json_path = ".metadata.creationTimestamp"),
+    printcolumn(name = "RELEASE", type_ = "string", json_path = ".status.release"),
     printcolumn(name = "STEP", type_ = "string", json_path = ".status.step", priority = 1),
     printcolumn(name = "LEADER", type_ = "string", json_path = ".status.leader", priority = 1),
     printcolumn(name = "ETA", type_ = "string", json_path = ".status.eta", priority = 1),
@@ -125,6 +126,10 @@ pub struct Group0UpgradeSpec {
     /// operator's chart.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub eviction: Option<super::EvictionSpec>,
+    /// For ScyllaDB clusters only: the operator rolls out each change of the image, the pod template
+    /// or scylla.yaml, and makes each move to Raft that a release allows.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rollout: Option<super::RolloutSpec>,
 }
 
 impl Group0Upgrade {
@@ -153,6 +158,7 @@ impl Group0UpgradeSpec {
             recovery: Recovery::default(),
             roll: None,
             eviction: None,
+            rollout: None,
         }
     }
 
@@ -164,6 +170,12 @@ impl Group0UpgradeSpec {
     }
 
     pub(crate) fn enabled_roll(&self) -> Option<&RollSpec> {
-        self.roll.as_ref().filter(|it| it.enabled)
+        static USUAL: RollSpec = RollSpec { enabled: false, ignore_keyspaces: Vec::new() };
+        Some(self.roll.as_ref().unwrap_or(&USUAL))
+            .filter(|it| it.enabled || self.enabled_rollout().is_some())
+    }
+
+    pub(crate) fn enabled_rollout(&self) -> Option<&super::RolloutSpec> {
+        self.rollout.as_ref().filter(|it| it.enabled)
     }
 }

@@ -186,6 +186,15 @@ pub struct Group0UpgradeStatus {
     #[serde(default)]
     #[schemars(with = "Vec<ConditionSchema>")]
     pub conditions: Vec<Condition>,
+    /// For ScyllaDB clusters only: the release of the nodes, or their oldest and their newest.
+    #[schemars(length(max = 80))]
+    pub release: Option<String>,
+    /// With spec.rollout: the release of all nodes, while no rollout and no move is left.
+    #[schemars(length(max = 80))]
+    pub completed_release: Option<String>,
+    /// With spec.rollout: the annotation group0.dev/revision of all pods, while no rollout and no move is left.
+    #[schemars(length(max = 253))]
+    pub completed_revision: Option<String>,
     /// The operator's memory. Do not rely on its fields: they change from release to release.
     #[serde(default)]
     #[schemars(schema_with = "opaque")]

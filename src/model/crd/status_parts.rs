@@ -417,7 +417,7 @@ pub struct Run {
     /// When the run or the recovery ended.
     #[schemars(with = "TimeSchema")]
     pub ended_at: Time,
-    /// Complete or Cancelled for a run, Recovered or Withdrawn for a recovery.
+    /// Complete or Cancelled for a move, RolledOut or RolledBack for a rollout, Recovered or Withdrawn for a recovery.
     #[schemars(length(max = 64))]
     pub result: String,
     /// The user who approved with the kubectl plugin, or unknown after a plain patch. Empty if no

@@ -99,6 +99,8 @@ pub enum MaintenanceTask {
         install: Option<Box<Install>>,
         needs_clean_stop: bool,
     },
+    /// Open the readiness gate of the pod with this `uid`.
+    Admit { uid: String },
 }
 
 /// The work on a node between its stop and its start.
@@ -152,6 +154,7 @@ impl MaintenanceTask {
                 let keys: Vec<_> = it.settings.keys().map(String::as_str).collect();
                 write!(f, "change {} in scylla.yaml of {node}", keys.join(", "))
             }
+            Self::Admit { .. } => write!(f, "open the readiness gate of {node}"),
             Self::Restart { .. } => write!(f, "restart {node}"),
         }
     }

@@ -14,6 +14,7 @@ mod job;
 mod maintenance;
 mod recovery;
 mod roll;
+mod rollout;
 mod stall;
 pub(crate) mod watch;
 
@@ -35,6 +36,8 @@ pub use recovery::{
 };
 pub use roll::Roll;
 pub(crate) use roll::{Turn, TurnStage};
+pub use rollout::Rollout;
+pub(crate) use rollout::{Ended, Loaded, Work};
 pub use stall::StallClass;
 pub(crate) use watch::Watch;
 
@@ -121,6 +124,8 @@ pub struct Journal {
     pub logins: Option<Logins>,
     /// Whether the move of the topology has kept the metadata.
     pub comparison: Option<Comparison>,
+    /// The memory of `spec.rollout`.
+    pub rollout: Option<Box<Rollout>>,
     /// The run of a command on machines. It has a file of its own, so no object can supply it.
     #[serde(skip)]
     pub maintenance: Option<Box<Maintenance>>,
@@ -217,6 +222,7 @@ impl Journal {
     /// Returns the journal for the next run of the upgrade. It keeps only:
     ///
     /// * the epoch, the last recovery and the highest committed log index
+    /// * the result of the last move, and the memory of `spec.rollout`
     /// * the records of StatefulSets and of unresponsive hosts
     /// * which host runs in which pod, with each node's counts of retries and restarts reset
     /// * the record of the last restart, because the operator may not have observed its effect yet
@@ -238,6 +244,9 @@ impl Journal {
             unresponsive: self.unresponsive,
             recovery: self.recovery,
             database_recovery: self.database_recovery,
+            own_hosts: self.own_hosts,
+            comparison: self.comparison.filter(|it| *it != Comparison::Due),
+            rollout: self.rollout,
             ..Self::begin(run_id, now)
         }
     }
@@ -273,6 +282,11 @@ impl Journal {
     pub(crate) fn is_contested(&self, action: &Action) -> bool {
         const CHANGES_MAX: u32 = 3;
         self.times_made(action) >= CHANGES_MAX
+    }
+
+    /// Whether the present run gives pods a new template or file.
+    pub(crate) fn rolls_out(&self) -> bool {
+        self.rollout.as_ref().is_some_and(|it| it.work == Work::Change)
     }
 
     /// Returns the record of this node, or an empty record if there is none.

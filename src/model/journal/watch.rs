@@ -2,7 +2,7 @@
 
 use crate::model::observe::Traffic;
 use k8s_openapi::jiff::Timestamp;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
@@ -46,7 +46,8 @@ pub(crate) struct Harm {
 }
 
 /// The counts since the last restart of any node, or since the last break.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub(crate) struct Trial {
     pub began_at: Timestamp,
     pub counted_at: Timestamp,
@@ -54,12 +55,25 @@ pub(crate) struct Trial {
     /// It begins anew after each count that shows harm, so that old errors decide nothing.
     pub tally: Tally,
     pub tallied_from: Timestamp,
-    pub suspicions: BTreeMap<(Group, Aspect), Suspicion>,
+    #[serde(serialize_with = "as_pairs", deserialize_with = "from_pairs")]
+    pub suspicions: Suspicions,
     pub verdict: Verdict,
 }
 
+type Suspicions = BTreeMap<(Group, Aspect), Suspicion>;
+
+/// The keys of JSON are texts.
+fn as_pairs<S: Serializer>(all: &Suspicions, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_seq(all)
+}
+
+fn from_pairs<'a, D: Deserializer<'a>>(deserializer: D) -> Result<Suspicions, D::Error> {
+    Vec::<(_, _)>::deserialize(deserializer).map(BTreeMap::from_iter)
+}
+
 /// The texts are for people. That of a wait does not change with each count.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub(crate) enum Verdict {
     Pass,
     Wait(String),
@@ -67,7 +81,8 @@ pub(crate) enum Verdict {
 }
 
 /// Nodes that are judged together. Each text names a data centre.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub(crate) enum Group {
     Node(Uuid),
     Changed(String),
@@ -75,14 +90,16 @@ pub(crate) enum Group {
     Whole(String),
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub(crate) enum Aspect {
     Errors,
     Traffic,
 }
 
 /// Harm that no later count has ruled out.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub(crate) struct Suspicion {
     /// Its size when it appeared, or when it last faded.
     pub size: u64,

@@ -104,6 +104,25 @@ pub struct Home {
     pub check: Option<Result<(), String>>,
     /// Why ssh does not let this program in, although the machine is alive.
     pub lockout: Option<String>,
+    /// The image of the pod, and that of its successor.
+    pub image: Image,
+    /// Whether its `scylla.yaml` decides the name of the cluster, and no argument does.
+    pub reads_name: bool,
+    /// Whether the pod's readiness gate is open, if it has ours.
+    pub is_admitted: Option<bool>,
+    /// The pod's annotation `group0.dev/revision`.
+    pub revision: Option<String>,
+}
+
+/// The images of a pod and of its template, by the releases that their tags name.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Image {
+    /// Whether the two differ.
+    pub changes: bool,
+    /// That of the pod.
+    pub release: Option<String>,
+    /// That of the template.
+    pub next_release: Option<String>,
 }
 
 /// What Kubernetes remembers of the node in a pod.

@@ -19,7 +19,7 @@ pub use group0_types::{
     Evidence, GroupId, HostId, Incarnation, Micros, PlanState, Position, Procedure, StoredPlan,
     UpgradeState, UpgradeStep, Wait, WaitKind,
 };
-pub use hosting::{Claim, Copied, Fence, Home, Hosting, Seeding, Traces};
+pub use hosting::{Claim, Copied, Fence, Home, Hosting, Image, Seeding, Traces};
 pub use inspection::{Configuration, InEffect, Inspection, Mishap, Service};
 pub use packages::Packages;
 pub use pod::{KubernetesNode, Pod, PodState};

@@ -1,8 +1,9 @@
 //! Describes the place of each ScyllaDB pod for a recovery: its claims, its Service and its machine.
 
 use super::{
+    image,
     observed::{Cached, REVISION, Reader},
-    pod::OUT_OF_SERVICE,
+    pod::{OUT_OF_SERVICE, is_admitted},
     scylla_operator,
     settings::{command_text, container, place, values},
     template,
@@ -38,6 +39,9 @@ use std::{
 
 /// The annotation of a StatefulSet with which a person vouches that the network plugin gives a new pod its former IP.
 const STABLE_POD_IPS: &str = "group0.dev/stable-pod-ips";
+
+/// The annotation of a pod template that `status.completedRevision` repeats.
+const USERS_REVISION: &str = "group0.dev/revision";
 
 /// The objects of a namespace that are not watched, because they matter only while a pod is silent.
 #[derive(Default)]
@@ -139,6 +143,10 @@ pub(super) fn hosting(
             reader.caches.revisions.get(namespace, it.labels().get(REVISION)?).ok()?
         });
         let home = Home {
+            image: image::of(&set, pod.as_deref(), cluster),
+            reads_name: image::reads_name(&set, cluster),
+            is_admitted: pod.as_deref().and_then(is_admitted),
+            revision: pod.as_ref().and_then(|it| it.annotations().get(USERS_REVISION).cloned()),
             seed_argument: template::seed_argument(&set),
             differs_only_in_seeds: revision
                 .is_some_and(|it| template::differs_only_in_seeds(&set, &it)),

@@ -15,7 +15,10 @@ use crate::{
     },
 };
 use futures::future::join_all;
-use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Pod};
+use k8s_openapi::{
+    api::{apps::v1::StatefulSet, core::v1::Pod},
+    jiff::Timestamp,
+};
 use kube::{Api, Client, api::LogParams};
 use std::{sync::Arc, time::Duration};
 use tokio::time::timeout;
@@ -69,7 +72,7 @@ pub(super) async fn add(
     }
 }
 
-/// Adds the crashes of these pods, whose containers run while their nodes are silent.
+/// Adds the crashes of these pods, whose nodes are silent.
 pub(super) async fn add_crashes(
     client: &Client,
     reader: &Reader,
@@ -86,15 +89,25 @@ pub(super) async fn add_crashes(
             && let Ok(Some(pod)) = reader.caches.pods.get(Some(&reader.namespace), &name.name)
         {
             reads.push(async move {
-                seen.mishap = crash(pods, &name.name, container_of(&pod, cluster)).await;
+                seen.mishap = crash(pods, &pod, container_of(&pod, cluster)).await;
             });
         }
     }
     join_all(reads).await;
 }
 
-/// Returns the last recent crash under supervisord, which no status of the pod shows.
-pub(crate) async fn crash(pods: &Api<Pod>, name: &str, container: String) -> Option<Mishap> {
+/// Returns the last recent crash. No status of the pod shows one under supervisord.
+pub(crate) async fn crash(pods: &Api<Pod>, pod: &Pod, container: String) -> Option<Mishap> {
+    if let Some((at, code)) = super::pod::last_failure(pod, &container)
+        && Timestamp::now().duration_since(at).as_secs() <= CRASH_SECONDS
+    {
+        return Some(Mishap {
+            at,
+            is_crash: true,
+            text: format!("its container has crashed with code {code}"),
+        });
+    }
+    let name = pod.metadata.name.as_deref()?;
     let wanted = LogParams {
         container: Some(container),
         since_seconds: Some(CRASH_SECONDS),

@@ -26,7 +26,9 @@ mod platform;
 mod pod;
 
 pub(crate) mod homes;
+pub(crate) mod image;
 pub(crate) mod inspection;
+mod measurements;
 #[doc(hidden)]
 pub mod replacement;
 pub mod requests;

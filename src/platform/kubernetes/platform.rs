@@ -24,7 +24,8 @@ use crate::{
         act::{Event, Failure, Order, Stored},
         crd::{Dialect, Group0Upgrade, Group0UpgradeSpec, Group0UpgradeStatus},
         error::api_error_text,
-        journal::{Action, DatabaseTask},
+        guidance::Needs,
+        journal::{Action, DatabaseTask, MaintenanceTask},
         observe::{Claim, Object, Observation, Part, PodName, PodState, Reach},
     },
 };
@@ -105,6 +106,15 @@ impl KubernetesPlatform {
     /// Returns a handle that is notified of every change of a node.
     pub fn nodes_changed(&self) -> Arc<Notify> {
         self.nodes_changed.clone()
+    }
+
+    /// Takes the measurements of a rollout for the next observation.
+    pub(super) async fn measure(&mut self, needs: &Needs) {
+        if let Some(cached) = &self.cached
+            && self.spec().is_some_and(|it| it.enabled_rollout().is_some())
+        {
+            Box::pin(self.scylla.measure(cached, needs)).await;
+        }
     }
 
     fn upgrades(&self) -> Api<Group0Upgrade> {
@@ -377,9 +387,12 @@ impl Platform for KubernetesPlatform {
                 hosting.copied = self.scylla.copied(&cached, upgrade).await;
                 hosting.lease = Some(self.lease.clone());
                 inspection::add(&self.client, &self.reader, upgrade, &mut hosting).await;
+                self.scylla.measurements.hand_over(&mut hosting);
                 let silent = nodes.iter().filter(|(_, it)| {
                     it.node.known().is_none()
-                        && it.pod.known().is_some_and(|it| it.state == PodState::Running)
+                        && it.pod.known().is_some_and(|it| {
+                            it.state == PodState::Running || it.state.has_crashed()
+                        })
                 });
                 let silent: Vec<_> = silent.map(|it| it.0).collect();
                 inspection::add_crashes(
@@ -420,6 +433,9 @@ impl Platform for KubernetesPlatform {
             Action::RemoveForcedGossip { node } => self.configure(node, GOSSIP_KEY, None).await,
             Action::EnableRaftSchema { node } => {
                 self.configure(node, GossipKey::Schema.name(), GossipKey::Schema.value()).await
+            }
+            Action::Maintain { node, task: MaintenanceTask::Admit { uid } } => {
+                requests::admit(&pods, &node.name, uid).await
             }
             Action::Backup { node } => self.back_up(node, &order.run_id).await,
             Action::Replace { node, uid } => self.replace(node, uid).await,

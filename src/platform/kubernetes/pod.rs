@@ -72,6 +72,33 @@ fn container_status<'a>(pod: &'a ApiPod, container: &str) -> Option<&'a Containe
     statuses.iter().find(|status| status.name == container)
 }
 
+/// The readiness gate by which the operator holds a rollout of scylla-operator.
+pub(super) const GATE: &str = "group0.dev/rollout";
+
+pub(super) fn has_condition(pod: &ApiPod, kind: &str) -> bool {
+    pod.status
+        .iter()
+        .flat_map(|it| &it.conditions)
+        .flatten()
+        .any(|it| it.type_ == kind && it.status == "True")
+}
+
+/// Returns `None` for a pod without our gate.
+pub(super) fn is_admitted(pod: &ApiPod) -> Option<bool> {
+    let gates = pod.spec.as_ref()?.readiness_gates.as_ref()?;
+    gates.iter().any(|it| it.condition_type == GATE).then(|| has_condition(pod, GATE))
+}
+
+/// Returns the time and the exit code of the container's last failure.
+pub(super) fn last_failure(pod: &ApiPod, container: &str) -> Option<(Timestamp, i32)> {
+    let status = container_status(pod, container)?;
+    let ended = [&status.state, &status.last_state]
+        .into_iter()
+        .find_map(|it| it.as_ref()?.terminated.as_ref())?;
+    let has_failed = ended.exit_code != 0 && pod.metadata.deletion_timestamp.is_none();
+    has_failed.then_some((ended.finished_at.as_ref()?.0, ended.exit_code))
+}
+
 pub fn is_running(pod: &ApiPod, container: &str) -> bool {
     // Without that container, its name is wrong, and nothing is known.
     let exists = pod.spec.iter().flat_map(|it| &it.containers).any(|it| it.name == container);

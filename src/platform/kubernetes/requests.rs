@@ -98,6 +98,13 @@ pub async fn touch_pod(pods: &Api<Pod>, name: &str, uid: &str, epoch: u64) -> Re
     done(pods.patch(name, &PatchParams::default(), &Patch::Merge(patch)).await)
 }
 
+/// Opens our readiness gate of the pod with this UID.
+pub async fn admit(pods: &Api<Pod>, name: &str, uid: &str) -> Result<(), Failure> {
+    let condition = json!({"type": super::pod::GATE, "status": "True"});
+    let patch = json!({"metadata": {"uid": uid}, "status": {"conditions": [condition]}});
+    done(pods.patch_status(name, &PatchParams::default(), &Patch::Strategic(patch)).await)
+}
+
 /// Sets the operator's two environment variables (`FLAG` and `HOLD`) in the pod template of a
 /// StatefulSet, or removes them. Fails if the StatefulSet's `resourceVersion` is no longer
 /// `version`. All other fields stay as they are, because a server-side apply changes only fields

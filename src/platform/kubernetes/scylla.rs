@@ -5,6 +5,7 @@ use super::{
     credentials::Stored,
     followed::Followed,
     homes::Network,
+    measurements::Measurements,
     observed::{Cached, Member, Reader},
     replacement::rehearse,
     scylla_operator::replacement,
@@ -32,6 +33,7 @@ use crate::{
     model::{
         act::Failure,
         crd::{ClusterRef, Group0Upgrade, MAX_NODES, ScyllaAccess},
+        guidance::Needs,
         journal::{Action, MaintenanceTask},
         observe::{Copied, HostId, Hosting, Part, PodName, Reach, RemoteNode, Set},
     },
@@ -84,6 +86,7 @@ pub struct Nodes {
     focus: Focus,
     job: Job,
     copying: Copying,
+    pub(super) measurements: Measurements,
 }
 
 impl Nodes {
@@ -103,6 +106,7 @@ impl Nodes {
             focus: Focus::default(),
             job: Job::default(),
             copying: Copying::default(),
+            measurements: Measurements::default(),
         }
     }
 
@@ -128,8 +132,12 @@ impl Nodes {
         if self.secret_data.as_ref().is_none_or(|(_, at)| at.elapsed() >= READ_EVERY) {
             self.take(Stored::read(client, namespace, cluster).await, cluster, limit);
         }
-        let share =
-            |access| Shared { access, focus: self.focus.clone(), changed: self.changed.clone() };
+        let share = |access| Shared {
+            access,
+            focus: self.focus.clone(),
+            changed: self.changed.clone(),
+            quiet: self.measurements.quiet.clone(),
+        };
         let shared = self.access.clone().map(share);
         let pods = Api::namespaced(client.clone(), namespace);
         // A new pod has no address at first.
@@ -272,6 +280,15 @@ impl Nodes {
         Box::pin(self.copying.observe(object, way, routes.into_iter())).await
     }
 
+    /// Takes the measurements that a plan has asked for.
+    pub async fn measure(&mut self, cached: &Cached, needs: &Needs) {
+        let Ok(access) = &self.access else { return };
+        let nodes =
+            cached.members.keys().filter_map(|name| Some((name, self.followed.get(name).ok()?)));
+        let nodes: Vec<_> = nodes.map(|(name, it)| (name, &it.way.0, &it.follow)).collect();
+        self.measurements.take(access, &nodes, needs).await;
+    }
+
     /// Returns why pods cannot be read, and the answers of the members without a pod.
     pub fn reach(&self, cached: &Cached, hosting: Hosting) -> Reach<ScyllaNode> {
         let refuses = |(name, member): &(&PodName, &Member)| match self.followed.get(name) {
@@ -298,6 +315,8 @@ impl Nodes {
             return self.job.repair_logins(access.clone(), routes, action).await;
         } else if let Action::Maintain { task: MaintenanceTask::CompareMetadata, .. } = action {
             return self.job.compare_metadata(access.clone(), routes, action).await;
+        } else if let Action::Maintain { task: MaintenanceTask::CompareViews, .. } = action {
+            return access.compare_views(&routes).await;
         }
         let polled =
             self.followed.get(node).map_err(|why| Failure::Refused(format!("{node}: {why}")))?;

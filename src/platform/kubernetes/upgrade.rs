@@ -62,7 +62,11 @@ pub async fn reconcile_until_deleted(
             Ok(Reconciled::Planned(plan, status)) => {
                 context.metrics.reconciled(&object, &plan.report.blockers, &status);
                 (pause, failures) = (FIRST_PAUSE, 0);
-                wait(&platform, &plan, &mut context).await;
+                let needs = &plan.report.guidance.needs;
+                if needs.traffic.is_none() {
+                    wait(&platform, &plan, &mut context).await;
+                }
+                platform.measure(needs).await;
             }
             Ok(Reconciled::Deposed) => confirm_leadership(&mut context.leads).await,
             Ok(Reconciled::Deleted) => return,

@@ -32,6 +32,22 @@ pub fn is_out_of_service(volume: &PersistentVolume, nodes: &[Arc<Node>]) -> bool
             .all(|term| kubernetes_nodes(term).is_some_and(|names| names.iter().all(is_out)))
 }
 
+/// Whether the volume lies on one machine. Drivers for local disks name it by a label of their own, such as
+/// `local.csi.scylladb.com/node`.
+pub(super) fn is_local(volume: &PersistentVolume) -> bool {
+    let Some(spec) = &volume.spec else { return false };
+    let terms = spec
+        .node_affinity
+        .iter()
+        .flat_map(|it| &it.required)
+        .flat_map(|it| &it.node_selector_terms);
+    let mut labels = terms.flat_map(|it| &it.match_expressions).flatten();
+    spec.local.is_some()
+        || spec.host_path.is_some()
+        || labels
+            .any(|it| matches!(it.key.rsplit('/').next(), Some("hostname" | "node" | "nodename")))
+}
+
 /// Returns the names of the Kubernetes nodes that this selector term allows, or `None` if the term
 /// names none. Other requirements of the term are ignored, because they can only exclude some of
 /// the named Kubernetes nodes.

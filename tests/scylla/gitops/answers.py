@@ -7,7 +7,7 @@ from types import SimpleNamespace
 from typing import Any
 from uuid import UUID
 
-from database import GOSSIP_KEY, LEADER_KEY, REPLACE_KEY, Database, Node
+from database import GOSSIP_KEY, LEADER_KEY, RAFT_KEY, RELEASE, REPLACE_KEY, TIMEOUT_KEY, Database, Node
 from plane import Json
 from scenes import SCENES, replay
 
@@ -17,14 +17,22 @@ select_recorded = replay.select
 
 
 @functools.cache
-def scene(on_gossip: bool) -> Any:
-    return replay.load(SCENES / f"2026.1.11/{'healthy-gossip-a' if on_gossip else 'healthy-3-a'}.json.gz", RECORDED_NET, True)
+def load(name: str) -> Any:
+    return replay.load(SCENES / f"{name}.json.gz", RECORDED_NET, True)
+
+
+def scene(database: Database, node: Node) -> Any:
+    if node.release == RELEASE:
+        return load(f"{RELEASE}/{'healthy-gossip-a' if database.on_gossip else 'healthy-3-a'}")
+    if node.release == "5.4.9":
+        return load(f"5.4.9/{'majority-lost' if database.has_group else 'without-raft'}")
+    return load("6.2.3/never-moved" if database.on_gossip else f"{node.release}/founded-without-raft")
 
 
 def identity(node: Node) -> Json:
     number = int(node.address.rpartition(".")[2])
     addresses = dict.fromkeys(["peer", "ip", "preferred_ip", "rpc_address", "listen_address", "broadcast_address"], node.address)
-    return addresses | {"host_id": node.host, "node": node.host, "rack": "r1", "tokens": [str(number * 10**18)], "gossip_generation": node.generation}
+    return addresses | {"cluster_name": "test", "schema_version": str(UUID(int=1)), "host_id": node.host, "node": node.host, "rack": "r1", "tokens": [str(number * 10**18)], "gossip_generation": node.generation}
 
 
 def gossip_status(node: Node) -> str:
@@ -32,7 +40,7 @@ def gossip_status(node: Node) -> str:
 
 
 def setting(node: Node, row: Json) -> Json:
-    defaults = {GOSSIP_KEY: "false", LEADER_KEY: str(UUID(int=0)), REPLACE_KEY: "", "authenticator": "AllowAllAuthenticator"}
+    defaults = {GOSSIP_KEY: "false", RAFT_KEY: "true", LEADER_KEY: str(UUID(int=0)), REPLACE_KEY: "", "authenticator": "AllowAllAuthenticator"}
     if (name := row["name"]) not in defaults:
         return row | {"value": row["value"].replace(RECORDED_NODE, node.address)}
     value = node.settings.get(name, defaults[name])
@@ -45,12 +53,15 @@ def rows(database: Database, node: Node, table: str, recorded: list[Json]) -> li
     match table.partition(".")[2]:
         case "local":
             return [identity(node)]
+        case "versions":
+            return [{"version": node.release}]
         case "peers":
             return [identity(it) for it in normal if it is not node]
         case "scylla_local":
             return [it | {"value": node.stored_group} if it["key"] == "raft_group0_id" else it for it in recorded]
         case "config":
-            return [setting(node, it) for it in recorded]
+            known = {it["name"]: it for it in recorded} | {TIMEOUT_KEY: {"name": TIMEOUT_KEY, "source": "default", "type": "integer", "value": "2000"}}
+            return [setting(node, it) for it in known.values()]
         case "group0_history":
             return [{"state_id": database.history}]
         case "topology":
@@ -78,7 +89,7 @@ def rows(database: Database, node: Node, table: str, recorded: list[Json]) -> li
 
 def select(database: Database, node: Node, query: str) -> Any:
     [name] = re.findall(r"FROM (\S+)", query)
-    table = scene(database.on_gossip)["tables"].get(name, {}).get(RECORDED_NODE, [None])[-1]
+    table = scene(database, node)["tables"].get(name, {}).get(RECORDED_NODE, [None])[-1]
     if not isinstance(table, dict):
         return replay.error(replay.INVALID, "unconfigured table")
     if table.get("rows"):
@@ -101,6 +112,7 @@ def get(database: Database, node: Node, path: str) -> tuple[int, Any]:
         "/failure_detector/endpoints/": [endpoint(node, it) for it in members],
         "/gossiper/endpoint/live/": [it.address for it in members if node.sees(it)],
         "/gossiper/endpoint/down/": [it.address for it in members if not node.sees(it)],
+        "/hinted_handoff/sync_point": "DONE",
         "/raft/leader_host": leader.host if leader else str(UUID(int=0)),
         "/storage_proxy/schema_versions": [{}],
         "/storage_service/host_id": [{"key": it.address, "value": it.host} for it in members],
@@ -110,9 +122,9 @@ def get(database: Database, node: Node, path: str) -> tuple[int, Any]:
         "/storage_service/operation_mode": "NORMAL" if node.serves else "JOINING",
         "/system/uptime_ms": int((time.time() - node.generation) * 1000),
     }
-    if path in bodies:
+    if path in bodies and (path, node.release) != ("/raft/leader_host", "5.4.9"):
         return 200, bodies[path]
     if "/repair_async/" in path:
         return 200, "SUCCESSFUL"
-    recorded = scene(database.on_gossip)["rest"].get(f"GET {path}")
+    recorded = scene(database, node)["rest"].get(f"GET {path}")
     return (200, recorded[RECORDED_NODE][1]["body"]) if recorded else (404, {"message": "Not found", "code": 404})

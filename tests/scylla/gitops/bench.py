@@ -36,7 +36,7 @@ PAUSE_SECONDS = 5
 class ReplayedServers:
     """The replay runs regardless of the pods."""
 
-    def start(self, address: str, disk: str, settings: str) -> None:
+    def start(self, address: str, disk: str, settings: str, release: str) -> None:
         pass
 
     def stop(self, address: str) -> None:

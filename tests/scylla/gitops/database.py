@@ -1,4 +1,4 @@
-"""The state of a simulated cluster of ScyllaDB 2026.1, and the rules by which its nodes start."""
+"""The state of a simulated cluster of ScyllaDB, and the rules by which its nodes start."""
 import re
 import time
 import uuid
@@ -7,7 +7,8 @@ from dataclasses import dataclass, field
 from sandbox import Sandbox
 
 GOSSIP_KEY, LEADER_KEY, REPLACE_KEY = "force_gossip_topology_changes", "recovery_leader", "replace_node_first_boot"
-FOUNDERS = 3
+RAFT_KEY, TIMEOUT_KEY = "consistent_cluster_management", "write_request_timeout_in_ms"
+FOUNDERS, RELEASE = 3, "2026.1.11"
 
 
 def time_id() -> str:
@@ -23,6 +24,7 @@ class Node:
     state: str = "normal"
     host: str = field(default_factory=lambda: str(uuid.uuid4()))
     settings: dict[str, str] = field(default_factory=dict)
+    release: str = RELEASE
     generation: int = 0
     runs: bool = False
     is_lost: bool = False
@@ -41,6 +43,7 @@ class Database:
         self.box, self.on_gossip, self.has_tablets_feature = box, on_gossip, not on_gossip
         self.former = self.group = self.history = time_id()
         self.nodes = [Node(f"{box.net}.{number + 1}", self.group, self.group, {self.group}) for number in range(FOUNDERS)]
+        self.has_group = False
         self.disks: dict[str, Node] = {}
         self.excluded: list[str] = []
         self.failed_starts: list[str] = []
@@ -76,7 +79,7 @@ class Database:
             return f"A node with address {address} already exists, cancelling join"
         return None
 
-    def start(self, address: str, disk: str, text: str) -> Node | None:
+    def start(self, address: str, disk: str, text: str, release: str) -> Node | None:
         settings = dict(re.findall(r"""^[ -]*(\w+): ["']?([^\s"']+)""", text, re.M))
         for founder in self.nodes:
             if founder.address == address and not founder.generation:
@@ -91,6 +94,8 @@ class Database:
         elif not node.stored_group:
             self.regroup(node, settings[LEADER_KEY])
         node.settings, node.runs, node.generation = settings, True, max(int(time.time()), node.generation + 1)
+        node.release = release
+        self.has_group |= all(it.generation and it.settings.get(RAFT_KEY) != "false" for it in self.members())
         self.has_tablets_feature |= all(it.generation and GOSSIP_KEY not in it.settings for it in self.members())
         self.box.say(f"{address} starts with {[it for it in (GOSSIP_KEY, LEADER_KEY, REPLACE_KEY) if it in settings]}")
         return node
@@ -143,4 +148,4 @@ class Database:
         elif path.endswith("/exclude_node"):
             self.excluded += given["hosts"].split(",")
         else:
-            self.demand("repair" in path, f"an unexpected request: {path}")
+            self.demand(re.search("repair|snapshots|sync_point", path), f"an unexpected request: {path}")

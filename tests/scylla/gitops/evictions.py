@@ -74,6 +74,13 @@ def eviction_asks_the_gate(box: Sandbox) -> None:
         database.finish_join(database.nodes[3])
     restart(world, "db-3")
 
+    volume = {"capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "hostPath": {"path": "/data"}}
+    box.plane.call("POST", "/api/v1/persistentvolumes", {"metadata": {"name": box.name}, "spec": volume | {"storageClassName": "local"}})
+    box.call("PATCH", "persistentvolumeclaims/data-db-0", {"spec": {"volumeName": box.name}})
+    await_yes(world, "db-0")
+    box.plane.call("PATCH", f"/api/v1/nodes/{box.name}-db-0", {"spec": {"taints": [{"key": "karpenter.sh/disrupted", "effect": "NoSchedule"}]}})
+    expect_no(world, "db-0", "local volume data-db-0")
+
 
 def race(world: World) -> None:
     for pod in PODS:
@@ -109,15 +116,16 @@ def evictions_at_once(box: Sandbox) -> None:
 
 
 def eviction_is_reserved(box: Sandbox) -> None:
-    """The budget refuses after the webhook's yes, so only the reservation records that yes."""
+    """A precondition fails after the webhook's yes, so only the reservation records that yes. A used budget gets no yes."""
     world = watched(box)
     world.release.start()
     world.release.route_to_second_replica("db-1")
     await_yes(world, "db-1")
     world.add_budget(0)
-    expect_no(world, "db-0", "^Cannot evict.*disruption budget")
-    reserved = time.monotonic()
+    expect_no(world, "db-2", "disruption budget db allows no")
     box.call("DELETE", "poddisruptionbudgets/db")
+    box.until("a yes without a stop", lambda: world.release.evict("db-0", preconditions={"uid": "another"})[0] == 409, 60, every=2)
+    reserved = time.monotonic()
     expect_no(world, "db-1", 'webhook "second.*db-0')
     time.sleep(max(0, reserved + RESERVED_SECONDS - 25 - time.monotonic()))
     expect_no(world, "db-2", "db-0")

@@ -3,6 +3,7 @@ import json
 import threading
 import time
 
+from database import RELEASE
 from plane import Json
 from sandbox import Sandbox
 
@@ -10,9 +11,11 @@ FLUX = ["gitops", "sync"]
 
 
 class Git:
-    def __init__(self, box: Sandbox, spec: Json, settings: str = "", tool: list[str] = FLUX) -> None:
+    def __init__(self, box: Sandbox, spec: Json, settings: str = "", tool: list[str] = FLUX, release: str = RELEASE) -> None:
+        self.release, self.gates, self.strategy = release, [], "OnDelete" if "rollout" in spec else "RollingUpdate"
         self.box, self.spec, self.settings, self.tool, self.replicas = box, spec, settings, tool, 3
         self.lock, self.follows_writes, self.reverts, self.began = threading.RLock(), False, 0, 0.0
+        self.began_on = release
         self.seen: dict[str, object] = {}
 
     def file(self) -> str:
@@ -24,13 +27,16 @@ class Git:
             return {"apiVersion": version, "kind": kind, "metadata": {"name": name, "namespace": self.box.name}, **fields}
 
         mounts = [{"name": "settings", "mountPath": "/etc/scylla/scylla.yaml", "subPath": "scylla.yaml"}, {"name": "data", "mountPath": "/var/lib/scylla"}]
-        pod = {"containers": [{"name": "scylla", "image": "scylla", "volumeMounts": mounts}], "volumes": [{"name": "settings", "configMap": {"name": "settings"}}]}
+        pod = {"containers": [{"name": "scylla", "image": f"scylla:{self.release}", "volumeMounts": mounts}], "readinessGates": self.gates,
+               "volumes": [{"name": "settings", "configMap": {"name": "settings"}}],
+               # The schema's move needs addresses that outlast a pod.
+               "hostNetwork": self.began_on == "5.4.9"}
         claim = {"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}
         return [
             manifest("v1", "ConfigMap", "settings", data={"scylla.yaml": self.file()}),
             manifest("apps/v1", "StatefulSet", "db", spec={
                 "replicas": self.replicas, "serviceName": "db", "podManagementPolicy": "Parallel", "selector": {"matchLabels": {"app": "db"}},
-                "template": {"metadata": {"labels": {"app": "db"}}, "spec": pod}, "volumeClaimTemplates": [claim]}),
+                "updateStrategy": {"type": self.strategy}, "template": {"metadata": {"labels": {"app": "db"}}, "spec": pod}, "volumeClaimTemplates": [claim]}),
             manifest("group0.dev/v1alpha1", "Group0Upgrade", "db", spec={"clusterRef": {"dialect": "ScyllaDB", "statefulSets": ["db"]}} | self.spec),
         ]
 

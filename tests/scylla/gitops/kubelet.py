@@ -15,10 +15,12 @@ from plane import Json
 from sandbox import Sandbox
 
 PORT = 10250
+# No registry has an image of this release.
+ABSENT = "2026.2.99"
 
 
 class Servers(Protocol):
-    def start(self, address: str, disk: str, settings: str) -> None: ...
+    def start(self, address: str, disk: str, settings: str, release: str) -> None: ...
     def stop(self, address: str) -> None: ...
     def is_ready(self, address: str) -> bool: ...
 
@@ -85,7 +87,7 @@ class Kubelet:
                 self.box.plane.request("DELETE", self.box.path(f"pods/{name}"), {"gracePeriodSeconds": 0, "preconditions": {"uid": uid}})
         elif name in self.running:
             self.report(name, self.running[name])
-        else:
+        elif not pod["status"].get("containerStatuses"):
             self.start(name, uid)
 
     def start(self, name: str, uid: str) -> None:
@@ -100,16 +102,21 @@ class Kubelet:
         if box.plane.request("POST", box.path(f"pods/{name}/binding"), {"metadata": {"name": name, "uid": uid}, "target": {"name": node}})[0] != 201:
             return
         self.before_start(name)
+        if (release := self.pods[name]["spec"]["containers"][0]["image"].rpartition(":")[2]) == ABSENT:
+            box.call("PATCH", f"pods/{name}/status", {"status": {"containerStatuses": [
+                {"name": "scylla", "image": "", "imageID": "", "ready": False, "restartCount": 0, "state": {"waiting": {"reason": "ErrImagePull"}}}]}})
+            return
         self.running[name] = Container(uid, now())
-        self.servers.start(self.address(name), claim["metadata"]["uid"], box.call("GET", "configmaps/settings")["data"]["scylla.yaml"])
+        self.servers.start(self.address(name), claim["metadata"]["uid"], box.call("GET", "configmaps/settings")["data"]["scylla.yaml"], release)
         self.starts.append(name)
         self.report(name, self.running[name])
 
     def report(self, name: str, container: Container) -> None:
         is_ready = self.servers.is_ready(self.address(name))
         if is_ready != container.is_ready:
+            gates = [it for it in self.pods[name]["status"].get("conditions", []) if "/" in it["type"]]
             status, _ = self.box.plane.request("PATCH", self.box.path(f"pods/{name}/status"), {"metadata": {"uid": container.uid}, "status": {
-                "phase": "Running", "podIP": self.address(name), "conditions": [{"type": "Ready", "status": str(is_ready), "lastTransitionTime": now()}],
+                "phase": "Running", "podIP": self.address(name), "conditions": [*gates, {"type": "Ready", "status": str(is_ready), "lastTransitionTime": now()}],
                 "containerStatuses": [{"name": "scylla", "image": "scylla", "imageID": "", "ready": is_ready, "restartCount": 0,
                                        "state": {"running": {"startedAt": container.started}}}]}})
             container.is_ready = is_ready if status == 200 else None

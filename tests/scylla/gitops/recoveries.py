@@ -14,6 +14,10 @@ FAILED, WAITS = 1, 3
 def without_majority(box: Sandbox) -> World:
     world = World(box, {"dryRun": True})
     world.add_budget(1)
+    return lose_majority(world)
+
+
+def lose_majority(world: World) -> World:
     world.expect_verdicts(world.healthy(), "Current", "Healthy")
     with world.servers.changing() as database:
         for node in database.nodes[:2]:

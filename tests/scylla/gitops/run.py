@@ -20,11 +20,12 @@ import evictions  # noqa: E402
 import moves  # noqa: E402
 import recoveries  # noqa: E402
 import roles  # noqa: E402
+import rollouts  # noqa: E402
 from plane import Plane, control_plane  # noqa: E402
 from sandbox import Sandbox  # noqa: E402
 
 # The longest stories come first.
-STORIES = moves.STORIES + recoveries.STORIES + evictions.STORIES + roles.STORIES
+STORIES = rollouts.STORIES + moves.STORIES + recoveries.STORIES + evictions.STORIES + roles.STORIES
 # A story needs the most processor time for its setup.
 SECONDS_BETWEEN_STARTS = 4
 # With more stories on two busy cores, the API server answers too late for the operators to keep their Leases.

@@ -3,6 +3,7 @@ import json
 import socket
 import struct
 import threading
+import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial
@@ -10,7 +11,7 @@ from typing import Any
 from urllib.parse import parse_qsl, urlsplit
 
 import answers
-from database import Database, Node
+from database import TIMEOUT_KEY, Database, Node
 from listener import Listener
 from scenes import replay
 
@@ -19,10 +20,14 @@ REPLACEMENT_SECONDS = 5
 replay.select = lambda servers, node, query: servers.query(node, query)
 
 
-def serve_metrics(share: float, link: socket.socket) -> None:
+def serve_metrics(node: Node, link: socket.socket) -> None:
+    """Each node has 2,000 requests a second. Half of them fail with a timeout of 0."""
     with link.makefile("rb") as file:
         for _ in replay.requests(file):
-            link.sendall(replay.response(200, f'scylla_node_ops_finished_percentage{{ops="replace",shard="0"}} {share}\n'))
+            writes = int((time.time() - node.generation + 9) * 1000)
+            values = {'node_ops_finished_percentage{ops="replace",shard="0"}': 0.5 if node.state == "replacing" else 1, "transport_requests_served": 2 * writes,
+                      'transport_cql_errors_total{type="write_timeout"}': writes * (node.settings.get(TIMEOUT_KEY) == "0")}
+            link.sendall(replay.response(200, "".join(f"scylla_{name} {it}\n" for name, it in values.items())))
 
 
 class SimulatedServers:
@@ -44,15 +49,15 @@ class SimulatedServers:
             self.cached.clear()
             wanted = {(it.address, REST_PORT): partial(self.serve_rest, it) for it in self.database.nodes if it.runs}
             wanted |= {(it.address, CQL_PORT): partial(self.serve_cql, it) for it in self.database.nodes if it.serves}
-            wanted |= {(it.address, METRICS_PORT): partial(serve_metrics, 0.5) for it in self.database.nodes if it.runs and it.state == "replacing"}
+            wanted |= {(it.address, METRICS_PORT): partial(serve_metrics, it) for it in self.database.nodes if it.runs}
             for address in self.listeners.keys() - wanted.keys():
                 self.listeners.pop(address).close()
             for address in wanted.keys() - self.listeners.keys():
                 self.listeners[address] = Listener(self.box, address, wanted[address])
 
-    def start(self, address: str, disk: str, settings: str) -> None:
+    def start(self, address: str, disk: str, settings: str, release: str) -> None:
         with self.changing() as database:
-            node = database.start(address, disk, settings)
+            node = database.start(address, disk, settings, release)
         if node and node.state == "replacing":
             self.box.background(self.finish_replacement, node)
 

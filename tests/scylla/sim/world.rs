@@ -117,6 +117,10 @@ impl<S: Story> World<S> {
         time.duration_since(self.now()).as_millis().try_into().unwrap()
     }
 
+    pub const fn kill_operator(&mut self) {
+        self.dies_at = Some(self.now);
+    }
+
     pub fn is_operator_killed(&self) -> bool {
         self.dies_at.is_some_and(|at| at <= self.now)
     }

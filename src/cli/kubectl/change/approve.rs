@@ -51,7 +51,9 @@ fn run(upgrade: &Upgrade<'_>) -> Result<Change, ChangeRefusal> {
         return Err(already(upgrade, "the run"));
     }
     let is_before_raft = upgrade.status.nodes.iter().any(|it| it.raft.is_none());
-    let follows = if spec.enabled_roll().is_some() && is_before_raft {
+    let follows = if upgrade.status.journal.as_ref().is_some_and(|it| it.rolls_out()) {
+        "The last pod gets the new release. After that, only a backup brings the former one back."
+    } else if spec.enabled_roll().is_some() && is_before_raft {
         "The operator restarts each pod with consistent_cluster_management: true. After the last \
          restart, the schema moves to Raft. This cannot be undone. Until the end, do not add or \
          remove nodes, run repairs, or change the schema."

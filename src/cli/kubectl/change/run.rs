@@ -57,6 +57,12 @@ pub(super) fn cancel(upgrade: &Upgrade<'_>) -> Result<Change, ChangeRefusal> {
             upgrade.situation()
         )));
     }
+    if upgrade.status.journal.as_ref().is_some_and(|it| it.rolls_out()) {
+        return Err(ChangeRefusal::NotNow(format!(
+            "a revert of its commit undoes a rollout. To hold it meanwhile: {}",
+            command(upgrade.object, "pause")
+        )));
+    }
     if spec.cancel {
         return Err(ChangeRefusal::Already(format!(
             "{} is cancelled already: {}",

@@ -24,6 +24,8 @@ pub(super) fn report(plan: &Plan, observed: &Observation, now: Timestamp) -> Clu
         plan.journal.point_of_no_return_at.is_some() || plan.report.phase == Phase::Complete;
     let how_to = || plan.report.blockers.first()?.how_to().map(str::to_owned);
     ClusterReport {
+        release: None,
+        revision: None,
         nodes: observed
             .nodes
             .iter()

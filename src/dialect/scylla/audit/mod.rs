@@ -5,6 +5,7 @@ mod leader;
 pub(super) mod maintenance;
 pub(super) mod recovery;
 pub(super) mod roll;
+mod rollout;
 pub(super) mod topology;
 
 use super::node::Observation;

@@ -74,7 +74,8 @@ pub(in crate::dialect::scylla) fn audit(
                 | Action::RemoveForcedGossip { .. }
                 | Action::EnableRaftSchema { .. }
         );
-        (may_roll && is_of_roll)
+        (may_roll && is_of_roll && !before.rolls_out())
+            || super::rollout::permits(spec, observed, before, plan)
             || (owes_repair(before)
                 && matches!(action, Action::Maintain { task: MaintenanceTask::RepairLogins, .. }))
             || (before.maintenance.is_some() && is_of_command)

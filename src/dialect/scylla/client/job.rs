@@ -1,6 +1,7 @@
 //! Sends the requests of the planner to nodes. A request may take hours, but a reconcile must not.
 
 use super::{ask::Access, repair::Scope, route::Route};
+use crate::dialect::scylla::findings::ANY_CHANGE;
 use crate::model::{
     act::Failure,
     journal::{Action, DatabaseTask, MaintenanceTask},
@@ -33,6 +34,19 @@ impl Job {
             Action::UpgradeTopology { .. } => return access.upgrade_topology(route).await,
             Action::Maintain { task: MaintenanceTask::RaiseLogins { statement }, .. } => {
                 return access.raise_logins(route, statement).await;
+            }
+            Action::Maintain { task: MaintenanceTask::VersionSchema, .. } => {
+                return access.change_schema(route, ANY_CHANGE).await;
+            }
+            Action::Maintain { task: MaintenanceTask::Prepare(work), .. } => {
+                let (access, route, work) = (access.clone(), route.clone(), work.clone());
+                let prepare = async move {
+                    if work.snapshot {
+                        access.snapshot(&route, &work.tag, &work.keyspaces).await?;
+                    }
+                    access.deliver_hints(&route, &work.hinted).await
+                };
+                return self.follow(action, prepare).await;
             }
             Action::RecoverDatabase { task, .. } => task,
             other => return Err(Failure::Refused(format!("ScyllaDB has no request to {other}"))),

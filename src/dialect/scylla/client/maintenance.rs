@@ -144,7 +144,7 @@ impl Access {
 }
 
 impl Sessions {
-    /// Returns the values of these keys in the running server.
+    /// Returns the values of these keys in the running server, or else of all.
     pub(crate) async fn in_effect(
         &self,
         access: &Access,
@@ -154,10 +154,12 @@ impl Sessions {
         let (mut session, mut rows, mut started) =
             (self.take(access, route).await.ok()?, BTreeMap::new(), None);
         let names: Vec<_> = keys.iter().map(|it| cql_string(it)).collect();
-        let statement = format!(
-            "SELECT name, source, type, value FROM system.config WHERE name IN ({})",
-            names.join(", ")
-        );
+        let only = if keys.is_empty() {
+            String::new()
+        } else {
+            format!(" WHERE name IN ({})", names.join(", "))
+        };
+        let statement = format!("SELECT name, source, type, value FROM system.config{only}");
         let mut note = |row: [Cell<'_>; 4]| {
             let [name, rest @ ..] = row.map(|it| it.text().unwrap_or_default().to_owned());
             rows.insert(name, rest);

@@ -27,6 +27,7 @@ use crate::{
     },
     model::{
         crd::{Dialect, Group0Upgrade, MAX_NODES},
+        journal::Journal,
         observe::NodeFacts as _,
     },
 };
@@ -42,7 +43,10 @@ use std::{
     },
     time::{Duration, Instant},
 };
-use tokio::{sync::Notify, time::timeout};
+use tokio::{
+    sync::{Notify, RwLock},
+    time::timeout,
+};
 use uuid::Uuid;
 
 /// The pause between two polls of a member without a pod.
@@ -103,7 +107,10 @@ impl Focus {
             });
         let furthest =
             nodes.into_iter().filter(|node| !lost.contains(&node.host())).max_by_key(rank);
-        let is_needed = active.is_some() || !lost.is_empty() || rolls;
+        let is_needed = active.is_some()
+            || !lost.is_empty()
+            || rolls
+            || journal.is_some_and(Journal::rolls_out);
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) =
             is_needed.then(|| furthest.map(|node| node.facts.host_id).unwrap_or_default());
     }
@@ -120,6 +127,8 @@ pub struct Shared {
     pub focus: Focus,
     /// Notified of every change of a node.
     pub changed: Arc<Notify>,
+    /// Each poll holds this for reading. A count of clients takes it, so that it counts no poll.
+    pub quiet: Arc<RwLock<()>>,
 }
 
 /// Polls the node of a pod.
@@ -181,6 +190,7 @@ impl StatusSource<ScyllaNode> for Poll {
     type Error = ReadFailure;
 
     async fn ask(&mut self) -> Result<ScyllaNode, ReadFailure> {
+        let _turn = self.shared.quiet.clone().read_owned().await;
         let answer = self.poll().await;
         let refuses = !matches!(answer, Ok(_) | Err(ReadFailure::Other(_)));
         self.refuses.0.store(refuses, Ordering::Relaxed);

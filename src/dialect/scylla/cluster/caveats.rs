@@ -26,7 +26,8 @@ const fn at(major: u32, minor: u32, patch: u32) -> Release {
 }
 
 const OLD_HINTS: &str = "The new release may not read the hints of the former one, and such a \
-                         file blocks later hints. So each node delivers its hints before it stops";
+                         file blocks later hints. So `upgrade` and spec.rollout first let \
+                         each node deliver its hints";
 
 static ALL: [Caveat; 9] = [
     Caveat {
@@ -106,12 +107,16 @@ pub(crate) fn patch_before_move(on: Release) -> Option<Release> {
     fixes.skip(1).last().filter(|it| it.series() == on.series())
 }
 
+pub(crate) fn defects_of_move(on: Release) -> impl Iterator<Item = String> {
+    move_defects(on).map(|it| format!("known defect of the move: {}", it.0))
+}
+
 /// Warns of the defects of the move on this release, and says how to avoid them.
 pub(crate) fn of_move(on: Release) -> Option<String> {
     let defects: Vec<_> = move_defects(on).map(|it| it.0.to_string()).collect();
     let cure = patch_before_move(on).map_or_else(
         || {
-            "No patch level of this series mends it; --postpone-move leaves the move to a later \
+            "No patch level of this series mends it; on machines, --postpone-move leaves the move to a later \
              release"
                 .into()
         },

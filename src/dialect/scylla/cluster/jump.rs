@@ -4,7 +4,7 @@ use super::{
     caveats,
     release::{Behavior, Release},
 };
-use std::{fmt, str::FromStr};
+use std::{fmt, ops::Range, str::FromStr};
 
 pub(crate) use crate::model::request::Target;
 
@@ -19,30 +19,32 @@ struct Row {
     product: &'static str,
     /// The key that signs that repository, by `docs/getting-started` and the cloud images. Empty if unknown.
     key: &'static str,
+    /// The minor versions of scylla-operator 1.13 to 1.21 whose support matrix has this series.
+    operators: Range<u8>,
     /// The newest comes last. From 2025.4 on, minor releases may be skipped.
     next: &'static [Series],
 }
 
 #[rustfmt::skip]
 static TABLE: [Row; 18] = [
-    Row { series: (4, 6),    product: OPEN,       key: "",                 next: &[(5, 0)] },
-    Row { series: (5, 0),    product: OPEN,       key: "",                 next: &[(5, 1)] },
-    Row { series: (5, 1),    product: OPEN,       key: "",                 next: &[(5, 2)] },
-    Row { series: (5, 2),    product: OPEN,       key: "",                 next: &[(5, 4), (2023, 1)] },
-    Row { series: (5, 4),    product: OPEN,       key: "D0A112E067426AB2", next: &[(6, 0), (2024, 1)] },
-    Row { series: (6, 0),    product: OPEN,       key: "491C93B9DE7496A7", next: &[(6, 1), (2024, 2)] },
-    Row { series: (6, 1),    product: OPEN,       key: "491C93B9DE7496A7", next: &[(6, 2)] },
-    Row { series: (6, 2),    product: OPEN,       key: "A43E06657BAC99E3", next: &[(2025, 1)] },
-    Row { series: (2023, 1), product: ENTERPRISE, key: "",                 next: &[(2024, 1)] },
-    Row { series: (2024, 1), product: ENTERPRISE, key: "D0A112E067426AB2", next: &[(2024, 2), (2025, 1)] },
-    Row { series: (2024, 2), product: ENTERPRISE, key: "A43E06657BAC99E3", next: &[(2025, 1)] },
-    Row { series: (2025, 1), product: OPEN,       key: "A43E06657BAC99E3", next: &[(2025, 2), (2025, 4), (2026, 1)] },
-    Row { series: (2025, 2), product: OPEN,       key: "A43E06657BAC99E3", next: &[(2025, 3), (2025, 4), (2026, 1)] },
-    Row { series: (2025, 3), product: OPEN,       key: "A43E06657BAC99E3", next: &[(2025, 4), (2026, 1)] },
-    Row { series: (2025, 4), product: OPEN,       key: "A43E06657BAC99E3", next: &[(2026, 1)] },
-    Row { series: (2026, 1), product: OPEN,       key: "C503C686B007F39E", next: &[(2026, 2), (2026, 3)] },
-    Row { series: (2026, 2), product: OPEN,       key: "C503C686B007F39E", next: &[(2026, 3)] },
-    Row { series: (2026, 3), product: OPEN,       key: "C503C686B007F39E", next: &[] },
+    Row { series: (4, 6),    product: OPEN,       key: "",                 operators: 0..0,   next: &[(5, 0)] },
+    Row { series: (5, 0),    product: OPEN,       key: "",                 operators: 0..0,   next: &[(5, 1)] },
+    Row { series: (5, 1),    product: OPEN,       key: "",                 operators: 0..0,   next: &[(5, 2)] },
+    Row { series: (5, 2),    product: OPEN,       key: "",                 operators: 0..0,   next: &[(5, 4), (2023, 1)] },
+    Row { series: (5, 4),    product: OPEN,       key: "D0A112E067426AB2", operators: 13..15, next: &[(6, 0), (2024, 1)] },
+    Row { series: (6, 0),    product: OPEN,       key: "491C93B9DE7496A7", operators: 13..18, next: &[(6, 1), (2024, 2)] },
+    Row { series: (6, 1),    product: OPEN,       key: "491C93B9DE7496A7", operators: 13..18, next: &[(6, 2)] },
+    Row { series: (6, 2),    product: OPEN,       key: "A43E06657BAC99E3", operators: 15..18, next: &[(2025, 1)] },
+    Row { series: (2023, 1), product: ENTERPRISE, key: "",                 operators: 13..18, next: &[(2024, 1)] },
+    Row { series: (2024, 1), product: ENTERPRISE, key: "D0A112E067426AB2", operators: 13..21, next: &[(2024, 2), (2025, 1)] },
+    Row { series: (2024, 2), product: ENTERPRISE, key: "A43E06657BAC99E3", operators: 15..19, next: &[(2025, 1)] },
+    Row { series: (2025, 1), product: OPEN,       key: "A43E06657BAC99E3", operators: 16..22, next: &[(2025, 2), (2025, 4), (2026, 1)] },
+    Row { series: (2025, 2), product: OPEN,       key: "A43E06657BAC99E3", operators: 19..20, next: &[(2025, 3), (2025, 4), (2026, 1)] },
+    Row { series: (2025, 3), product: OPEN,       key: "A43E06657BAC99E3", operators: 19..22, next: &[(2025, 4), (2026, 1)] },
+    Row { series: (2025, 4), product: OPEN,       key: "A43E06657BAC99E3", operators: 20..22, next: &[(2026, 1)] },
+    Row { series: (2026, 1), product: OPEN,       key: "C503C686B007F39E", operators: 21..22, next: &[(2026, 2), (2026, 3)] },
+    Row { series: (2026, 2), product: OPEN,       key: "C503C686B007F39E", operators: 0..0,   next: &[(2026, 3)] },
+    Row { series: (2026, 3), product: OPEN,       key: "C503C686B007F39E", operators: 0..0,   next: &[] },
 ];
 
 fn row(series: Series) -> Option<&'static Row> {
@@ -56,6 +58,19 @@ pub(super) fn successors(series: Series) -> &'static [Series] {
 
 pub(crate) fn product(series: Series) -> &'static str {
     row(series).map_or(OPEN, |it| it.product)
+}
+
+/// Names the versions of scylla-operator that support both series.
+pub(super) fn operators(from: Series, to: Series) -> String {
+    let of = |series| row(series).map(|it| it.operators.clone()).unwrap_or_default();
+    let both: Vec<_> = of(from).filter(|it| of(to).contains(it)).collect();
+    match both[..] {
+        [] => "No scylla-operator from 1.13 to 1.21 supports both releases.".into(),
+        [only] => format!("If you use scylla-operator, it must be 1.{only}."),
+        [first, .., last] => {
+            format!("If you use scylla-operator, it must be 1.{first} to 1.{last}.")
+        }
+    }
 }
 
 pub(crate) fn signing_key(series: Series) -> Option<&'static str> {
@@ -87,33 +102,47 @@ impl Target {
         (product(from.series()), product(self.series)) == (OPEN, ENTERPRISE)
     }
 
-    /// Says why a node of this release must not get the target.
-    pub fn refusal(self, from: Release) -> Option<String> {
+    /// Says why a node of this older release must not get the target.
+    pub fn obstacle(self, from: Release) -> Option<Obstacle> {
         let (series, to) = (from.series(), self.release());
-        Some(if to < from {
-            format!(
-                "{self} is older than {from}, which a node runs. `upgrade --rollback` undoes \
-                 an unfinished upgrade."
-            )
-        } else if series == self.series || successors(series).contains(&self.series) {
+        let (text, releases) = if series == self.series || successors(series).contains(&self.series)
+        {
             let (caveat, patch) = caveats::needed_patch(from, to)?;
-            format!("{caveat} Give --to {patch}, or a later patch level.")
+            (caveat.to_string(), Some(format!("{patch}, or a later patch level")))
         } else if to >= Behavior::Untested.since() || successors(series).is_empty() {
-            format!(
-                "This program does not know the way from {from} to {self}. Follow \
-                 ScyllaDB's upgrade guide."
-            )
+            (format!("This program does not know the way from {from} to {self}."), None)
         } else {
             let next: Vec<_> = successors(series)
                 .iter()
                 .map(|(major, minor)| format!("{major}.{minor}"))
                 .collect();
-            format!(
-                "ScyllaDB's upgrade guide has no way from {from} to {self}. Give --to {}.",
-                next.join(" or ")
+            (
+                format!("ScyllaDB's upgrade guide has no way from {from} to {self}."),
+                Some(next.join(" or ")),
             )
+        };
+        Some(Obstacle { text, releases })
+    }
+
+    /// The same for any release, in the words of `upgrade`.
+    pub fn refusal(self, from: Release) -> Option<String> {
+        if self.release() < from {
+            return Some(format!(
+                "{self} is older than {from}, which a node runs. `upgrade --rollback` undoes \
+                 an unfinished upgrade."
+            ));
+        }
+        Some(match self.obstacle(from)? {
+            Obstacle { text, releases: Some(next) } => format!("{text} Give --to {next}."),
+            Obstacle { text, .. } => format!("{text} Follow ScyllaDB's upgrade guide."),
         })
     }
+}
+
+pub(crate) struct Obstacle {
+    pub text: String,
+    /// Those that may follow instead, if any is known.
+    pub releases: Option<String>,
 }
 
 impl FromStr for Target {

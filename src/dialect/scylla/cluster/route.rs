@@ -3,7 +3,7 @@
 use super::{
     caveats,
     facts::{Facts, Migration},
-    jump::{Target, signing_key, successors},
+    jump::{Target, operators, signing_key, successors},
     release::{Behavior, Release},
 };
 use serde::{Serialize, Serializer};
@@ -35,7 +35,11 @@ impl fmt::Display for Leg {
 }
 
 /// Empty if the guides have no way, or if the nodes run different releases.
-pub(crate) fn of<'a>(nodes: impl Iterator<Item = &'a Facts>, to: Target) -> Vec<Leg> {
+pub(crate) fn of<'a>(
+    nodes: impl Iterator<Item = &'a Facts>,
+    to: Target,
+    in_pods: bool,
+) -> Vec<Leg> {
     let mut states = nodes.map(|it| {
         (
             it.version.parse().ok(),
@@ -45,7 +49,7 @@ pub(crate) fn of<'a>(nodes: impl Iterator<Item = &'a Facts>, to: Target) -> Vec<
     });
     match states.next().filter(|first| states.all(|it| it == *first)) {
         Some((Some(from), is_on_gossip, lacks_group)) => {
-            let mut all = legs(from, is_on_gossip, to);
+            let mut all = legs(from, is_on_gossip, to, in_pods);
             if let Some(first) = all.first_mut().filter(|_| lacks_group) {
                 first.notes.insert(0, "The schema moves to Raft before the install.".into());
             }
@@ -55,7 +59,7 @@ pub(crate) fn of<'a>(nodes: impl Iterator<Item = &'a Facts>, to: Target) -> Vec<
     }
 }
 
-fn legs(mut from: Release, mut is_on_gossip: bool, end: Target) -> Vec<Leg> {
+fn legs(mut from: Release, mut is_on_gossip: bool, end: Target, in_pods: bool) -> Vec<Leg> {
     let target = |series| if series == end.series { end } else { Target { series, patch: None } };
     let jumps: Vec<_> =
         shortest(from.series(), end.series).into_iter().flatten().map(target).collect();
@@ -72,7 +76,11 @@ fn legs(mut from: Release, mut is_on_gossip: bool, end: Target) -> Vec<Leg> {
         }));
         let key = signing_key(to.series)
             .filter(|it| signing_key(from.series()).is_some_and(|former| former != *it));
-        notes.extend(key.map(|it| format!("Its packages have the new signing key {it}.")));
+        if in_pods {
+            notes.push(operators(from.series(), to.series));
+        } else {
+            notes.extend(key.map(|it| format!("Its packages have the new signing key {it}.")));
+        }
         let (on, when) =
             if from.has_move() && !is_patch { (from, "before") } else { (to.release(), "after") };
         if is_on_gossip && on.has_move() {
@@ -115,7 +123,7 @@ fn a_route_has_the_fewest_jumps_and_patches_before_the_move() {
                 .filter(|it| leg.to_string().contains(it));
             marks.fold(leg.to.to_string(), |text, it| text + "+" + it.trim_end_matches(" the"))
         };
-        let route = legs(from.parse().unwrap(), is_on_gossip, to.parse().unwrap());
+        let route = legs(from.parse().unwrap(), is_on_gossip, to.parse().unwrap(), false);
         assert_eq!(route.iter().map(brief).collect::<Vec<_>>().join(" "), expected);
     }
 }

@@ -8,8 +8,10 @@ use super::{
 use crate::{
     dialect::scylla::{
         cluster::{
+            jump::Target,
             members::Member,
             pod::{NextFile, PodFacts},
+            release::Release,
             shortfall::USUAL_COPIES,
         },
         gossip_key::{GossipKey, disables_raft},
@@ -38,6 +40,7 @@ impl Cluster<'_> {
         }
         let bad = files.into_iter().filter_map(|(file, pods)| self.bad_file(file, pods));
         bad.chain(machines.iter().filter_map(|(name, members)| self.shared_machine(name, members)))
+            .chain(self.bad_images())
             .chain(self.layout())
             .collect()
     }
@@ -66,6 +69,37 @@ impl Cluster<'_> {
             .then(|| ExplainedFinding::new(Code::RecoveryObstacle, faults.join(" ")).remedy(remedy))
     }
 
+    fn bad_images(&self) -> Vec<ExplainedFinding> {
+        let mut all = BTreeMap::<_, Vec<_>>::new();
+        for (name, pod) in &self.survey.pods {
+            if let Some(why) =
+                pod.next_release.as_ref().and_then(|it| self.bad_release(it.parse().ok()?))
+            {
+                all.entry(why).or_default().push(name.clone());
+            }
+        }
+        let remedy = "Correct the image in the StatefulSet and its source. A pod that runs needs no restart.";
+        all.into_iter()
+            .map(|(why, pods)| {
+                named(Code::BadConfiguration, pods, why).remedy(remedy).cured_by(Cure::Stop)
+            })
+            .collect()
+    }
+
+    fn bad_release(&self, next: Target) -> Option<String> {
+        let oldest: Release = self.facts().filter_map(|it| it.version.parse().ok()).min()?;
+        let why = if next.series < oldest.series() {
+            format!("It is too late for that: all nodes run {oldest} or later.")
+        } else if let Some(it) = next.obstacle(oldest).filter(|it| it.releases.is_some()) {
+            it.text
+        } else if !next.starts_on_gossip() && self.reference.is_on_gossip() {
+            "That release does not start while the topology is on gossip.".into()
+        } else {
+            return None;
+        };
+        Some(format!("The pod template has an image of {next}. {why}"))
+    }
+
     fn bad_file(&self, file: &NextFile, mut pods: Vec<String>) -> Option<ExplainedFinding> {
         let key = GossipKey::of([self.reference]);
         let (has_key, correction) = match key {
@@ -81,6 +115,18 @@ impl Cluster<'_> {
             // The server's parser accepts more than ours, so the user may vouch for the file.
             cure = Cure::Stop;
             (format!("is no valid YAML at line {line}"), "Correct it")
+        } else if let Some(name) =
+            file.cluster_name.as_ref().filter(|it| **it != self.reference.cluster)
+        {
+            // A script in the image may override the file.
+            cure = Cure::Stop;
+            (
+                format!(
+                    "has the cluster_name {name}, and the nodes have stored {}",
+                    self.reference.cluster
+                ),
+                "Correct it",
+            )
         } else if has_key {
             let without = self.names(|it| key.is_lifted(it));
             // While one node runs with the key, the cluster enables no feature that the key forbids.

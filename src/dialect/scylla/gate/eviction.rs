@@ -52,6 +52,16 @@ pub(crate) struct Eviction<'a> {
     pub pod: &'a str,
 }
 
+/// The pod that would take the place of an evicted one.
+pub(crate) struct Successor {
+    /// The UID of that one.
+    pub of: String,
+    pub keeps_template: bool,
+    /// The hashes of its template and its `scylla.yaml`.
+    pub template: String,
+    pub file: String,
+}
+
 /// The stops that are under way.
 pub(crate) struct Stops<'a> {
     /// When the reading of pods and nodes has begun.
@@ -63,6 +73,37 @@ pub(crate) struct Stops<'a> {
 impl Eviction<'_> {
     fn journal(&self) -> Option<&Journal> {
         self.object.status.as_ref()?.journal.as_deref()
+    }
+
+    pub fn guards_changes(&self) -> bool {
+        let spec = &self.object.spec;
+        spec.enabled_rollout().is_some()
+            && !spec.dry_run
+            && self.journal().is_none_or(|it| it.active_database_recovery().is_none())
+    }
+
+    /// A pod gets a change only in its turn, and only the change of that run.
+    pub fn of_change(&self, next: &Successor) -> Result<(), String> {
+        let stored = self.journal().and_then(|it| it.rollout.as_ref());
+        let loaded = stored.and_then(|it| it.loaded.values().find(|it| it.pod == next.of));
+        let is_wanted =
+            |hash: &str| stored.is_some_and(|it| it.wanted.split(' ').any(|it| it == hash));
+        let keeps_file =
+            loaded.map_or_else(|| is_wanted(&next.file), |it| it.file.as_ref() == Some(&next.file));
+        let mut away = self
+            .journal()
+            .into_iter()
+            .flat_map(|it| &it.roll)
+            .flat_map(|it| it.in_stage(TurnStage::Restarting));
+        let has_turn = away.any(|it| it.pod.as_ref() == Some(&next.of));
+        if (next.keeps_template && keeps_file)
+            || (has_turn && is_wanted(&next.template) && is_wanted(&next.file))
+        {
+            return Ok(());
+        }
+        Err("Its successor would get a new template or scylla.yaml before its turn. Let the \
+             rollout finish, or revert the change: `kubectl group0 status` shows it."
+            .into())
     }
 
     /// Returns the answer if the state of the container and the operator's own work decide it.

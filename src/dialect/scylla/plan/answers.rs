@@ -109,14 +109,19 @@ pub(in crate::dialect::scylla) fn survey(input: &PlanInput<'_>) -> Survey {
     for (name, home) in hosting.homes.iter().filter(|_| !hosting.is_on_machines) {
         let file = home.inspection.as_ref().and_then(Inspection::file);
         let crash = home.inspection.as_ref().and_then(|it| Some(it.mishap.as_ref()?.text.clone()));
-        let facts = PodFacts {
+        let mut facts = PodFacts {
             crash,
             is_own_seed: home.is_own_seed,
             is_ordered: name.ordinal > 0
                 && !home.is_managed
                 && input.set_of(name.rack).is_ok_and(|it| !it.parallel),
-            ..PodFacts::new(home.machine.clone(), file)
+            machine: home.machine.clone(),
+            ..PodFacts::new(&home.image, file, home.reads_name)
         };
+        // A rollout judges the image itself, and first makes the move that this needs.
+        if input.spec.enabled_rollout().is_some() && !input.spec.dry_run {
+            facts.next_release = None;
+        }
         survey.pods.insert(name.name.clone(), facts);
     }
     // A container that has just started stands for the REST API of a node that starts.

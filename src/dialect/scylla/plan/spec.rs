@@ -43,12 +43,14 @@ pub(in crate::dialect::scylla) fn without_effect(spec: &Group0UpgradeSpec) -> Ve
         window: _,
         roll: _,
         eviction: _,
+        rollout: _,
     } = spec;
     let usual = Group0UpgradeSpec::new_for(ClusterRef::new(Vec::new()));
+    let paces = spec.enabled_rollout().is_some();
     let fields = [
         ("clusterRef.adminPort", *admin_port != usual.cluster_ref.admin_port),
-        ("pacing.minSecondsBetweenNodes", *min_seconds_between_nodes > 0),
-        ("pacing.bakeSeconds", *bake_seconds > 0),
+        ("pacing.minSecondsBetweenNodes", *min_seconds_between_nodes > 0 && !paces),
+        ("pacing.bakeSeconds", *bake_seconds > 0 && !paces),
         (
             "deadlines.podReady",
             *pod_ready != usual.deadlines.pod_ready && *pod_ready < RETURN_WITHIN.unsigned_abs(),

@@ -156,10 +156,10 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
         - all nodes: The topology is not on Raft yet. `group0-operator upgrade` or a Group0Upgrade moves it.
 
         The route to 2026.2:
-        1. To 6.1. The topology moves to Raft before the install. The move is known to be faulty on this release. A node can miss the new CDC generation (commit 4f5550d7f2 in ScyllaDB's repository). No patch level of this series mends it; --postpone-move leaves the move to a later release.
-        2. To 6.2. The new release may not read the hints of the former one, and such a file blocks later hints. So each node delivers its hints before it stops (db/commitlog/commitlog.cc of 6.2 in ScyllaDB's repository).
+        1. To 6.1. The topology moves to Raft before the install. The move is known to be faulty on this release. A node can miss the new CDC generation (commit 4f5550d7f2 in ScyllaDB's repository). No patch level of this series mends it; on machines, --postpone-move leaves the move to a later release.
+        2. To 6.2. The new release may not read the hints of the former one, and such a file blocks later hints. So `upgrade` and spec.rollout first let each node deliver its hints (db/commitlog/commitlog.cc of 6.2 in ScyllaDB's repository). Its packages have the new signing key A43E06657BAC99E3.
         3. To 2025.1. The licence changes: 6.2 is the last release under the AGPL. Read the new licence before you install (LICENSE-ScyllaDB-Source-Available.md in ScyllaDB's repository).
-        4. To 2026.1.
+        4. To 2026.1. Its packages have the new signing key C503C686B007F39E.
         5. To 2026.2.
 
         Next, let group0 do what is left. It shows its plan, and asks first:

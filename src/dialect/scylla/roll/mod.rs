@@ -24,7 +24,7 @@ pub(super) use order::upcoming;
 pub(super) use returned::{Effect, Fault, follow, process, release};
 
 /// A request that has left the node's process running is repeated after this time.
-const REPEAT_AFTER: SignedDuration = SignedDuration::from_secs(10);
+pub(super) const REPEAT_AFTER: SignedDuration = SignedDuration::from_secs(10);
 
 /// Hosts that stop together.
 pub(crate) type Batch = BTreeSet<Uuid>;

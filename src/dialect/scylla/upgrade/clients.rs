@@ -25,7 +25,7 @@ const PROBE_FOR: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(10
 const ENOUGH_REQUESTS: u64 = 100;
 
 fn is_wanted(context: Context<'_>) -> bool {
-    context.hosting().inspects_on_demand
+    (context.hosting().inspects_on_demand || context.by_spec())
         && !context.is_rollback()
         && !context.orders.watch.is_zero()
 }
@@ -37,7 +37,7 @@ fn statements(traffic: &Traffic) -> u64 {
 /// Records the counts of this observation, and the user's consent to the last halt.
 pub(super) fn note(context: Context<'_>, view: &View<'_>, run: &mut Maintenance) {
     let is_counted = context.hosting().homes.values().any(|it| it.traffic.is_some());
-    if is_counted && run.clients.is_none() {
+    if is_counted && (run.clients.is_none() || run.probe.is_empty()) {
         probe(context, view, run);
     }
     let Some((job, record)) = run.job.as_mut().zip(context.input.journal.roll.as_ref()) else {
@@ -66,7 +66,11 @@ fn probe(context: Context<'_>, view: &View<'_>, run: &mut Maintenance) {
     let (is_second, mut failure) = (!run.probe.is_empty(), None);
     for member in &view.members {
         match context.home(member.host_id).and_then(|it| it.traffic.as_ref()) {
-            Some(Ok(it)) => run.probe.entry(member.host_id).or_default().add(it),
+            Some(Ok(it)) => run.probe.entry(member.host_id).or_default().add(&Traffic {
+                requests: statements(it),
+                statements: None,
+                ..it.clone()
+            }),
             Some(Err(why)) => failure = Some(why),
             None => {}
         }
@@ -74,7 +78,12 @@ fn probe(context: Context<'_>, view: &View<'_>, run: &mut Maintenance) {
     let count = run.probe.values().map(statements).fold(0, u64::saturating_add);
     run.clients = match run.probe.values().map(|it| it.millis).max() {
         None => failure.map(|why| {
-            Err(format!("the metrics of no node can be read ({why}). Check --metrics-port"))
+            let cure = if context.by_spec() {
+                "Open port 9180, or set spec.rollout.watchSeconds to 0"
+            } else {
+                "Check --metrics-port"
+            };
+            Err(format!("the metrics of no node can be read ({why}). {cure}"))
         }),
         Some(_) if !is_second && (1..ENOUGH_REQUESTS).contains(&count) => None,
         Some(millis) if count.saturating_mul(60_000) > watch::PER_MINUTE_MIN * millis => {
@@ -238,6 +247,21 @@ impl<'a> Clients<'a> {
         Ok(Some(Section::new(text, consent)))
     }
 
+    /// Fails until it is known whether the cluster has clients. Nobody reads the plan of a rollout, so metrics that
+    /// cannot be read hold it back.
+    pub fn find(self) -> Result<(), Wait> {
+        self.describe()?;
+        let Some(Maintenance { clients: Some(Err(why)), probe, .. }) = self.context.memory() else {
+            return Ok(());
+        };
+        if !probe.is_empty() || !is_wanted(self.context) {
+            return Ok(());
+        }
+        let mut wait = Wait::telling(Notice::Refused(vec![Entry::item(why)]));
+        wait.guidance.needs.traffic = Some(PROBE_FOR[0]);
+        Err(wait)
+    }
+
     /// Fails unless the clients permit the change of these hosts now.
     pub fn permit(self, batch: &Batch) -> Result<(), Wait> {
         if !self.are_watched() || (self.has_begun() && batch.is_subset(&self.stale())) {
@@ -247,7 +271,8 @@ impl<'a> Clients<'a> {
             Some(Verdict::Pass) => return Ok(()),
             Some(Verdict::Fail(why)) => {
                 let text = format!(
-                    "No node stops, because {why}. Roll back, or add --accept client-errors."
+                    "No node stops, because {why}. Roll back, or {}.",
+                    self.context.consent(Risk::ClientErrors)
                 );
                 return Err(Wait::telling(Notice::Refused(vec![Entry::Item(text)])));
             }

@@ -35,8 +35,10 @@ pub(super) fn note_process(context: Context<'_>, view: &View<'_>, turn: &mut Tur
         return;
     };
     let uid = pod(context, turn).map(|it| it.uid.clone()).unwrap_or_default();
-    let is_excused =
-        context.memory().is_some_and(|it| it.approved.is_none() || turn.stage == TurnStage::Done);
+    let is_excused = !context.by_spec()
+        && context
+            .memory()
+            .is_some_and(|it| it.approved.is_none() || turn.stage == TurnStage::Done);
     let seen = context
         .inspection(turn.host)
         .filter(|it| is_excused && it.age.is_zero() && it.mishap.is_none());
@@ -56,7 +58,12 @@ pub(super) fn note_process(context: Context<'_>, view: &View<'_>, turn: &mut Tur
 pub(super) fn fault(context: Context<'_>, view: &View<'_>, turn: &Turn) -> Option<Fault> {
     let (inspection, since) =
         (context.inspection(turn.host), turn.watched_from.or(turn.requested_at)?);
-    if let Some(it) = inspection.and_then(|it| it.mishap.as_ref()).filter(|it| it.at >= since) {
+    // The pod that has failed goes on crashing until it ends.
+    let is_left_over =
+        turn.is_suspect && pod(context, turn).is_some_and(|it| turn.pod.as_ref() == Some(&it.uid));
+    if let Some(it) =
+        inspection.and_then(|it| it.mishap.as_ref()).filter(|it| it.at >= since && !is_left_over)
+    {
         return Some(Fault { why: it.text.clone(), alarm: it.is_crash.then_some(Risk::Crash) });
     } else if let Some(Pod {
         uid,

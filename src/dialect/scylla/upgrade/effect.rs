@@ -31,7 +31,11 @@ const BELIEVED_FOR: SignedDuration = SignedDuration::from_hours(7 * 24);
 
 /// Returns the job for this goal. It keeps the tag and the records of an unfinished one.
 pub(super) fn wanted(context: Context<'_>, goal: Goal) -> Job {
-    if context.is_rollback() {
+    if let Some(job) = context.memory().and_then(|it| it.job.as_ref())
+        && context.rolls_out()
+    {
+        return job.clone();
+    } else if context.is_rollback() {
         return rollback::job(context)
             .unwrap_or_else(|| Job::new(goal, Changes::default(), context.new_start(goal)));
     }
@@ -93,11 +97,10 @@ fn has_expired(context: Context<'_>, job: &Job) -> bool {
         && journal.started_at.is_some_and(|it| it.duration_since(last) > BELIEVED_FOR)
 }
 
-/// Returns the job of the journal's roll. A spec knows only one.
+/// Returns the job of the journal's roll. A spec that only moves knows only one.
 pub(super) fn stored(context: Context<'_>) -> Option<Job> {
-    context
-        .memory()
-        .map_or_else(|| Some(wanted(context, context.gossip_key().goal())), |it| it.job.clone())
+    let of_spec = || context.by_spec().then(|| wanted(context, context.gossip_key().goal()));
+    context.memory().and_then(|it| it.job.clone()).or_else(of_spec)
 }
 
 /// Whether the node is known to have a configuration without the change.
@@ -121,6 +124,10 @@ pub(super) fn of(context: Context<'_>, view: &View<'_>, job: &Job, turn: &Turn) 
             .filter(|(is, wanted)| is != wanted)
             .map(|(is, wanted)| format!("it runs release {is}, not {wanted}"))
     });
+    let is_outdated = context.rolls_out()
+        && turn.stage != TurnStage::Restarting
+        && job.chosen.contains(&turn.host);
+    let miss = miss.or(is_outdated.then(|| "its pod lacks the change".into()));
     let fresh = inspection.filter(|it| it.age.is_zero());
     Effect {
         miss: miss.or_else(|| values.filter(|_| job.goal == Goal::Restart)?.miss(settings)),
@@ -134,7 +141,7 @@ pub(super) fn of(context: Context<'_>, view: &View<'_>, job: &Job, turn: &Turn) 
         }),
         advance: inspection.and_then(|it| it.advance.clone()),
         is_hidden: hidden_by(context, view, turn.host).is_some(),
-        is_settled: rollback::is_settled(context, view, job, turn.host),
+        is_settled: !context.by_spec() && rollback::is_settled(context, view, job, turn.host),
         ..Effect::default()
     }
 }
@@ -155,7 +162,8 @@ pub(super) fn hidden_by<'a>(
 fn judged(clients @ Clients { context, view, job, .. }: Clients<'_>, turn: &Turn) -> Effect {
     let keeps_release = !matches!(job.goal, Goal::Release(_))
         && turn.stage == TurnStage::Restarting
-        && job.undoes.is_none();
+        && job.undoes.is_none()
+        && !(context.rolls_out() && job.former_release.is_some());
     let releases = turn
         .release
         .as_ref()
@@ -163,8 +171,12 @@ fn judged(clients @ Clients { context, view, job, .. }: Clients<'_>, turn: &Turn
         .filter(|(was, is)| keeps_release && **was != is.to_string());
     let jump = releases.map(|(was, is)| Fault {
         why: format!(
-            "its restart has changed its release from {was} to {is}. Go on with `upgrade --to \
-             {is}`, or back with `upgrade --rollback`"
+            "its restart has changed its release from {was} to {is}. {}",
+            if context.by_spec() {
+                "Give the image a tag that does not move".into()
+            } else {
+                format!("Go on with `upgrade --to {is}`, or back with `upgrade --rollback`")
+            }
         ),
         alarm: None,
     });
@@ -181,8 +193,14 @@ fn judged(clients @ Clients { context, view, job, .. }: Clients<'_>, turn: &Turn
     }
 }
 
+/// Decides on the present state of the roll.
+pub(super) fn followed<T>(before: Context<'_>, decide: impl FnOnce(Context<'_>) -> T) -> T {
+    let (journal, lacks) = follow(before);
+    decide(Context { input: &before.input.with(&journal), lacks: &lacks, ..before })
+}
+
 /// Returns the journal with the present state of its roll, and what each restarting node still lacks.
-pub(super) fn follow(context: Context<'_>) -> (Journal, Vec<String>) {
+fn follow(context: Context<'_>) -> (Journal, Vec<String>) {
     let mut journal = context.input.journal.clone();
     let Some(view) = context.view else { return (journal, Vec::new()) };
     if let Some(run) = &mut journal.maintenance {
@@ -190,7 +208,8 @@ pub(super) fn follow(context: Context<'_>) -> (Journal, Vec<String>) {
         clients::note(context, view, run);
         run.job.iter_mut().for_each(|it| rollback::spare_later_edits(context, it));
     }
-    let job = journal.maintenance.as_ref().map_or_else(|| stored(context), |it| it.job.clone());
+    let job =
+        journal.maintenance.as_ref().and_then(|it| it.job.clone()).or_else(|| stored(context));
     // A rollback takes the roll that it undoes as the last run has left it.
     let job = job
         .filter(|it| !context.is_rollback() || continues(context, it))

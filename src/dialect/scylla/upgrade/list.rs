@@ -21,6 +21,12 @@ pub(super) fn open(context: Context<'_>) -> Steps<'_> {
     let mut all = Steps::new();
     if !context.orders.is_upgrade {
         add_roll(&mut all, context, Goal::Restart);
+    } else if let Some(target) = context.orders.target
+        && context.rolls_out()
+    {
+        // Each move is a run of its own, with its own approval.
+        add_roll(&mut all, context, Goal::Release(target));
+        all.push(Box::new(FollowViews(context)));
     } else if context.only_moves_schema() {
         all.push(Box::new(RemoveGossipKey(context)));
         add_schema(&mut all, context, true);

@@ -30,7 +30,7 @@ use uuid::Uuid;
 /// keyspace, so a later roll does not need it.
 pub(super) fn are_at_stake(context: Context<'_>, goal: Goal) -> bool {
     let is_before_move = match goal {
-        Goal::Restart => false,
+        Goal::Restart => context.rolls_out() && !context.is_rollback(),
         Goal::WithoutForcedGossip | Goal::WithRaftSchema => true,
         Goal::Release(_) => context.early_install().is_some(),
     };
@@ -59,7 +59,12 @@ pub(super) fn raised(context: Context<'_>, goal: Goal) -> Option<Replication> {
     let locks_out = |host: &Uuid| {
         gate.stop(&[*host].into()).objections.iter().any(|it| it.code == Ground::Replicas)
     };
-    (counts != *present && goal.missed_by(view).iter().any(locks_out))
+    let hosts = if goal == Goal::Restart {
+        view.facts().map(|it| it.host_id).collect()
+    } else {
+        goal.missed_by(view)
+    };
+    (counts != *present && hosts.iter().any(locks_out))
         .then(|| Replication(counts, BTreeMap::new()))
 }
 
@@ -73,7 +78,7 @@ fn permit_in_pods(context: Context<'_>, obstacles: &[Blocker]) -> Result<(), Wai
     if !obstacles.is_empty() {
         return Err(Wait::on(obstacles));
     }
-    permission::permit(context, context.approval_of_roll())
+    permission::permit_roll(context)
 }
 
 /// Whether the operator has added replicas that may still be empty.

@@ -4,6 +4,7 @@
 //! also fits after a kill, a recovery, a revert or a step by hand. The first open step acts.
 //!
 //! A [`spec`] or a [`command`] gives the orders and the approval. They differ in how they ask and report, not in the steps.
+//! A [`rollout`] gives one object a run for each change and each move.
 
 mod clients;
 mod command;
@@ -19,6 +20,7 @@ mod permission;
 mod preflight;
 mod restarts;
 mod rollback;
+mod rollout;
 mod schema;
 mod spec;
 mod step;
@@ -31,11 +33,15 @@ use super::{node::PlanInput, plan::answers, readiness::verdict::Verdict};
 use crate::model::plan::Plan;
 use step::Context;
 
+pub(super) use rollout::hold::admit;
 pub(super) use step::REQUEST_EVERY;
 pub(super) use topology::{SETTLING, approved_move};
 
 pub(super) fn decide(input: &PlanInput<'_>, verdict: &Verdict) -> Plan {
-    if let Some(plan) = spec::ended(input, verdict) {
+    let rolls_out = input.spec.enabled_rollout().is_some();
+    if !rolls_out
+        && let Some(plan) = rollout::switched_off(input).or_else(|| spec::ended(input, verdict))
+    {
         return plan;
     }
     let survey = answers::survey(input);
@@ -46,7 +52,10 @@ pub(super) fn decide(input: &PlanInput<'_>, verdict: &Verdict) -> Plan {
         .as_ref()
         .map_or_else(|| spec::orders(input), |it| it.request.clone());
     let before = Context { input, orders, verdict, view: view.as_ref(), lacks: &[] };
-    let (journal, lacks) = effect::follow(before);
-    let context = Context { input: &input.with(&journal), lacks: &lacks, ..before };
-    context.memory().map_or_else(|| spec::decide(context), |run| command::decide(context, run))
+    if rolls_out {
+        return rollout::decide(before);
+    }
+    effect::followed(before, |context| {
+        context.memory().map_or_else(|| spec::decide(context), |run| command::decide(context, run))
+    })
 }

@@ -86,8 +86,11 @@ pub(super) fn obstacles(context: Context<'_>) -> Vec<Blocker> {
     waiting
 }
 
-/// Fails if anything but the forced gossip prevents the move.
+/// Fails if anything but the forced gossip prevents the move that follows this roll.
 pub(super) fn only_gossip_is_forced(context: Context<'_>) -> Result<(), Wait> {
+    if context.rolls_out() {
+        return Ok(());
+    }
     let mut all = obstacles(context);
     let own = if context.only_moves_schema() { Code::SchemaNotOnRaft } else { Code::GossipForced };
     all.retain(|it| !matches!(it, Blocker::ClusterNotReady { finding } if finding.code == own));
@@ -100,16 +103,35 @@ pub(super) fn unproven(hosts: Vec<HostId>) -> Wait {
 
 /// Demands the approval of a spec, its window, and the proof that every member lives.
 pub(super) fn permit(context: Context<'_>, of: Approval) -> Result<(), Wait> {
-    let input = context.input;
+    approved(context, of)?;
+    in_window(context)?;
+    prove_life(context)
+}
+
+/// A commit is the approval of its own rollout, as far as a revert can undo that.
+pub(super) fn permit_roll(context: Context<'_>) -> Result<(), Wait> {
+    if context.rolls_out() {
+        in_window(context)
+    } else {
+        permit(context, context.approval_of_roll())
+    }
+}
+
+pub(super) fn approved(
+    context @ Context { input, .. }: Context<'_>,
+    of: Approval,
+) -> Result<(), Wait> {
     if context.by_spec() && input.spec.approved_run_id.as_ref() != Some(&input.journal.run_id) {
         return Err(Wait::on([Blocker::AwaitingApproval { of }]));
     }
-    if let Some((closed, until)) =
-        input.spec.window.as_ref().and_then(|window| window::wait(window, input.now))
-    {
-        return Err(Wait::on([closed]).lasting(until.duration_since(input.now)));
+    Ok(())
+}
+
+fn in_window(Context { input, .. }: Context<'_>) -> Result<(), Wait> {
+    match input.spec.window.as_ref().and_then(|window| window::wait(window, input.now)) {
+        Some((closed, until)) => Err(Wait::on([closed]).lasting(until.duration_since(input.now))),
+        None => Ok(()),
     }
-    prove_life(context)
 }
 
 pub(super) fn prove_life(context: Context<'_>) -> Result<(), Wait> {
@@ -124,6 +146,8 @@ fn rolls(input: &PlanInput<'_>) -> Vec<Blocker> {
     let racks = 0..input.spec.cluster_ref.stateful_sets.len();
     let judge = |rack| match input.set_of(rack) {
         Err(why) => Some(why),
+        // Only the operator restarts these.
+        Ok(set) if set.on_delete && input.spec.enabled_rollout().is_some() => None,
         Ok(set) => {
             let pods = input.observed.nodes.iter().filter(|(name, _)| name.rack == rack);
             let is_of_it = |part: &Part<crate::model::observe::Pod>| {

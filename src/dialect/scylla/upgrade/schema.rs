@@ -1,6 +1,7 @@
 //! The steps that concern the schema: its version from group 0, and its copy before a new release.
 
 use super::{
+    permission,
     step::{Context, UpgradeStep},
     topology,
 };
@@ -11,6 +12,7 @@ use crate::{
         procedure::runner::{Step, Task, Wait},
     },
     model::{
+        blocker::Approval,
         crd::Phase,
         guidance::Guidance,
         journal::{Action, Advance, Job, Journal, MaintenanceTask, Roll},
@@ -27,13 +29,19 @@ impl Step for VersionSchema<'_> {
             || self.0.facts().all(|it| it.group0_versioning != Migration::NotYet)
     }
 
-    /// The approval of a spec covers no schema change. The finding has the statement.
+    /// Without `spec.rollout`, the approval of a spec covers no schema change. The finding has the statement.
     fn gate(&self, _: Option<&Advance>) -> Result<Task, Wait> {
         let action = self
             .0
             .memory()
             .map(|_| self.0.on_any_node(MaintenanceTask::VersionSchema))
             .transpose()?;
+        if action.is_some() {
+            permission::approved(
+                self.0,
+                Approval::Run { run_id: self.0.input.journal.run_id.clone() },
+            )?;
+        }
         action
             .filter(|it| !self.0.input.journal.is_contested(it))
             .map(Task::from)
@@ -46,6 +54,10 @@ impl UpgradeStep for VersionSchema<'_> {
         "versionSchema"
     }
 
+    fn outlook(&self) -> Option<String> {
+        self.0.memory().map(|_| format!("give the schema a version from group 0: {ANY_CHANGE}"))
+    }
+
     fn describe(&self) -> Result<Vec<Section>, Wait> {
         let title = "Give the schema a version from group 0, if it still has none.";
         Ok(vec![Section::new(title, [Entry::Command(ANY_CHANGE.into())])])
@@ -53,10 +65,16 @@ impl UpgradeStep for VersionSchema<'_> {
 
     fn record(
         &self,
-        _: Option<&Action>,
+        action: Option<&Action>,
         journal: &mut Journal,
         _: &mut Guidance,
     ) -> Result<Phase, Wait> {
+        if action.is_none()
+            && journal.point_of_no_return_at.is_none()
+            && self.0.input.spec.enabled_rollout().is_some()
+        {
+            return Ok(Phase::Preflight);
+        }
         journal.point_of_no_return_at.get_or_insert(self.0.input.now);
         journal.gate_held_since = None;
         Ok(Phase::Synchronizing)

@@ -9,6 +9,7 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
+        cluster::caveats,
         node::PlanInput,
         plan::answers::nodes,
         readiness::{judge, verdict::Verdict},
@@ -90,6 +91,11 @@ pub(super) fn decide(context: Context<'_>) -> Plan {
         let first = if has_begun { Vec::new() } else { preconditions(input) };
         plan.report.outlook =
             first.into_iter().chain(steps.iter().filter_map(|it| it.outlook())).collect();
+        if !has_begun {
+            plan.report
+                .outlook
+                .extend(context.releases().min().into_iter().flat_map(caveats::defects_of_move));
+        }
     }
     plan
 }

@@ -120,6 +120,19 @@ impl<'a> Context<'a> {
         self.orders.source != Source::Command
     }
 
+    pub fn rolls_out(self) -> bool {
+        self.orders.source == Source::Rollout
+    }
+
+    /// Says how a person accepts this risk.
+    pub fn consent(self, risk: Risk) -> String {
+        if self.by_spec() {
+            format!("add {}@{} to spec.rollout.accept", risk.name(), self.input.journal.run_id)
+        } else {
+            format!("add --accept {}", risk.name())
+        }
+    }
+
     /// Returns what the run remembers beside its roll. A spec that only moves needs none of that.
     pub fn memory(self) -> Option<&'a Maintenance> {
         self.input.journal.maintenance.as_deref()

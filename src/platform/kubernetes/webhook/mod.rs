@@ -9,6 +9,7 @@ mod ledger;
 mod reading;
 mod refusals;
 mod server;
+mod surroundings;
 mod watchers;
 
 pub(super) use server::serve;
@@ -20,13 +21,10 @@ use crate::{
         findings,
         gate::eviction::{Eviction, Stops},
     },
-    model::{
-        error::api_error_text,
-        text::{printable, shortened},
-    },
+    model::text::{printable, shortened},
 };
 use k8s_openapi::api::core::v1::Pod;
-use kube::{Api, Client, ResourceExt as _, api::ListParams, runtime::events::Recorder};
+use kube::{Api, Client, ResourceExt as _, runtime::events::Recorder};
 use ledger::Ledger;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
@@ -109,12 +107,7 @@ impl Webhook {
     /// time of the deletion, but its node then does not serve yet.
     async fn guarded_pod(&self, namespace: &str, name: &str) -> Result<Option<Pod>, String> {
         let pods = Api::<Pod>::namespaced(self.client.clone(), namespace);
-        // The operator may list pods, but not get one.
-        let found =
-            pods.list(&ListParams::default().fields(&format!("metadata.name={name}"))).await;
-        let found =
-            found.map_err(|it| format!("The pod cannot be read: {}.", api_error_text(&it)))?;
-        Ok(found.into_iter().find(|it| {
+        Ok(surroundings::find(pods, Some(name)).await?.filter(|it| {
             it.metadata.deletion_timestamp.is_none()
                 && it.annotations().get(OVERRULE).is_none_or(|it| it != "true")
         }))
@@ -129,6 +122,7 @@ impl Webhook {
     ) -> Result<(), String> {
         let object = eviction.object;
         let is_running = pod::is_running(pod, &container_of(pod, &object.spec.cluster_ref));
+        surroundings::rollout(&self.client, eviction, pod).await?;
         if let Some(answer) = eviction.at_once(is_running, k8s_openapi::jiff::Timestamp::now()) {
             return answer;
         }
@@ -147,10 +141,14 @@ impl Webhook {
             let page = self.ledger.read().await?;
             let stops =
                 Stops { began: reading.began, deleted: &reading.deleted, grants: &page.grants };
-            let Some(grant) = eviction.judge(&view, &stops)?.filter(|_| !is_dry_run) else {
+            let Some(grant) = eviction.judge(&view, &stops)? else {
                 return Ok(());
             };
-            if self.ledger.add(page, grant).await? {
+            tokio::try_join!(
+                surroundings::machine(&self.client, pod),
+                surroundings::budget(&self.client, pod)
+            )?;
+            if is_dry_run || self.ledger.add(page, grant).await? {
                 return Ok(());
             }
         }

@@ -22,7 +22,7 @@ use crate::{
         crd::{ClusterRef, Group0Upgrade},
         error::api_error_text,
     },
-    platform::kubernetes::{credentials::Stored, inspection},
+    platform::kubernetes::{credentials::Stored, image, inspection},
 };
 use futures::future::join_all;
 use k8s_openapi::{
@@ -225,11 +225,13 @@ async fn pod_facts(
             .await
             .transpose()
             .map_err(|why| format!("Its scylla.yaml cannot be read: {why}."))?;
-        let own = pods
-            .iter()
-            .map(Pod::name_any)
-            .filter(|it| rack(cluster, it) == set.metadata.name.as_ref());
-        all.extend(own.map(|it| (it, PodFacts::new(None, file.as_ref()))));
+        let own =
+            pods.iter().filter(|it| rack(cluster, &it.name_any()) == set.metadata.name.as_ref());
+        all.extend(
+            own.map(|it| {
+                (it.name_any(), image::next_start(&set, Some(it), cluster, file.as_ref()))
+            }),
+        );
     }
     Ok(all)
 }

@@ -1,4 +1,4 @@
-//! Reports an eviction that has been refused for `spec.deadlines.noProgress`. Each replica counts its own answers.
+//! Reports an eviction that has been refused for some time. Each replica counts its own answers.
 
 use crate::{
     model::{act::Event, crd::Group0Upgrade, error::api_error_text},
@@ -13,6 +13,8 @@ use tokio::sync::Mutex;
 
 /// A drain that has not asked for this time is over. Cluster Autoscaler tries a node again after five minutes.
 const FORGET_AFTER: Duration = Duration::from_mins(10);
+/// Cloud providers give a drain up after as little as 15 minutes.
+const REPORT_AFTER: Duration = Duration::from_mins(2);
 /// Kubernetes keeps an event for an hour.
 const REPEAT_AFTER: Duration = Duration::from_mins(30);
 
@@ -45,7 +47,7 @@ impl Refusals {
         let refusal =
             open.entry(key.clone()).or_insert(Refusal { first: now, last: now, reported: None });
         refusal.last = now;
-        if now - refusal.first < Duration::from(object.spec.deadlines.no_progress)
+        if now - refusal.first < REPORT_AFTER.min(object.spec.deadlines.no_progress.into())
             || refusal.reported.is_some_and(|at| now - at < REPEAT_AFTER)
         {
             return;

@@ -106,8 +106,12 @@ impl Machines {
         hooks: Hooks,
         events: Events,
     ) -> Self {
-        let shared =
-            Shared { access: Arc::new(access), focus: Focus::default(), changed: Arc::default() };
+        let shared = Shared {
+            access: Arc::new(access),
+            focus: Focus::default(),
+            changed: Arc::default(),
+            quiet: Arc::default(),
+        };
         shared.focus.update(&object, std::iter::empty());
         let every = POLL_EVERY * u32::try_from(nodes.len().div_ceil(8)).unwrap_or(1).clamp(1, 10);
         let (all, job) = (BTreeMap::new(), Job::default());

@@ -109,6 +109,7 @@ impl<R: Reader> Sampled<R> {
                 }
             }
             Task::CompareMetadata => access.compare_metadata(&all()).await?,
+            Task::Admit { .. } => return Err(Failure::Refused("only pods have a gate".into())),
             Task::CompareViews => access.compare_views(&all()).await?,
             Task::VersionSchema => access.change_schema(route, ANY_CHANGE).await?,
             Task::SaveSchema { file } if Path::new(file).exists() => {}

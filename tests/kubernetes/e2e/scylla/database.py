@@ -42,7 +42,7 @@ class Database:
     def __init__(self, namespace, image, program):
         self.namespace, self.image = namespace, image
         self.plugin = [program, "kubectl", "-n", namespace]
-        self.set = "db" if namespace.endswith(("plain", "seeded", "old", "usual")) else "db-dc-a"
+        self.set = "db" if namespace.endswith(("plain", "seeded", "old", "usual", "lasting")) else "db-dc-a"
         self.pods = [f"{self.set}-{ordinal}" for ordinal in range(5 if namespace.endswith("five") else 3)]
         self.racks = "abc" if namespace.endswith("racks") else "a"
         if len(self.racks) > 1:
@@ -83,13 +83,13 @@ class Database:
     def ready(self):
         until("ready pods", lambda: sum(it["status"].get("readyReplicas", 0) for it in self.get("sts")["items"]) == len(self.pods), 1200)
 
-    def managed(self, agent, is_on_gossip):
+    def managed(self, agent, is_on_gossip, **more):
         self.configure(FORCED + "tablets_mode_for_new_keyspaces: disabled\n" if is_on_gossip else "")
         (repository, version), (agents, agent_version) = self.image.rsplit(":", 1), agent.rsplit(":", 1)
         # Seastar keeps 1.5 GiB of the limit back.
         rack = {"members": len(self.pods) // len(self.racks), "storage": {"capacity": "1Gi"}, "placement": SPREAD,
                 "resources": {"limits": {"cpu": 1, "memory": "3Gi"}, "requests": {"cpu": "100m", "memory": "1Gi"}}}
-        self.apply("scylla.scylladb.com/v1", "ScyllaCluster", "db", spec=(AWKWARD if len(self.racks) > 1 else {}) | {
+        self.apply("scylla.scylladb.com/v1", "ScyllaCluster", "db", spec=more | (AWKWARD if len(self.racks) > 1 else {}) | {
             "repository": repository, "version": version, "agentRepository": agents, "agentVersion": agent_version,
             "developerMode": True, "scyllaArgs": OPTIONS, "datacenter": {"name": "dc", "racks": [rack | {"name": it} for it in self.racks]}})
         self.ready()

@@ -11,18 +11,22 @@ from database import FORCED, run, say, until
 
 
 @contextlib.contextmanager
-def flux(database, **spec):
-    """`database.settings` is scylla.yaml in Git."""
+def flux(database, has_set=False, **spec):
+    """`database.settings` is scylla.yaml in Git. If that `has_set`, `database.image` is the image of the StatefulSet."""
     def manifest(version, kind, name, **fields):
         return json.dumps({"apiVersion": version, "kind": kind, "metadata": {"name": name, "namespace": database.namespace}, **fields})
 
     def sync():
-        run("gitops", "sync", given="\n".join([*fixed, manifest("v1", "ConfigMap", "scylla-config", data={"scylla.yaml": database.settings})]))
+        for it in sets:
+            it["template"]["spec"]["containers"][0]["image"] = database.image
+        own = [manifest("apps/v1", "StatefulSet", "db", spec=it) for it in sets]
+        run("gitops", "sync", given="\n".join([*fixed, *own, manifest("v1", "ConfigMap", "scylla-config", data={"scylla.yaml": database.settings})]))
 
     def repeat():
         while not ended.wait(30):
             sync()
 
+    sets = [database.get("statefulset/db")["spec"]] if has_set else []
     reference = {"dialect": "ScyllaDB", "statefulSets": [database.set], "scylla": {"credentialsSecretRef": "login"}}
     fixed = [manifest("group0.dev/v1alpha1", "Group0Upgrade", "db", spec=spec | {"clusterRef": reference})]
     if database.set != "db":

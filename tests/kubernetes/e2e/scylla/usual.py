@@ -23,21 +23,26 @@ def create(database, source):
     """With the `source` of ScyllaDB, the image need not have the entry point."""
     drains.routes(database, "replace")
     database.configure(changed(database.shipped(), {"endpoint_snitch": "GossipingPropertyFileSnitch"}))
+    database.apply("apps/v1", "StatefulSet", "db", spec=template(database, source, seed="db-0.db"))
+    database.ready()
+
+
+def template(database, source, seed):
+    """Creates what the StatefulSet needs, and returns its spec."""
     files = {"/etc/scylla/cassandra-rackdc.properties": "dc=dc\nrack=a\n"}
     files |= {place: (source / "dist" / name).read_text() for name, place in ENTRY_POINT.items() if source}
     database.apply("v1", "ConfigMap", "files", data={place.rpartition("/")[2]: text for place, text in files.items()})
     mounts = [{"name": "files", "mountPath": it, "subPath": it.rpartition("/")[2]} for it in files]
     mounts += [{"name": "data", "mountPath": "/var/lib/scylla"}, {"name": "settings", "mountPath": "/etc/scylla/scylla.yaml", "subPath": "scylla.yaml"}]
     container = {"name": "scylla", "image": database.image, "readinessProbe": {"tcpSocket": {"port": 9042}}, "volumeMounts": mounts,
-                 "args": ["--seeds", f"db-0.db.{database.namespace}.svc.cluster.local", "--smp", "1", "--disable-version-check", *OPTIONS.split()]}
+                 "args": ["--seeds", f"{seed}.{database.namespace}.svc.cluster.local", "--smp", "1", "--disable-version-check", *OPTIONS.split()]}
     volumes = [{"name": "settings", "configMap": {"name": "scylla-config"}}, {"name": "files", "configMap": {"name": "files", "defaultMode": 0o755}}]
     labels = {"app": "scylla"}
     claim = {"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}
     database.apply("v1", "Service", "db", spec={"clusterIP": "None", "selector": labels})
-    database.apply("apps/v1", "StatefulSet", "db", spec={
+    return {
         "replicas": 3, "serviceName": "db", "selector": {"matchLabels": labels}, "volumeClaimTemplates": [claim],
-        "template": {"metadata": {"labels": labels}, "spec": {"affinity": SPREAD, "containers": [container], "volumes": volumes}}})
-    database.ready()
+        "template": {"metadata": {"labels": labels}, "spec": {"affinity": SPREAD, "containers": [container], "volumes": volumes}}}
 
 
 def health(database, *options):

@@ -67,7 +67,7 @@ impl Family {
         all.into_iter().find(|it| it.version().starts_with(release)).unwrap()
     }
 
-    const fn version(self) -> &'static str {
+    pub const fn version(self) -> &'static str {
         match self {
             Self::V5_4 => "5.4.9",
             Self::V6 => "6.0.4",

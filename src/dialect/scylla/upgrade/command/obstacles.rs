@@ -76,7 +76,7 @@ pub(super) fn check(
 
 /// Refuses a jump, and shows the runs that lead to its release.
 fn detour(view: &View<'_>, run: &Maintenance, why: String) -> Wait {
-    let route = run.request.target.map(|it| route::of(view.facts(), it)).unwrap_or_default();
+    let route = run.request.target.map(|it| route::of(view.facts(), it, false)).unwrap_or_default();
     let Some(next) = route.first().map(|it| it.to) else { return refused(why) };
     let runs = route
         .iter()

@@ -1,4 +1,4 @@
-//! Holds a roll on machines back before it changes a node: for the clients, for a repair, and for the user.
+//! Holds a roll back before it changes a node: for the clients, for a repair, and for the user.
 
 use super::Restarts;
 use crate::{
@@ -85,13 +85,15 @@ impl Restarts<'_> {
             if let Some(why) =
                 gate::repairs(self.view).filter(|_| !context.accepts(Risk::EndedRepair))
             {
-                let why = format!(
-                    "{why} Give --wait the time that it needs, or add --accept {}.",
-                    Risk::EndedRepair.name()
-                );
+                let wait =
+                    if context.by_spec() { "Wait" } else { "Give --wait the time that it needs" };
+                let why = format!("{why} {wait}, or {}.", context.consent(Risk::EndedRepair));
                 return Err(
                     Wait::telling(Notice::Held(vec![Entry::Item(why)])).lasting(INSPECT_EVERY)
                 );
+            }
+            if context.by_spec() {
+                self.clients().find()?;
             }
             trial::before_change(self.clients(), batch)?;
         }

@@ -46,7 +46,7 @@ impl Restarts<'_> {
                         || it.mishap.as_ref().is_some_and(|it| it.is_crash)
                 })
         };
-        let installs = matches!(self.job.goal, Goal::Release(_));
+        let installs = matches!(self.job.goal, Goal::Release(_)) || context.rolls_out();
         let mut hosts: Batch = open()
             .filter(|it| {
                 roll::process(view, it.host).is_none()
@@ -58,6 +58,11 @@ impl Restarts<'_> {
             .collect();
         if hosts.is_empty() {
             hosts.extend(open().find(|it| is_rollback && it.is_suspect).map(|it| it.host));
+        }
+        if context.by_spec() {
+            // With OrderedReady, a pod returns only after those before it.
+            let outdated = hosts.intersection(&self.job.chosen).copied();
+            hosts = outdated.min_by_key(|it| context.node(*it)).into_iter().collect();
         }
         // One request installs one release.
         if is_rollback && !self.job.former_releases.is_empty() {
@@ -138,7 +143,9 @@ impl Restarts<'_> {
             release: self.release(host),
             tag: self.job.tag(),
             keeps_packages: packages::are_kept(self.context, &self.job, host),
-            snapshot: matches!(goal, Goal::Release(_)) && !snapshots.contains(&host),
+            snapshot: matches!(goal, Goal::Release(_))
+                && !snapshots.contains(&host)
+                && !(self.context.by_spec() && self.terms.stranded.contains(&host)),
             keyspaces: self.keyspaces(),
             command: changes.prepare.clone(),
             hinted: self.hinted(host),

@@ -55,6 +55,7 @@ impl<'a> Restarts<'a> {
             .is_some_and(|it| (it.goal, it.began_at) == (goal, job.began_at));
         let stored = context.input.journal.roll.as_ref().filter(|_| is_same);
         let mut hosts = match goal {
+            _ if context.rolls_out() => job.chosen.clone(),
             _ if context.is_rollback() => rollback::hosts(context, view, &job),
             Goal::Restart if job.chosen.is_empty() => {
                 view.members.iter().map(|it| it.host_id).collect()
@@ -243,6 +244,12 @@ impl UpgradeStep for Restarts<'_> {
             .filter(|it| it.stage != TurnStage::Done)
             .map(|it| &it.node)
             .collect();
+        if self.context.rolls_out() {
+            return Some(format!(
+                "evict these pods one at a time, and halt if one fails: {}",
+                listed(&open)
+            ));
+        }
         Some(format!(
             "{} unless that is done, and evict these pods one at a time{}: {}",
             self.context.gossip_key().change("the ConfigMap"),
@@ -261,7 +268,11 @@ impl UpgradeStep for Restarts<'_> {
         journal: &mut Journal,
         guidance: &mut Guidance,
     ) -> Result<Phase, Wait> {
-        if action.is_none() && !self.is_stored && self.context.by_spec() {
+        if action.is_none()
+            && !self.is_stored
+            && self.context.by_spec()
+            && guidance.needs.traffic.is_none()
+        {
             return Ok(Phase::Preflight);
         }
         let (mut record, batch) =
@@ -275,6 +286,9 @@ impl UpgradeStep for Restarts<'_> {
                 Some(Action::Recreate { uid, .. }) => turn.pod = Some(uid.clone()),
                 _ => turn.requests += 1,
             }
+        }
+        if !batch.is_empty() && self.final_release(&batch).is_some() {
+            journal.point_of_no_return_at.get_or_insert(self.context.input.now);
         }
         let stored = journal.roll.replace(record);
         if let Some(run) = &mut journal.maintenance {

@@ -1,4 +1,4 @@
-//! The stop of a pod for `spec.roll`: an eviction, which the disruption budget can still refuse.
+//! The stop of a pod for `spec.roll` or `spec.rollout`: an eviction, which the disruption budget can still refuse.
 
 use super::Restarts;
 use crate::{
@@ -8,12 +8,13 @@ use crate::{
         plan::addresses,
         procedure::runner::Wait,
         roll::{self, Batch, Next},
-        upgrade::permission,
+        upgrade::{permission, step::UpgradeStep as _},
     },
     model::{
-        blocker::Blocker,
-        journal::{Action, TurnStage},
+        blocker::{Approval, Blocker},
+        journal::{Action, Turn, TurnStage},
         observe::PodState,
+        request::Target,
     },
 };
 
@@ -22,16 +23,22 @@ pub(super) fn refused(why: String) -> Wait {
 }
 
 impl Restarts<'_> {
-    pub(super) fn waiting(&self) -> Wait {
+    pub fn waiting(&self) -> Wait {
         let quoted = |host| {
             Some(format!(
                 ". Its log says: {}",
                 self.context.inspection(host)?.last_error.as_ref()?.trim_end_matches('.')
             ))
         };
-        let failed = self.record.in_stage(TurnStage::Failed).map(|it| Blocker::RollFailed {
-            pod: it.node.clone(),
-            why: it.error.iter().cloned().chain(quoted(it.host)).collect(),
+        let guards = self.context.input.spec.enabled_rollout().is_some();
+        let failed = self.record.in_stage(TurnStage::Failed).map(|it| {
+            let (pod, why) =
+                (it.node.clone(), it.error.iter().cloned().chain(quoted(it.host)).collect());
+            if guards {
+                Blocker::RolloutHalted { pod, why, way: self.way_on(it) }
+            } else {
+                Blocker::RollFailed { pod, why }
+            }
         });
         let refusal = self
             .context
@@ -40,8 +47,69 @@ impl Restarts<'_> {
             .failed_action
             .clone()
             .map(|it| Blocker::NotDone { action: it.action, why: it.error });
-        let lacks = self.context.lacks.iter().map(|why| Blocker::RollWaits { why: why.clone() });
-        Wait::on(failed.chain(refusal).chain(lacks).collect::<Vec<_>>())
+        let lacks = self.context.lacks.iter().cloned().map(|why| {
+            if guards && refusal.is_none() {
+                Blocker::RolloutWaits { why }
+            } else {
+                Blocker::RollWaits { why }
+            }
+        });
+        let mut wait = Wait::on(failed.chain(refusal.clone()).chain(lacks).collect::<Vec<_>>());
+        self.clients().count_if_due(&mut wait.guidance.needs);
+        wait
+    }
+
+    fn way_on(&self, turn: &Turn) -> String {
+        let context = self.context;
+        let can_revert = context.rolls_out()
+            && !context.is_rollback()
+            && context.input.journal.point_of_no_return_at.is_none();
+        let way = match context.home(turn.host) {
+            Some(home) if home.is_managed => {
+                "Do not revert version. Remove the cause, and delete the pod"
+            }
+            _ if can_revert => {
+                "To roll back, revert the commit. A corrected one reaches this pod first"
+            }
+            _ => "Commit a correction, or remove the cause and delete the pod",
+        };
+        match turn.alarm {
+            Some(risk) => format!("{way}. To go on all the same, {}", context.consent(risk)),
+            None => way.into(),
+        }
+    }
+
+    /// Returns the new release, if these are the last pods of a rollout that lack it.
+    pub(super) fn final_release(&self, batch: &Batch) -> Option<Target> {
+        let target = self.context.orders.target.filter(|_| self.context.rolls_out())?;
+        let mut others = self.view.facts().filter(|it| !batch.contains(&it.host_id));
+        others
+            .all(|it| it.version.parse().is_ok_and(|it| target.is(it) || it > target.release()))
+            .then_some(target)
+    }
+
+    /// Fails until the pods that are left may end the way back.
+    pub fn approved(&self, batch: &Batch) -> Result<(), Wait> {
+        let Some(release) = self.final_release(batch) else { return Ok(()) };
+        let run_id = self.context.input.journal.run_id.clone();
+        permission::approved(
+            self.context,
+            Approval::Release { run_id, release: release.to_string() },
+        )
+    }
+
+    fn keep_pace(&self) -> Result<(), Wait> {
+        let input = self.context.input;
+        let last = self.record.in_stage(TurnStage::Done).filter_map(|it| it.requested_at).max();
+        let gap = input.spec.pacing.min_seconds_between_nodes.into();
+        if input.spec.enabled_rollout().is_some()
+            && last.is_some_and(|at| input.now.duration_since(at).abs().as_secs() < gap)
+        {
+            return Err(Wait::on([Blocker::RolloutWaits {
+                why: "pacing.minSecondsBetweenNodes".into(),
+            }]));
+        }
+        Ok(())
     }
 
     pub(super) fn refusals(&self, all: &[Objection]) -> Wait {
@@ -58,7 +126,9 @@ impl Restarts<'_> {
 
     /// Fails if the roll could not run once the steps before it are done.
     pub fn foresee(&self) -> Result<(), Wait> {
-        if let Some(why) = self.context.hosting().homes.values().find_map(|it| it.fixed_settings) {
+        if let Some(why) = self.context.hosting().homes.values().find_map(|it| it.fixed_settings)
+            && !self.context.rolls_out()
+        {
             return Err(Wait::on([Blocker::StopNeedsChange { why: why.into() }]));
         } else if self.context.only_moves_schema() && self.context.input.journal.logins.is_none() {
             let why = "the run was approved under a former release, whose plan did not move the \
@@ -66,7 +136,9 @@ impl Restarts<'_> {
             return Err(Wait::on([Blocker::StopNeedsChange { why: why.into() }]));
         }
         self.keeps_addresses()?;
-        if self.is_stored {
+        if self.is_stored
+            && (!self.context.rolls_out() || self.record.turns.iter().any(Turn::is_touched))
+        {
             return Ok(());
         }
         let raised = self.raised();
@@ -126,11 +198,20 @@ impl Restarts<'_> {
         permission::only_gossip_is_forced(context)?;
         if let Next::Refused(all) = next {
             return Err(self.objections(all));
-        } else if let Some(pod) = input.observed.nodes.keys().find(|it| is_leaving(it)) {
+        } else if let Some(pod) = input.observed.nodes.keys().find(|it| is_leaving(it))
+            && !self.is_urgent()
+        {
             return Err(refused(format!("the pod {pod} stops or starts")));
         }
         self.foresee()?;
-        permission::permit(context, context.approval_of_roll())
+        if let Next::Prepare(batch) | Next::Stop(batch) = next {
+            self.approved(batch)?;
+        }
+        if self.is_urgent() {
+            return Ok(());
+        }
+        self.keep_pace()?;
+        permission::permit_roll(context)
     }
 
     pub(super) fn eviction(&self, batch: &Batch) -> Result<Action, Wait> {

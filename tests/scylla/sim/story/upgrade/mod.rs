@@ -11,6 +11,7 @@ mod pods;
 mod record;
 mod released;
 mod rollbacks;
+mod rollouts;
 mod routes;
 mod schema;
 mod stops;
@@ -28,6 +29,7 @@ use group0_operator::{
     dialect::Observed,
     model::{
         act::{Failure, Stored},
+        crd::Group0UpgradeStatus,
         journal::Action,
     },
 };
@@ -77,6 +79,8 @@ const MOMENTS: [Moment; 4] = [Moment::AtOnce, Moment::AfterWrite, Moment::InStop
 #[derive(Default)]
 pub struct Upgrade {
     is_in_pods: bool,
+    /// `None` without `spec.rollout`.
+    git: Option<rollouts::Git>,
     broadcasts_pod_ips: bool,
     /// The pod that somebody else has deleted, and that has not ended yet.
     ending: Option<usize>,
@@ -209,11 +213,16 @@ impl Story for Upgrade {
     }
 
     fn observe(world: &mut World<Self>) -> Observed {
-        world.observe_pods()
+        let observed = world.observe_pods();
+        world.with_templates(observed)
+    }
+
+    fn write(world: &mut World<Self>, _: &Group0UpgradeStatus) {
+        world.count_write();
     }
 
     fn act(world: &mut World<Self>, action: &Action) -> Option<Result<(), Failure>> {
-        world.act_on_pod(action)
+        world.act_in_rollout(action).or_else(|| world.act_on_pod(action))
     }
 }
 

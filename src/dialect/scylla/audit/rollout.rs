@@ -1,0 +1,58 @@
+//! Checks the writes of `spec.rollout`. Only the pod that ends the way back needs an approval.
+
+use crate::{
+    dialect::scylla::{cluster::release::Release, node::Observation},
+    model::{
+        crd::Group0UpgradeSpec,
+        journal::{Action, Journal, MaintenanceTask as Task, TurnStage},
+        observe::PodName,
+        plan::Plan,
+        request::Target,
+    },
+};
+
+pub(super) fn permits(
+    spec: &Group0UpgradeSpec,
+    observed: &Observation,
+    before: &Journal,
+    plan: &Plan,
+) -> bool {
+    let is_approved = spec.approved_run_id.as_ref() == Some(&before.run_id);
+    let is_same_change = before.rolls_out()
+        && before.rollout.as_ref().map(|it| &it.wanted)
+            == plan.journal.rollout.as_ref().map(|it| &it.wanted);
+    let owes_repair = |it: &Journal| it.logins.as_ref().is_some_and(|it| it.owes_repair);
+    match &plan.actions[..] {
+        [Action::Maintain { task: Task::Admit { .. }, .. }] => true,
+        _ if spec.enabled_rollout().is_none() => false,
+        [Action::Maintain { task: Task::VersionSchema, .. }] => is_approved,
+        [Action::Maintain { task: Task::CompareViews, .. }] => true,
+        _ if !is_same_change || spec.cancel => false,
+        [Action::Maintain { task: Task::Prepare(work), .. }] => work.settings.is_empty(),
+        [Action::Maintain { task: Task::RaiseLogins { .. }, .. }] => owes_repair(&plan.journal),
+        [Action::Recreate { node, uid, .. }] => {
+            let away = plan.journal.roll.iter().flat_map(|it| it.in_stage(TurnStage::Restarting));
+            away.map(|it| it.pod.as_ref()).eq([Some(uid)])
+                && !owes_repair(before)
+                && may_get_image(observed, node, is_approved)
+        }
+        _ => false,
+    }
+}
+
+fn may_get_image(observed: &Observation, node: &PodName, is_approved: bool) -> bool {
+    let Some(image) = observed.reach.hosting.homes.get(node).map(|it| &it.image) else {
+        return false;
+    };
+    let Some(Ok(target)) = image.next_release.as_ref().map(|it| it.parse::<Target>()) else {
+        return !image.changes;
+    };
+    let running = |name: &PodName| {
+        observed.nodes.get(name)?.node.known()?.facts.version.parse::<Release>().ok()
+    };
+    let is_older =
+        |name: &PodName| running(name).is_some_and(|it| it < target.release() && !target.is(it));
+    let is_last = is_older(node) && !observed.nodes.keys().any(|it| it != node && is_older(it));
+    let is_too_late = observed.nodes.keys().filter_map(running).all(|it| it > target.release());
+    !image.changes || (!is_too_late && (is_approved || !is_last))
+}

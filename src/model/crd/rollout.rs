@@ -1,0 +1,30 @@
+//! `spec.rollout`.
+
+use kube::KubeSchema;
+use serde::{Deserialize, Serialize};
+
+/// The pattern of `RISK@RUN`.
+pub(crate) const CONSENT: &str = "^[a-z-]+@.+$";
+
+/// How the operator brings a new pod template or scylla.yaml to ScyllaDB pods.
+#[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq)]
+#[serde(rename_all = "camelCase")]
+pub struct RolloutSpec {
+    /// Restart each outdated pod, one at a time, and halt at the first that fails. The StatefulSets
+    /// need the updateStrategy OnDelete. Under scylla-operator, hold its rollout by the readiness
+    /// gate group0.dev/rollout. This includes roll.enabled.
+    #[serde(default)]
+    pub enabled: bool,
+    /// Clients must use the first changed pod for this time before a second one stops. The default
+    /// is 15, and 0 ignores clients.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(max = 86400))]
+    pub watch_seconds: Option<u32>,
+    /// Leave your own tables out of the snapshot before a new release.
+    #[serde(default)]
+    pub snapshot_only_system: bool,
+    /// The risks that a refusal or a halt has named, each as RISK@RUN. An entry holds for that run only.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 32), inner(length(max = 100), regex(pattern = CONSENT)))]
+    pub accept: Vec<String>,
+}

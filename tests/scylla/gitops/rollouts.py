@@ -1,0 +1,131 @@
+"""Stories of spec.rollout: the person commits, approves and reverts."""
+import time
+
+from database import RAFT_KEY, RELEASE, TIMEOUT_KEY
+from evictions import DRY_RUN, await_yes, expect_no
+from kubelet import ABSENT
+from recoveries import expect_whole_cluster, lose_majority, recover
+from world import World, expect
+
+ROUTE = ["6.0.4", "6.1.5", "6.2.3", "2025.1.14", "2026.1.11", "2026.2.5"]
+
+
+def guarded(box, watch, **more):
+    world = World(box, {"rollout": {"enabled": True, "watchSeconds": watch}, "pacing": {"bakeSeconds": 1}}, **more)
+    world.add_budget(1)
+    return world
+
+
+def commit(world, **fields):
+    vars(world.git).update(fields)
+    world.git.sync()
+
+
+def approve(world, words):
+    given = world.box.call("GET", "group0upgrades/db")["spec"].get("approvedRunID")
+    found = world.until("a new question", lambda it: it.get("blockedBy") == "AwaitingApproval" and it["runID"] != given, 300)
+    world.expect_verdicts(found, "InProgress", "Suspended")
+    for node in found["status"]["nodes"] if words == "last pod" else ():
+        if node["step"] == "awaiting restart":
+            expect_no(world, node["podName"], "before its turn")
+    expect(world.plugin("approve", "--yes"), words)
+
+
+def complete(world, release=RELEASE):
+    world.until(f"the end on {release}", lambda it: it.get("completedRelease") == release and not it.get("blockedBy"), 300)
+    assert all(it.serves and it.release == release for it in world.database.members())
+
+
+def rollout_of_the_whole_route(box):
+    world = guarded(box, 0, settings=f"{RAFT_KEY}: false\n", release="5.4.9")
+    world.blocked_by("AwaitingApproval")
+    commit(world, settings=f"{RAFT_KEY}: true\n")
+    approve(world, "schema moves")
+    complete(world, "5.4.9")
+    for release in ROUTE:
+        commit(world, release=release)
+        approve(world, "last pod")
+        if release == "6.0.4":
+            approve(world, "move the topology")
+        complete(world, release)
+    counts = [sum(word in it for it in world.servers.writes) for word in ("snapshots", "sync_point")]
+    assert (len(world.kubelet.starts), counts) == (21, [2 * 18, 6]), counts
+    assert {"Approved", "PointOfNoReturn", "RunEnded"} <= {it["reason"] for it in box.call("GET", "events")["items"]}
+    expect(box.plane.run("kubectl", "get", "g0u", "-n", box.name), "Complete 3/3", ROUTE[-1])
+    commit(world, release=RELEASE)
+    expect(world.blocked_by("RolloutRefused")["status"]["message"], "too late")
+    assert len(world.kubelet.starts) == 21
+
+
+def rollout_after_a_recovery(box):
+    world = guarded(box, 0)
+    complete(world)
+    recover(lose_majority(world))
+    expect_whole_cluster(world)
+    world.kubelet.starts.clear()
+    commit(world, release=ROUTE[-1])
+    approve(world, "last pod")
+    complete(world, ROUTE[-1])
+    assert len(world.kubelet.starts) == 3
+
+
+def rollout_of_bad_changes(box):
+    world = guarded(box, 2)
+    complete(world)
+    for change, reason, words, starts in [
+        ({"settings": "cluster_name: other\n"}, "RolloutRefused", "cluster_name", 0),
+        ({"settings": f"{TIMEOUT_KEY}: 2s\n"}, "RolloutRefused", "as integer", 0),
+        ({"release": ABSENT}, "RolloutHalted", "ErrImagePull", 1),
+        ({"settings": f"{TIMEOUT_KEY}: 0\n"}, "RolloutHalted", "more errors", 3),
+    ]:
+        commit(world, **change)
+        found = world.blocked_by(reason, 240)
+        world.expect_verdicts(found, "Failed", "Degraded")
+        expect(found["status"]["message"], words)
+        expect_no(world, "db-0", "before its turn")
+        commit(world, settings="", release=RELEASE)
+        complete(world)
+        assert len(world.kubelet.starts) == starts and not any(TIMEOUT_KEY in it.settings for it in world.database.nodes)
+    await_yes(world, "db-0")
+
+    # Without the field, the gate judges the pending image and file.
+    commit(world, spec={"dryRun": True})
+    for change, words in [({"release": "6.2.3"}, "image of 6.2.3"), ({"release": RELEASE, "settings": "cluster_name: other\n"}, "cluster_name other")]:
+        commit(world, **change)
+        expect_no(world, "db-0", words, DRY_RUN)
+        for command in ["check"], ["ok-to-stop", "db-0"]:
+            expect(world.plugin(*command, code=1), words)
+
+
+def rollout_of_scylla_operator_is_held(box):
+    """The story deletes the pods in scylla-operator's place."""
+    world, gate = guarded(box, 0), "group0.dev/rollout"
+
+    def is_admitted(pod):
+        return gate in str(box.call("GET", f"pods/{pod}")["status"])
+
+    def replace(pod):
+        count = len(world.kubelet.starts)
+        box.until("the new template", lambda: (it := box.call("GET", "statefulsets/db"))["status"]["observedGeneration"] == it["metadata"]["generation"])
+        box.call("DELETE", f"pods/{pod}")
+        box.until("a new pod", lambda: world.kubelet.starts[count:])
+
+    owner = {"apiVersion": "scylla.scylladb.com/v1", "kind": "ScyllaCluster", "name": "db", "uid": "1"}
+    box.call("PATCH", "statefulsets/db", {"metadata": {"ownerReferences": [owner]}})
+    expect(world.blocked_by("RolloutUnguarded")["status"]["message"], gate)
+    for release in RELEASE, ROUTE[-1]:
+        commit(world, gates=[{"conditionType": gate}], release=release)
+        replace("db-2")
+        box.until("an open gate", lambda: is_admitted("db-2"))
+    replace("db-1")
+    world.blocked_by("AwaitingApproval")
+    time.sleep(5)
+    assert not is_admitted("db-1")
+    world.plugin("approve", "--yes")
+    box.until("the approved gate", lambda: is_admitted("db-1"))
+    replace("db-0")
+    complete(world, ROUTE[-1])
+    assert is_admitted("db-0") and len(world.kubelet.starts) == 4
+
+
+STORIES = [rollout_of_the_whole_route, rollout_after_a_recovery, rollout_of_bad_changes, rollout_of_scylla_operator_is_held]

@@ -1,0 +1,334 @@
+//! With `spec.rollout`, a person only commits, approves and reverts.
+
+use super::{Upgrade, machines::SETTING, routes::on_gossip, schema::without_raft};
+use crate::sim::{
+    server::{Family, SECOND, Topology, machine::File},
+    world::World,
+};
+use group0_operator::engine::act::Platform as _;
+use group0_operator::{
+    dialect::Observed,
+    model::{
+        act::Failure,
+        crd::Group0UpgradeStatus,
+        journal::{Action, MaintenanceTask},
+        observe::{Image, InEffect, Mishap, Part, PodState, Traffic},
+    },
+};
+use k8s_openapi::jiff::SignedDuration;
+use serde_json::json;
+use std::collections::BTreeSet;
+
+#[derive(Default)]
+pub struct Git {
+    image: Family,
+    /// Whether the image of 2026.2 cannot be pulled.
+    is_absent: bool,
+    /// The writes that are left until the operator is killed, and whether the person then reverts.
+    trap: Option<(usize, bool)>,
+    /// The pods that have had the setting, or 2026.2.
+    reached: BTreeSet<usize>,
+    approvals: usize,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Commit {
+    Setting,
+    BadSetting,
+    Release,
+    AbsentImage,
+    CrashingImage,
+}
+
+impl World<Upgrade> {
+    fn git(&mut self) -> &mut Git {
+        self.story.git.as_mut().unwrap()
+    }
+
+    pub(super) fn with_templates(&self, mut observed: Observed) -> Observed {
+        let (Some(git), Observed::Scylla(all)) = (&self.story.git, &mut observed) else {
+            return observed;
+        };
+        let next = git.image.version();
+        if let Part::Known { value, .. } = &mut all.sets[0] {
+            value.template_hash = next.into();
+        }
+        for ((view, home), host) in all
+            .nodes
+            .values_mut()
+            .zip(all.reach.hosting.homes.values_mut())
+            .zip(&self.cluster.hosts)
+        {
+            let (machine, own) = (&host.machine, host.machine.installed.unwrap().version());
+            if let Part::Known { value, .. } = &mut view.pod {
+                value.template_hash = own.into();
+                if machine.is_broken {
+                    value.state = PodState::Broken("ErrImagePull".into());
+                }
+            }
+            home.image = Image {
+                changes: own != next,
+                release: Some(own.into()),
+                next_release: Some(next.into()),
+            };
+            let errors = self.story.errors.filter(|_| machine.loaded.contains_key(SETTING));
+            home.traffic = Some(Ok(Traffic {
+                millis: 8_000,
+                requests: 4_000,
+                errors: errors.map(|it| ("write_timeout".into(), 40 * it)).into_iter().collect(),
+                ..Traffic::default()
+            }));
+            let seen = home.inspection.as_mut().unwrap();
+            seen.in_effect = Some(InEffect {
+                started: self.now(),
+                rows: [(SETTING.into(), ["default", "float", "0"].map(Into::into))].into(),
+            });
+            seen.mishap = machine.crashed_at.map(|at| Mishap {
+                at: self.now() - SignedDuration::from_millis(self.now - at),
+                is_crash: true,
+                text: "it has crashed".into(),
+            });
+        }
+        observed
+    }
+
+    pub(super) fn count_write(&mut self) {
+        let Some(git) = &mut self.story.git else { return };
+        match git.trap.take() {
+            Some((0, reverts)) => {
+                self.kill_operator();
+                if reverts {
+                    self.revert();
+                }
+            }
+            other => git.trap = other.map(|(left, reverts)| (left - 1, reverts)),
+        }
+    }
+
+    pub(super) fn act_in_rollout(&mut self, action: &Action) -> Option<Result<(), Failure>> {
+        let (image, of) = (self.story.git.as_ref()?.image, action.pod()?.ordinal as usize);
+        self.count_write();
+        let (object, cluster) = (&self.api.object, &self.cluster);
+        let is_approved =
+            object.spec.approved_run_id.as_ref() == Some(&object.status.as_ref()?.run_id);
+        let others = || cluster.hosts.iter().enumerate().filter(|it| it.0 != of).map(|it| it.1);
+        match action {
+            _ if self.is_operator_killed() => {}
+            Action::Recreate { uid, .. } if *uid == self.api.pod(of).uid => {
+                let upgrades = cluster.hosts[of].machine.installed < Some(image);
+                let harm = [
+                    (
+                        others().any(|it| !it.is_normal(self.now))
+                            && cluster.hosts[of].is_normal(self.now),
+                        "another pod is away",
+                    ),
+                    (cluster.refusal(of, Some(image)).is_some(), "it would not start"),
+                    (
+                        upgrades
+                            && !is_approved
+                            && others().all(|it| it.machine.installed == Some(image)),
+                        "nobody has approved the last pod",
+                    ),
+                    (upgrades && !self.story.snapshots.contains(&of), "it has no snapshot"),
+                    (
+                        cluster.topology == Topology::NotUpgraded && cluster.auth_copies < 3,
+                        "that locks users out",
+                    ),
+                ];
+                self.judge(action, &harm);
+                self.recreate(of);
+            }
+            Action::Maintain { task, .. } => {
+                self.judge(
+                    task,
+                    &[(
+                        *task == MaintenanceTask::VersionSchema && !is_approved,
+                        "nobody has approved it",
+                    )],
+                );
+                self.maintain(of, task);
+            }
+            _ => {
+                self.judge(action, &[(!is_approved, "this run has no approval")]);
+                return None;
+            }
+        }
+        Some(Ok(()))
+    }
+
+    fn recreate(&mut self, of: usize) {
+        let (git, machine) =
+            (self.story.git.as_mut().unwrap(), &mut self.cluster.hosts[of].machine);
+        let is_new = git.image == Family::V2026_2;
+        git.reached.extend((is_new || machine.file.contains_key(SETTING)).then_some(of));
+        (machine.installed, machine.is_broken) = (Some(git.image), is_new && git.is_absent);
+        self.story.stopped.push(of);
+        self.api.delete_pod(of);
+        self.cycle(of, true);
+    }
+
+    fn commit(&mut self, commit: Commit) {
+        self.story.errors = (commit == Commit::BadSetting).then_some(50);
+        self.story.is_unstable = commit == Commit::CrashingImage;
+        self.git().is_absent = commit == Commit::AbsentImage;
+        match commit {
+            Commit::Setting | Commit::BadSetting => self.configure(0, SETTING, Some(&"100".into())),
+            _ => self.git().image = Family::V2026_2,
+        }
+    }
+
+    fn revert(&mut self) {
+        self.git().image = Family::V2026_1;
+        self.write_file(0, &File::new());
+    }
+
+    /// Reconciles until nothing is left, or a person must act. The status passes through JSON.
+    fn settle(&mut self) -> Group0UpgradeStatus {
+        self.story.readings = 0;
+        loop {
+            while self.reconcile().is_none() {}
+            self.api.object.status =
+                serde_json::from_str(&json!(self.api.object.status).to_string()).unwrap();
+            let status = self.api.object.status.clone().unwrap();
+            assert!(
+                self.cluster.harm.is_empty()
+                    && status.blocked_by != "AuditFailed"
+                    && self.story.readings < 400,
+                "{:?} {}",
+                self.cluster.harm,
+                json!(status)
+            );
+            self.pass(8 * SECOND);
+            if status.completed_release.is_some()
+                || ["AwaitingApproval", "RolloutHalted", "RolloutRefused"]
+                    .contains(&&*status.blocked_by)
+            {
+                return status;
+            }
+        }
+    }
+
+    fn settle_with_approvals(&mut self) -> Group0UpgradeStatus {
+        loop {
+            let status = self.settle();
+            if status.blocked_by != "AwaitingApproval" {
+                return status;
+            }
+            self.api.edit().approved_run_id = Some(status.run_id);
+            self.git().approvals += 1;
+        }
+    }
+
+    fn expect_former_state(&mut self) {
+        let status = self.settle();
+        assert_eq!(status.completed_release.as_deref(), Some("2026.1.11"), "{}", status.message);
+        assert!(self.cluster.hosts.iter().all(|it| it.is_normal(self.now)
+            && it.machine.loaded.is_empty()
+            && it.machine.installed == Some(Family::V2026_1)));
+    }
+}
+
+fn guarded(mut world: World<Upgrade>) -> World<Upgrade> {
+    let image = world.cluster.hosts[0].machine.installed.unwrap();
+    (world.story.is_in_pods, world.story.git) = (true, Some(Git { image, ..Git::default() }));
+    world.api.edit().rollout = serde_json::from_value(json!({"enabled": true})).unwrap();
+    world.api.edit().pacing.bake_seconds = 30;
+    world
+}
+
+fn on_raft() -> World<Upgrade> {
+    let mut world = guarded(on_gossip(Family::V2026_1, Family::V2026_1));
+    world.cluster.topology = Topology::Done(-600 * SECOND);
+    world.expect_former_state();
+    world
+}
+
+#[test]
+fn one_object_goes_from_gossip_to_2026_2() {
+    use Family::{V6, V6_1, V6_2, V2025, V2026_1, V2026_2};
+    let mut world = guarded(without_raft());
+    world.git().image = V6;
+    assert!(world.settle().message.contains("Revert the image"));
+    world.cluster.lacks_schema_version = true;
+    for image in [Family::V5_4, V6, V6_1, V6_2, V2025, V2026_1, V2026_2] {
+        (world.git().image, world.story.snapshots) = (image, BTreeSet::new());
+        world.cluster.family = image.max(V6);
+        let status = world.settle_with_approvals();
+        assert_eq!(
+            status.completed_release.as_deref(),
+            Some(image.version()),
+            "{}",
+            status.message
+        );
+    }
+    assert!(world.story.has_compared_views);
+    // Six last pods, two moves, and the version of the schema.
+    assert_eq!((world.git().approvals, world.story.stopped.len()), (9, 21));
+}
+
+#[test]
+fn a_kill_and_a_revert_may_follow_each_write() {
+    use Commit::{AbsentImage, BadSetting, CrashingImage, Release, Setting};
+    for commit in [Setting, BadSetting, Release, AbsentImage, CrashingImage] {
+        let is_good = matches!(commit, Setting | Release);
+        for trap in (0..).flat_map(|writes| [(writes, true), (writes, false)]) {
+            println!("{commit:?} {trap:?}");
+            let mut world = on_raft();
+            world.commit(commit);
+            world.git().trap = Some(trap);
+            let status = world.settle_with_approvals();
+            let reached = world.git().reached.len();
+            assert!(is_good || reached <= 1, "{reached} pods");
+            assert!(
+                trap.1
+                    || (reached, &*status.blocked_by)
+                        == if is_good { (3, "") } else { (1, "RolloutHalted") },
+                "{}",
+                status.message
+            );
+            world.revert();
+            if commit == Release && reached == 3 {
+                assert!(
+                    world.settle().message.contains("too late") && world.story.stopped.len() == 3
+                );
+            } else if !is_good || trap.1 {
+                world.expect_former_state();
+            }
+            if world.git().trap.is_some() {
+                break;
+            }
+        }
+    }
+}
+
+#[test]
+fn an_approval_and_an_accepted_risk_hold_for_one_change() {
+    let mut world = on_raft();
+    world.commit(Commit::Release);
+    let first = world.settle();
+    assert_eq!((&*first.progress, first.release.as_deref()), ("2/3", Some("2026.1.11,2026.2.5")));
+    world.api.edit().approved_run_id = Some(first.run_id.clone());
+    world.api.edit().rollout.as_mut().unwrap().accept =
+        vec![format!("client-errors@{}", first.run_id)];
+    world.commit(Commit::BadSetting);
+    let halted = world.settle();
+    let consent = format!("client-errors@{}", halted.run_id);
+    assert!(halted.message.contains(&consent), "{}", halted.message);
+    world.api.edit().rollout.as_mut().unwrap().accept = vec![consent];
+    assert_eq!((&*world.settle().blocked_by, world.git().reached.len()), ("AwaitingApproval", 2));
+}
+
+#[test]
+fn a_revert_also_reaches_a_pod_that_somebody_has_deleted() {
+    for commit in [Commit::BadSetting, Commit::AbsentImage] {
+        let mut world = on_raft();
+        world.commit(commit);
+        assert_eq!(world.settle().blocked_by, "RolloutHalted");
+        world.recreate((world.story.stopped[0] + 1) % 3);
+        world.pass(60 * SECOND);
+        assert_eq!(world.settle().blocked_by, "RolloutHalted");
+        world.revert();
+        world.expect_former_state();
+        assert_eq!(world.story.stopped.len(), 4);
+    }
+}
