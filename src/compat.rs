@@ -919,7 +919,8 @@ impl db::client::tls::Tls {
 impl db::client::ask::Session {
     #[deprecated]
     pub async fn heartbeats(&mut self) -> Result<db::Heartbeats, String> {
-        self.last_heartbeats().await.map_err(|why| why.to_string())
+        self.forget_gossip();
+        self.last_heartbeats().await.map(|it| it.1).map_err(|why| why.to_string())
     }
 
     #[deprecated]

@@ -33,7 +33,7 @@ pub struct ScyllaNode {
     /// Its REST API.
     pub api: Api,
     /// The heartbeats that the node has received, at two moments. `None` until enough time has
-    /// passed between both.
+    /// passed between both. In a large cluster, only a few nodes report them, and only when they are needed.
     pub heartbeats: Option<HeartbeatPair>,
     /// Descriptions of the repairs that run, and of the hosts that join, leave or move.
     pub under_way: Vec<String>,
@@ -53,7 +53,10 @@ impl ScyllaNode {
 
     /// Returns the generation of its process, which grows with each start.
     pub(super) fn generation(&self) -> Option<u64> {
-        Some(self.heartbeats.as_ref()?.after.get(&self.host())?.generation)
+        let heard = self.heartbeats.as_ref().and_then(|it| it.after.get(&self.host()));
+        heard
+            .map(|it| it.generation)
+            .or_else(|| self.samples.vitals.as_ref()?.started?.as_second().try_into().ok())
     }
 }
 

@@ -10,6 +10,7 @@ mod facts;
 mod gate;
 mod health;
 mod journey;
+mod large;
 mod liveness;
 mod manual;
 mod properties;

@@ -60,7 +60,8 @@ def generated(net: str, count: int, tablets: int, is_healthy: bool = False) -> d
         scene["tables"][name] = {it: [own[it] if name == "system.local" else shared.get(name, answers[first][1])] * 2 for it in nodes}
     endpoints = [endpoint(address) for address in nodes]
     for route, answers in scene["rest"].items():
-        bodies = {replay.GOSSIP: endpoints, "GET /raft/leader_host": hosts[0], "GET /gossiper/endpoint/down/": silent}
+        bodies = {replay.GOSSIP: endpoints, "GET /raft/leader_host": hosts[0], "GET /gossiper/endpoint/down/": silent,
+                  "GET /gossiper/endpoint/live/": [it for it in nodes if it not in silent]}
         scene["rest"][route] = {it: [answers[first][1] | {"body": nodes[it] if route.endswith("hostid/local") else bodies.get(route, answers[first][1]["body"])}] * 2 for it in nodes}
     states = {it: ["hangs" if it in silent else "open"] * 2 for it in nodes}
     scene["ports"] = {"cql": states, "rest": states, "metrics": {}}

@@ -127,6 +127,18 @@ impl Scene {
         self
     }
 
+    /// Gives gossip the cache hit rates of 2,000 tables.
+    pub fn with_many_tables(mut self) -> Self {
+        let rates = json!({"application_state": 15, "value": "tenant.events_by_user:0.912345;".repeat(2_000)});
+        let answers = self.0["rest"]["GET /failure_detector/endpoints/"].as_object_mut().unwrap();
+        let samples = answers.values_mut().flat_map(|it| it.as_array_mut().unwrap());
+        let endpoints = samples.filter_map(|it| it.get_mut("body")?.as_array_mut()).flatten();
+        for states in endpoints.filter_map(|it| it["application_state"].as_array_mut()) {
+            states.push(rates.clone());
+        }
+        self
+    }
+
     /// Moves everything that has happened into the past.
     pub fn older(mut self, seconds: i64) -> Self {
         for time in self.0["times"].as_array_mut().unwrap() {

@@ -3,6 +3,7 @@
 
 use super::{
     cql::{Cell, Connection, CqlFailure, Login, Results},
+    directory::Directory,
     error::Error,
     gossip::{self, Endpoint},
     rest,
@@ -26,6 +27,7 @@ use crate::{
 use cassandra_protocol::frame::message_error::ErrorType;
 use serde_json::Value;
 use std::time::Duration;
+use tokio::time::Instant;
 use uuid::Uuid;
 
 /// The rows of each table that are enough to decide what else to read.
@@ -63,6 +65,9 @@ pub struct Session {
     pub(super) commit_index: Option<i64>,
     /// The hosts that gossip knew when it was last read.
     pub(super) gossip: Vec<Endpoint>,
+    /// When this very node was asked for that list. Only then are its heartbeats evidence.
+    pub(super) heard_at: Option<Instant>,
+    pub(super) directory: Directory,
     /// Whether `system.cluster_status` stands in for a missing REST API, where that is safe. It may
     /// still log an error on the node, so only commands that run once set this.
     pub(super) wants_view: bool,
@@ -107,6 +112,8 @@ impl Access {
             user,
             commit_index: None,
             gossip: Vec::new(),
+            heard_at: None,
+            directory: Directory::default(),
             wants_view: false,
         })
     }
@@ -328,7 +335,12 @@ impl Session {
                 }
                 (Table::Versions | Table::Local, failure) => return Err(unanswered(failure)),
                 (_, failure) => {
-                    unread.insert(table, format!("{table} cannot be read: {failure}"));
+                    let limit = if matches!(failure, CqlFailure::Unreachable(_)) {
+                        " (--timeout of a command)"
+                    } else {
+                        ""
+                    };
+                    unread.insert(table, format!("{table} cannot be read: {failure}{limit}"));
                 }
             }
         }
@@ -361,15 +373,24 @@ impl Session {
         self.rest.as_mut().map_err(|why| Error::NoRest(Box::new(why.clone())))
     }
 
+    pub(crate) fn forget_gossip(&mut self) {
+        (self.gossip, self.heard_at) = (Vec::new(), None);
+    }
+
     pub(super) async fn read_gossip(&mut self) -> Result<(), Error> {
-        self.gossip = Vec::new();
-        self.gossip = gossip::endpoints(self.rest()?).await?;
+        self.forget_gossip();
+        (self.gossip, self.heard_at) = Box::pin(self.directory.clone().read(self.rest()?)).await?;
         Ok(())
     }
 
-    /// Returns the last heartbeat that this node has received from each host.
-    pub(crate) async fn last_heartbeats(&mut self) -> Result<Heartbeats, Error> {
-        self.read_gossip().await.map(|()| gossip::heartbeats(&self.gossip))
+    /// Returns the last heartbeat that this node has received from each host, and when it was asked.
+    pub(crate) async fn last_heartbeats(&mut self) -> Result<(Instant, Heartbeats), Error> {
+        let known = self.heard_at.take();
+        let at = known.unwrap_or_else(Instant::now);
+        if known.is_none() {
+            self.gossip = gossip::endpoints(self.rest()?).await?;
+        }
+        Ok((at, gossip::heartbeats(&self.gossip)))
     }
 
     /// Whether the CQL connection can carry further statements.

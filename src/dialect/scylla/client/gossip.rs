@@ -40,7 +40,7 @@ struct State {
 }
 
 /// One host, as the gossip of a node knows it.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Endpoint {
     address: Option<IpAddr>,
     host: Option<Uuid>,
@@ -75,6 +75,15 @@ impl From<Listed> for Endpoint {
 }
 
 impl Endpoint {
+    pub fn address_if(&self, is_alive: bool) -> Option<IpAddr> {
+        self.address.filter(|_| self.is_alive == is_alive)
+    }
+
+    pub fn is_settled(&self) -> bool {
+        !self.is_alive
+            || matches!(Standing::read(&self.status), Standing::Normal | Standing::Untold)
+    }
+
     /// Returns the host and the time of its stop, if it has announced one.
     pub fn stopped(&self) -> Option<(Uuid, Timestamp)> {
         self.host.zip(self.heard).filter(|_| Standing::read(&self.status) == Standing::Shutdown)

@@ -8,6 +8,7 @@ mod activity;
 pub mod ask;
 pub(crate) mod copying;
 pub mod cql;
+pub(crate) mod directory;
 pub(crate) mod error;
 mod gossip;
 pub(crate) mod job;

@@ -2,6 +2,7 @@
 
 use super::{
     ask::{Access, Session, forget_others},
+    directory::Directory,
     route::Route,
     sample::DISKS_MAX,
 };
@@ -26,7 +27,7 @@ use crate::{
         },
     },
     model::{
-        crd::{Dialect, Group0Upgrade, MAX_NODES},
+        crd::{Dialect, Group0Upgrade, MAX_NODES, Phase},
         journal::Journal,
         observe::NodeFacts as _,
     },
@@ -53,6 +54,9 @@ use uuid::Uuid;
 const POLL_REMOTE_EVERY: Duration = Duration::from_secs(5);
 /// The time between two samples of a node for the health of its cluster.
 const SAMPLE_EVERY: Duration = Duration::from_secs(10);
+
+/// One more than the proof of life needs.
+const LISTENERS: usize = 3;
 
 /// A log is at rest after this time without a change. A node stores its commit index before it
 /// applies the entries.
@@ -82,7 +86,12 @@ impl Refuses {
 /// Tells the pollers of a cluster whether a recovery or a roll is due, and which host then reads the
 /// replicas of the data. Clones share their value.
 #[derive(Clone, Default)]
-pub struct Focus(Arc<Mutex<Option<Uuid>>>);
+pub struct Focus {
+    reader: Arc<Mutex<Option<Uuid>>>,
+    /// The nodes of a large cluster that report heartbeats. Only an approved run and a recovery have any.
+    listeners: Arc<Mutex<Vec<Uuid>>>,
+    directory: Directory,
+}
 
 impl Focus {
     /// Chooses the leader of the recovery, or else the node that is furthest.
@@ -105,18 +114,33 @@ impl Focus {
             && nodes.iter().any(|it| {
                 it.facts.disables_raft || (it.facts.forces_gossip && it.facts.is_on_gossip())
             });
+        let is_approved = object.status.as_ref().is_some_and(|it| {
+            it.phase != Phase::Complete && object.spec.approved_run_id.as_ref() == Some(&it.run_id)
+        });
+        let count = if is_approved || active.is_some() || !lost.is_empty() { LISTENERS } else { 0 };
+        *self.listeners.lock().unwrap_or_else(PoisonError::into_inner) = nodes
+            .iter()
+            .filter(|it| it.api.mode.is_some())
+            .take(count)
+            .map(|it| it.facts.host_id)
+            .collect();
         let furthest =
             nodes.into_iter().filter(|node| !lost.contains(&node.host())).max_by_key(rank);
         let is_needed = active.is_some()
             || !lost.is_empty()
             || rolls
             || journal.is_some_and(Journal::rolls_out);
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) =
+        *self.reader.lock().unwrap_or_else(PoisonError::into_inner) =
             is_needed.then(|| furthest.map(|node| node.facts.host_id).unwrap_or_default());
     }
 
+    fn listens(&self, host: Uuid) -> bool {
+        !self.directory.is_large()
+            || self.listeners.lock().unwrap_or_else(PoisonError::into_inner).contains(&host)
+    }
+
     fn get(&self) -> Option<Uuid> {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.reader.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -270,6 +294,8 @@ impl Poll {
         mut session: Session,
         route: Route,
     ) -> Result<ScyllaNode, ReadFailure> {
+        session.forget_gossip();
+        session.directory = self.shared.focus.directory.clone();
         let facts =
             if self.is_brief { session.own_facts().await } else { session.partial_facts().await };
         let mut facts = facts?;
@@ -291,7 +317,16 @@ impl Poll {
                 return Err(ReadFailure::Refused(why));
             }
             if self.needs_rest || api.mode.is_some() {
-                reading = Some((self.since.elapsed(), session.last_heartbeats().await?));
+                if session.gossip.is_empty() {
+                    session.read_gossip().await?;
+                }
+                if self.shared.focus.listens(facts.host_id) {
+                    let (at, heartbeats) = session.last_heartbeats().await?;
+                    reading =
+                        Some((at.into_std().saturating_duration_since(self.since), heartbeats));
+                } else {
+                    self.heartbeats = HeartbeatLog::default();
+                }
             }
             self.rehearse(&route).await;
         }

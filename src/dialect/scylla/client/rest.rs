@@ -18,8 +18,11 @@ use hyper::{
 use hyper_util::rt::TokioIo;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use std::time::Duration;
-use tokio::{task::JoinHandle, time::timeout};
+use std::{collections::BTreeSet, net::IpAddr, time::Duration};
+use tokio::{
+    task::JoinHandle,
+    time::{Instant, error::Elapsed, timeout, timeout_at},
+};
 
 /// The most items of a list: more than the hosts that gossip knows in a cluster of 1,000 nodes.
 const ITEMS_MAX: usize = crate::dialect::scylla::cluster::rows::HOSTS_MAX;
@@ -38,6 +41,10 @@ pub struct Connection {
     task: JoinHandle<()>,
     peer: String,
     limit: Duration,
+    /// The bytes of all JSON answers so far.
+    received: usize,
+    /// The request whose time-out has ended this connection.
+    stalled: Option<Error>,
 }
 
 impl Drop for Connection {
@@ -56,7 +63,7 @@ impl Connection {
             .map_err(|error| Error::Handshake(error.to_string()))?;
         // If the connection fails, the next request returns an error.
         let task = tokio::spawn(async move { drop(connection.await) });
-        Ok(Self { sender, task, limit, peer: String::new() })
+        Ok(Self { sender, task, limit, peer: String::new(), received: 0, stalled: None })
     }
 
     /// Names its node in the log.
@@ -65,9 +72,17 @@ impl Connection {
         self
     }
 
+    pub(super) const fn limit(&self) -> Duration {
+        self.limit
+    }
+
+    pub(super) const fn received(&self) -> usize {
+        self.received
+    }
+
     /// Whether it can carry a request now.
     pub(super) fn is_open(&self) -> bool {
-        self.sender.is_ready() && !self.task.is_finished()
+        self.stalled.is_none() && self.sender.is_ready() && !self.task.is_finished()
     }
 
     /// Sends `GET path` and returns the JSON answer, with long strings cut.
@@ -92,6 +107,10 @@ impl Connection {
         };
         self.answer(Method::GET, path, Splitter::of_list(), item).await?;
         Ok(items)
+    }
+
+    pub(super) async fn addresses(&mut self, path: &str) -> Result<BTreeSet<IpAddr>, Error> {
+        Ok(self.list(path, |it: IpAddr| it).await?.into_iter().collect())
     }
 
     /// Lets each answer take days, as a repair or a removal may.
@@ -140,7 +159,8 @@ impl Connection {
         Ok(self.sender.send_request(request.body(Empty::new())?).await?)
     }
 
-    /// Sends a request. Returns what the splitter leaves of the body.
+    /// Sends a request. Returns what the splitter leaves of the body. A long list gets the time limit anew
+    /// while its items keep arriving.
     async fn answer(
         &mut self,
         method: Method,
@@ -148,21 +168,30 @@ impl Connection {
         splitter: Splitter,
         mut item: impl FnMut(&[u8]) -> Result<(), Malformed>,
     ) -> Result<Vec<u8>, Error> {
+        self.stalled.clone().map_or(Ok(()), Err)?;
         let limit = self.limit;
         let exchange = async {
-            let response = self.send(method, path).await?;
+            let (mut deadline, mut renewed) = (Instant::now() + limit, self.received);
+            let response = timeout_at(deadline, self.send(method, path)).await??;
             let status = response.status().as_u16();
             let mut splitter = if status == 200 { splitter } else { Splitter::default() };
             let mut body = response.into_body();
-            while let Some(frame) = body.frame().await {
-                splitter.feed(&frame?.into_data().unwrap_or_default(), &mut item)?;
+            while let Some(frame) = timeout_at(deadline, body.frame()).await? {
+                let data = frame?.into_data().unwrap_or_default();
+                self.received += data.len();
+                splitter.feed(&data, &mut |bytes: &[u8]| {
+                    if self.received - renewed >= BUFFER_BYTES {
+                        (deadline, renewed) = (Instant::now() + limit, self.received);
+                    }
+                    item(bytes)
+                })?;
             }
             Ok::<_, AnyError>((status, splitter.finish()?))
         };
-        let (answer, path) = (timeout(limit, exchange).await, path.to_owned());
+        let (answer, path) = (exchange.await, path.to_owned());
         match answer {
-            Ok(Ok((200, body))) => Ok(body),
-            Ok(Ok((status, body))) => {
+            Ok((200, body)) => Ok(body),
+            Ok((status, body)) => {
                 let body = serde_json::from_slice::<Value>(&body).unwrap_or_default();
                 Err(Error::Status {
                     path,
@@ -170,8 +199,10 @@ impl Connection {
                     message: body["message"].as_str().map(Into::into),
                 })
             }
-            Ok(Err(why)) => Err(Error::Broken { path, why: why.to_string() }),
-            Err(_) => Err(Error::Timeout { path, limit }),
+            Err(why) if why.is::<Elapsed>() => {
+                Err(self.stalled.insert(Error::Timeout { path, limit }).clone())
+            }
+            Err(why) => Err(Error::Broken { path, why: why.to_string() }),
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use super::{
     ask::{Access, Session},
+    directory::{DOWN, Directory},
     error::Error,
     gossip,
     placement::PlacementError,
@@ -23,7 +24,7 @@ use crate::{
     },
     model::quorum::Quorum,
 };
-use futures::{StreamExt as _, stream};
+use futures::{StreamExt as _, future::join_all, stream};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::{
     cmp::Reverse,
@@ -40,6 +41,8 @@ pub const AT_ONCE: usize = 400;
 
 /// With [`Depth::Views`], so many nodes report all members.
 const WITNESSES: usize = 16;
+/// In a large cluster, so many nodes report the heartbeats.
+const LISTENERS: usize = 2;
 
 /// The time for a connection to a machine that has kept an earlier one waiting.
 const CONNECT_MAX: Duration = Duration::from_millis(300);
@@ -85,6 +88,7 @@ pub(crate) struct Sampler<'a> {
     pub sessions: Option<Sessions>,
     /// The hosts that a journal knows to be of the cluster.
     pub own_hosts: BTreeSet<Uuid>,
+    directory: Directory,
     depth: Depth,
     began: Instant,
     notes: Mutex<Notes>,
@@ -96,6 +100,7 @@ impl<'a> Sampler<'a> {
             access,
             sessions: None,
             own_hosts: BTreeSet::new(),
+            directory: Directory::default(),
             depth,
             began: Instant::now(),
             notes: Mutex::default(),
@@ -106,8 +111,15 @@ impl<'a> Sampler<'a> {
         self.notes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    fn directory(&self) -> &Directory {
+        self.sessions.as_ref().map_or(&self.directory, |it| &it.directory)
+    }
+
     async fn open(&self, route: &Route) -> Result<Session, ReadFailure> {
-        Box::pin(self.sessions.clone().unwrap_or_default().take(self.access, route)).await
+        let mut session =
+            Box::pin(self.sessions.clone().unwrap_or_default().take(self.access, route)).await?;
+        session.directory = self.directory().clone();
+        Ok(session)
     }
 
     fn close(&self, route: &Route, session: Session) {
@@ -148,14 +160,15 @@ impl<'a> Sampler<'a> {
             let mut facts =
                 if is_witness { session.partial_facts().await } else { session.own_facts().await }?;
             if !is_witness && self.depth == Depth::Down {
-                unreachable = session.addresses("/gossiper/endpoint/down/").await;
+                unreachable = session.addresses(DOWN).await;
                 if unreachable.is_none() {
                     facts = session.partial_facts().await?;
                 }
             }
             let (at, api) = (Instant::now(), session.api(&facts).await);
             let vitals = Vitals { unreachable, ..session.vitals(&facts, &api, true).await };
-            let heartbeats = gossip::heartbeats(&session.gossip);
+            let heartbeats =
+                session.heard_at.map(|_| gossip::heartbeats(&session.gossip)).unwrap_or_default();
             self.close(route, session);
             Ok((facts, api, Reading { at, vitals, heartbeats }))
         };
@@ -198,8 +211,18 @@ impl<'a> Sampler<'a> {
                 || node.host_id.is_some_and(|host| witnesses.contains(&host));
             self.ask_again(node, route, gap, is_witness).await
         };
+        let has_silent_host = survey.nodes.iter().any(|it| it.answer.is_err())
+            || survey.vitals.values().any(|it| !it.joiners.is_empty());
+        let listeners = survey
+            .nodes
+            .iter()
+            .filter(|it| has_silent_host && self.directory().is_large() && it.api.mode.is_some());
+        let listeners = listeners.filter_map(|it| routes.get(&it.name)).take(LISTENERS);
+        let pairs = join_all(listeners.map(|it| self.listen(it, gap)));
         let nodes = std::mem::take(&mut survey.nodes);
-        let answers: Vec<_> = stream::iter(nodes).map(ask).buffered(AT_ONCE).collect().await;
+        let (answers, pairs) =
+            tokio::join!(stream::iter(nodes).map(ask).buffered(AT_ONCE).collect::<Vec<_>>(), pairs);
+        pairs.iter().flatten().for_each(|it| survey.hear(it));
         survey.earlier = std::mem::take(&mut survey.vitals);
         for (node, reading, probe) in answers {
             if let Some((host, Reading { at, vitals, heartbeats })) = node.host_id.zip(reading) {
@@ -220,6 +243,18 @@ impl<'a> Sampler<'a> {
         let answering: BTreeSet<_> = survey.nodes.iter().filter_map(|node| node.host_id).collect();
         survey.vitals.retain(|host, _| answering.contains(host));
         survey.at = Timestamp::now();
+    }
+
+    async fn listen(&self, route: &Route, gap: Duration) -> Option<HeartbeatPair> {
+        let (mut rest, began) = (self.access.open_rest(route).await.0.ok()?, Instant::now());
+        let before = gossip::heartbeats(&gossip::endpoints(&mut rest).await.ok()?);
+        sleep_until(began + gap).await;
+        let between = began.elapsed().try_into().ok()?;
+        Some(HeartbeatPair {
+            before,
+            between,
+            after: gossip::heartbeats(&gossip::endpoints(&mut rest).await.ok()?),
+        })
     }
 
     async fn ask_again(

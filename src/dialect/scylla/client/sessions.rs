@@ -3,6 +3,7 @@
 
 use super::{
     ask::{Access, Session},
+    directory::Directory,
     route::Route,
 };
 use crate::dialect::scylla::{
@@ -18,11 +19,14 @@ type Key = (String, Option<u16>);
 
 /// The idle connections. Clones share them.
 #[derive(Clone, Default)]
-pub(crate) struct Sessions(Arc<Mutex<BTreeMap<Key, Session>>>);
+pub(crate) struct Sessions {
+    idle: Arc<Mutex<BTreeMap<Key, Session>>>,
+    pub(super) directory: Directory,
+}
 
 impl Sessions {
     fn idle(&self) -> MutexGuard<'_, BTreeMap<Key, Session>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.idle.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns an idle session if both of its connections still answer, or else a new one.
@@ -44,7 +48,8 @@ impl Sessions {
             if !session.rest().is_ok_and(|it| it.is_open()) {
                 session.use_rest(Box::pin(access.open_rest(route)).await);
             }
-            (session.gossip, session.commit_index) = (Vec::new(), None);
+            session.forget_gossip();
+            session.commit_index = None;
             return Ok(session);
         }
         access.open(route).await
@@ -66,7 +71,7 @@ impl Sessions {
     ) -> Result<(Vec<String>, Option<Heartbeats>), ReadFailure> {
         let mut session = self.take(access, route).await?;
         let work = session.work(facts).await?;
-        let heartbeats = if is_witness { Some(session.last_heartbeats().await?) } else { None };
+        let heartbeats = if is_witness { Some(session.last_heartbeats().await?.1) } else { None };
         self.give_back(route, session);
         Ok((work, heartbeats))
     }

@@ -92,7 +92,7 @@ impl Session {
 
     /// Reads a list of addresses from the REST API.
     pub(super) async fn addresses(&mut self, path: &str) -> Option<BTreeSet<IpAddr>> {
-        Some(self.rest().ok()?.list(path, |it: IpAddr| it).await.ok()?.into_iter().collect())
+        self.rest().ok()?.addresses(path).await.ok()
     }
 
     async fn command(&mut self) -> Option<String> {

@@ -66,8 +66,14 @@ pub(super) fn check(
         .map(|it| &it.node)
         .collect();
     if run.request.means.can_restart && has_work && !closed.is_empty() {
+        let complaint = view
+            .survey
+            .nodes
+            .iter()
+            .find_map(|it| Some(format!("{}: {}.", it.name, it.api.complaint.as_ref()?)));
+        let remedy = complaint.unwrap_or("Make --ssh work there, and check --api-port.".into());
         all.push(Entry::Item(format!(
-            "The REST API of {} cannot be reached. Make --ssh work there, and check --api-port.",
+            "The REST API of {} cannot be reached. {remedy}",
             listed(&closed)
         )));
     }

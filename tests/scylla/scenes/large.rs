@@ -1,0 +1,35 @@
+//! Tests readings of a cluster whose list of gossip is too large to fetch from every node.
+
+use crate::scenes::{HEALTHY, scene::Scene};
+use serde_json::json;
+
+#[test]
+fn nodes_that_agree_share_one_list() {
+    let replay = Scene::load(HEALTHY).with_many_tables().serve();
+    replay.expect("ok-to-stop .2 --timeout 60", '0', &[]);
+    assert_eq!(replay.requests().iter().filter(|it| it.contains("failure_detector")).count(), 1);
+}
+
+#[test]
+fn a_node_with_another_view_is_heard() {
+    let scene = Scene::load(HEALTHY).with_many_tables().isolated(3);
+    scene.rest(&[3], "/gossiper/endpoint/live/", &json!([])).serve().expect(
+        "ok-to-stop .2",
+        '1',
+        &[],
+    );
+}
+
+#[test]
+fn a_shared_list_changes_no_verdict() {
+    for name in
+        ["busy-join-a", "dead-blocks-a", "gossip-ghost-a", "leaving-on-gossip", "majority-lost-a"]
+    {
+        let scene = || Scene::load(&format!("2026.1.11/{name}"));
+        assert_eq!(
+            scene().with_many_tables().serve().verdict(1, &[]),
+            scene().serve().verdict(1, &[]),
+            "{name}"
+        );
+    }
+}
