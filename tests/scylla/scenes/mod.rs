@@ -20,6 +20,7 @@ mod saved;
 mod scene;
 mod screens;
 mod stops;
+mod unread;
 
 use expect_test::ExpectFile;
 use scene::{FOLDER, Scene};

@@ -139,6 +139,24 @@ impl Scene {
         self
     }
 
+    /// Lets every node fail this request, which is a table or `METHOD /path`.
+    pub fn failing(mut self, request: &str) -> Self {
+        let kind = if request.contains('/') { "rest" } else { "tables" };
+        for samples in self.0[kind][request].as_object_mut().unwrap().values_mut() {
+            *samples =
+                json!(vec![json!({"status": 500, "body": null, "code": 0, "error": "broken"}); 2]);
+        }
+        self
+    }
+
+    /// Returns the tables and routes that were recorded.
+    pub fn recorded(&self) -> Vec<String> {
+        ["tables", "rest"]
+            .iter()
+            .flat_map(|it| self.0[it].as_object().unwrap().keys().cloned())
+            .collect()
+    }
+
     /// Moves everything that has happened into the past.
     pub fn older(mut self, seconds: i64) -> Self {
         for time in self.0["times"].as_array_mut().unwrap() {

@@ -31,10 +31,19 @@ const RECENT: SignedDuration = SignedDuration::from_hours(24);
 const KEPT_MAX: usize = 5 * HOSTS_MAX;
 
 impl Session {
-    /// Reads the operations. Reads the tablets only while these vitals show an operation.
-    pub(super) async fn activity(&mut self, vitals: &Vitals) -> Result<Activity, CqlFailure> {
+    /// Reads the operations, or notes in these vitals why they are unread.
+    pub(super) async fn activity(&mut self, vitals: &mut Vitals) -> Option<Activity> {
+        let read = self.read_activity(vitals).await;
+        if let Err(why) = &read {
+            vitals.failure.get_or_insert(format!("its keyspaces and operations are unread: {why}"));
+        }
+        read.ok()
+    }
+
+    /// Reads the tablets only while these vitals show an operation.
+    async fn read_activity(&mut self, vitals: &Vitals) -> Result<Activity, CqlFailure> {
         let mut activity = Activity {
-            keyspaces: self.keyspaces().await.unwrap_or_default(),
+            keyspaces: self.keyspaces().await.map_err(CqlFailure::Foreign)?,
             ..Activity::default()
         };
         if vitals.topology_version.is_none() {
@@ -94,15 +103,18 @@ impl Session {
         activity.requests.sort_by_key(|request| Reverse(request.began));
         let tablets =
             self.cql.select_all(&["SELECT table_id FROM system.tablets LIMIT 1"]).await.rows(|_| 1);
-        activity.has_tablets = tablets.iter().flatten().any(|rows| !rows.is_empty());
+        for rows in tablets {
+            missing_is_empty(rows.map(|it| activity.has_tablets = !it.is_empty()))?;
+        }
         if vitals.transition.is_some() {
             (activity.moves, activity.stepped) = (self.moves().await?, self.last_step().await);
         }
         Ok(activity)
     }
 
-    async fn keyspaces(&mut self) -> Option<BTreeMap<String, Replication>> {
-        Some(Details::read(&self.answers(&[KEYSPACES]).await.ok()?).ok()?.keyspaces)
+    async fn keyspaces(&mut self) -> Result<BTreeMap<String, Replication>, String> {
+        Ok(Details::read(&self.answers(&[KEYSPACES]).await.map_err(|it| it.to_string())?)?
+            .keyspaces)
     }
 
     /// Reads the requests that are open, or have ended lately.

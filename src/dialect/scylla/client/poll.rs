@@ -412,7 +412,8 @@ impl Poll {
         let earlier = self.samples.vitals.take().filter(|_| age < Some(3 * SAMPLE_EVERY));
         // Without a majority a barrier only waits, and fills the node's log.
         let is_up = |host| facts.members.iter().any(|it| it.host_id == Some(host) && it.up);
-        let vitals = session.vitals(facts, api, quorum::count(facts, is_up).is_majority()).await;
+        let mut vitals =
+            session.vitals(facts, api, quorum::count(facts, is_up).is_majority()).await;
         let is_same = earlier.as_ref().is_some_and(|it| {
             (it.history, it.schema_version) == (vitals.history, vitals.schema_version)
         });
@@ -421,7 +422,7 @@ impl Poll {
             _ if api.leader != Some(facts.host_id) && !is_focus => None,
             // Requests and tablets change only through group 0, and keyspaces with the schema.
             Some(known) if is_same => Some(known),
-            _ => session.activity(&vitals).await.ok(),
+            _ => session.activity(&mut vitals).await,
         };
         let mut disks = BTreeMap::new();
         if is_focus && !facts.excluded.is_empty() && vitals.transition.is_none() {

@@ -348,8 +348,9 @@ impl<'a> Sampler<'a> {
     /// Adds the operations, from one node.
     pub async fn add_activity(&self, survey: &mut Survey, routes: &BTreeMap<String, Route>) {
         let Ok((mut session, route)) = self.furthest(survey, routes).await else { return };
-        let Some((_, vitals)) = survey.furthest() else { return };
-        survey.activity = session.activity(vitals).await.ok();
+        let host = survey.furthest().map(|it| it.0);
+        let Some(vitals) = host.and_then(|it| survey.vitals.get_mut(&it)) else { return };
+        survey.activity = session.activity(vitals).await;
         self.close(route, session);
     }
 

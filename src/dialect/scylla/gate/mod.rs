@@ -10,7 +10,7 @@ pub(crate) mod room;
 use super::{
     cluster::{
         members::{Member, State},
-        states::Work,
+        states::{Mode, Work},
         survey::Barrier,
         view::View,
     },
@@ -68,11 +68,22 @@ pub(crate) fn doubts(findings: &[ExplainedFinding]) -> Ruling {
     ruling
 }
 
-/// Names the repairs that run. Each also works on other replicas than the node that leads it.
+/// Names the repairs that run. Each also works on other replicas than the node that leads it. A node whose REST API
+/// answers, but not with its list of repairs, may lead one.
 pub(super) fn repairs(view: &View<'_>) -> Option<String> {
     let leading = view.those(|it| view.vitals(it).is_some_and(|it| it.repairs == Some(true)));
-    (!leading.is_empty()).then(|| {
-        format!("A repair runs on {}. It fails if one of its replicas stops.", names(&leading))
+    (!leading.is_empty())
+        .then(|| {
+            format!("A repair runs on {}. It fails if one of its replicas stops.", names(&leading))
+        })
+        .or_else(|| unread_repairs(view, |it| it.mode == Some(Mode::Normal)))
+}
+
+fn unread_repairs(view: &View<'_>, counts: impl Fn(&Member) -> bool) -> Option<String> {
+    let unread =
+        view.those(|it| counts(it) && view.vitals(it).is_some_and(|it| it.repairs.is_none()));
+    (!unread.is_empty() && !view.reference.is_group0_node()).then(|| {
+        format!("A repair may run on {}: the REST API gives no list of them.", names(&unread))
     })
 }
 
@@ -121,7 +132,7 @@ impl Gate<'_> {
         for message in self.operations(&mut ruling).into_iter().chain(moves) {
             self.unless_allowed(Ground::Operation, message, cause, &mut ruling);
         }
-        if let Some(text) = repairs(view) {
+        if let Some(text) = repairs(view).or_else(|| unread_repairs(view, |_| true)) {
             ruling.except(Gap::Repairs, text);
         }
         let is_unread =

@@ -34,7 +34,7 @@ impl World<Upgrade> {
         node.rehearsal = Some(Rehearsal { is_denied: false, role: None, has_tablets: Ok(true) });
         node.heartbeats = Some(cluster.heartbeat_pair(of, now));
         let is_level = host.is_level(now);
-        let vitals = json!({"started": self.started(of), "group": host.group(), "history": time_id(69 + u32::from(is_level)), "barrier": is_level.then_some("Passed")});
+        let vitals = json!({"repairs": false, "started": self.started(of), "group": host.group(), "history": time_id(69 + u32::from(is_level)), "barrier": is_level.then_some("Passed")});
         node.samples = samples(vitals).unwrap();
         let placement = Arc::make_mut(
             node.details.insert(cluster.details(of, now)).placement.as_mut().unwrap(),
