@@ -129,6 +129,10 @@ impl Step for RaiseLogins<'_> {
                 return Err(Wait::on([Blocker::StopNeedsChange { why }]));
             }
         }
+        // The new replicas must be repaired at once, and no repair begins beside another.
+        if context.memory().is_some() {
+            permission::without_repair(context)?;
+        }
         let action = context.on_any_node(MaintenanceTask::RaiseLogins { statement })?;
         Ok(runner::uncontested(context.input, action)?.into())
     }
@@ -193,6 +197,7 @@ impl Step for RepairLogins<'_> {
     fn gate(&self, _: Option<&Advance>) -> Result<Task, Wait> {
         let task = MaintenanceTask::RepairLogins;
         if !self.context.by_spec() {
+            permission::without_repair(self.context)?;
             return Ok(self.context.on_any_node(task)?.into());
         } else if !owes_repair(self.context) {
             permit_in_pods(self.context, &self.obstacles)?;

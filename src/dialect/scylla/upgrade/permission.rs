@@ -4,6 +4,7 @@
 use super::step::Context;
 use crate::{
     dialect::scylla::{
+        gate,
         heartbeats::MIN_READING_DISTANCE,
         node::{NodeView, PlanInput},
         plan::answers::remote_answer,
@@ -13,7 +14,10 @@ use crate::{
     model::{
         blocker::{Approval, Blocker},
         finding::{Code, Finding, Outcome},
+        guidance::Notice,
         observe::{HostId, Part},
+        outline::Entry,
+        request::Risk,
         window,
     },
 };
@@ -132,6 +136,18 @@ fn in_window(Context { input, .. }: Context<'_>) -> Result<(), Wait> {
         Some((closed, until)) => Err(Wait::on([closed]).lasting(until.duration_since(input.now))),
         None => Ok(()),
     }
+}
+
+/// Holds a run while a repair may be at work.
+pub(super) fn without_repair(context: Context<'_>) -> Result<(), Wait> {
+    let Some(why) =
+        context.view.and_then(gate::repairs).filter(|_| !context.accepts(Risk::EndedRepair))
+    else {
+        return Ok(());
+    };
+    let wait = if context.by_spec() { "Wait" } else { "Give --wait the time that it needs" };
+    let why = format!("{why} {wait}, or {}.", context.consent(Risk::EndedRepair));
+    Err(Wait::telling(Notice::Held(vec![Entry::Item(why)])).lasting(super::effect::INSPECT_EVERY))
 }
 
 pub(super) fn prove_life(context: Context<'_>) -> Result<(), Wait> {

@@ -3,16 +3,15 @@
 use super::Restarts;
 use crate::{
     dialect::scylla::{
-        gate,
         procedure::runner::Wait,
         roll::{Batch, terms::Preference, text},
-        upgrade::{effect::INSPECT_EVERY, step::UpgradeStep as _, trial},
+        upgrade::{permission, step::UpgradeStep as _, trial},
     },
     model::{
         guidance::Notice,
         journal::TurnStage,
         outline::Entry,
-        request::{BeforeLast, Goal, Risk},
+        request::{BeforeLast, Goal},
         text::counted,
     },
 };
@@ -82,16 +81,7 @@ impl Restarts<'_> {
             ))));
         }
         if !self.is_urgent() {
-            if let Some(why) =
-                gate::repairs(self.view).filter(|_| !context.accepts(Risk::EndedRepair))
-            {
-                let wait =
-                    if context.by_spec() { "Wait" } else { "Give --wait the time that it needs" };
-                let why = format!("{why} {wait}, or {}.", context.consent(Risk::EndedRepair));
-                return Err(
-                    Wait::telling(Notice::Held(vec![Entry::Item(why)])).lasting(INSPECT_EVERY)
-                );
-            }
+            permission::without_repair(context)?;
             if context.by_spec() {
                 self.clients().find()?;
             }
