@@ -63,11 +63,11 @@ pub enum DatabaseTask {
         /// Whether all tables with tablets are meant. Otherwise the node's primary ranges are.
         tablets: bool,
     },
-    /// Repair one table, as a part of [`Self::Repair`].
+    /// Repair some tables of one keyspace, as a part of [`Self::Repair`].
     RepairTable {
         /// Whether it has tablets. Otherwise the node's primary ranges are meant.
         tablets: bool,
-        /// `KEYSPACE.TABLE`, or a keyspace of ScyllaDB as a whole.
+        /// `KEYSPACE.TABLE`, or a keyspace of ScyllaDB as a whole. With vnodes, further tables may follow after commas.
         table: String,
         /// Whether no table follows.
         is_last: bool,
@@ -92,9 +92,13 @@ impl DatabaseRecovery {
     pub(crate) fn complete(&mut self, node: &str, task: &DatabaseTask) {
         self.done.extend(task.mark(node));
         if let DatabaseTask::RepairTable { tablets, table, .. } = task {
-            self.repaired.extend(
-                DatabaseTask::Repair { tablets: *tablets }.mark(node).map(|it| (it, table.clone())),
+            let last = table.split_once('.').zip(table.rsplit_once(','));
+            let last = last.map_or_else(
+                || table.clone(),
+                |((keyspace, _), (_, name))| format!("{keyspace}.{name}"),
             );
+            self.repaired
+                .extend(DatabaseTask::Repair { tablets: *tablets }.mark(node).map(|it| (it, last)));
         }
     }
 

@@ -47,7 +47,7 @@ impl Access {
         Ok(())
     }
 
-    /// `table` is `KEYSPACE.TABLE`, or without tablets also a keyspace.
+    /// `table` is `KEYSPACE.TABLE`, or without tablets also a keyspace or `KEYSPACE.TABLE,TABLE`.
     pub(super) async fn repair(
         &self,
         route: &Route,

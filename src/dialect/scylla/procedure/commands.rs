@@ -45,7 +45,8 @@ pub(crate) fn nodetool(task: &DatabaseTask) -> Option<String> {
         }
         DatabaseTask::Repair { tablets } => repair_arguments(*tablets).into(),
         DatabaseTask::RepairTable { tablets, table, .. } => {
-            let names: Vec<_> = table.splitn(2, '.').map(shell_word).collect();
+            let names: Vec<_> =
+                table.splitn(2, '.').flat_map(|it| it.split(',')).map(shell_word).collect();
             format!("{} {}", repair_arguments(*tablets), names.join(" "))
         }
         // nodetool cannot leave dead nodes out of a repair.
