@@ -93,7 +93,7 @@ impl Rolling {
         self.advise(events, run, advice.filter(|it| !text.is_empty() || it.rollback.is_some()));
     }
 
-    fn show_nodes(&mut self, events: &Events, journal: &Journal) {
+    fn show_nodes(&mut self, events: &Events, journal: &Journal, now: Timestamp) {
         let Some((began_at, roll)) = roll_of(journal) else { return };
         let mut before = self.shown.take().filter(|it| it.0 == began_at).unwrap_or_default().1;
         let (done, total) = (roll.in_stage(TurnStage::Done).count(), roll.turns.len());
@@ -122,6 +122,12 @@ impl Rolling {
                 });
             }
         }
+        if done > before.in_stage(TurnStage::Done).count()
+            && let Some(minutes @ 2..) = roll.time_left(now).map(|it| it.as_mins())
+        {
+            let hours = if minutes < 60 { String::new() } else { format!("{} h ", minutes / 60) };
+            events.say(format!("About {hours}{} min are left of this roll.", minutes % 60));
+        }
         self.shown = Some((began_at, roll));
     }
 
@@ -138,7 +144,7 @@ impl Rolling {
         if lasted >= run.patience().max(usual) {
             return Some(refuse(console, run, reasons));
         } else if lasted >= SHOW_AFTER.max(usual / 2) {
-            self.waits.say_once(&console.events, format!("waiting: {}", first.trim_start()));
+            self.waits.remind(&console.events, format!("waiting: {}", first.trim_start()), now);
         }
         None
     }
@@ -218,7 +224,7 @@ impl<S: Site> Procedure<S> for Rolling {
             .maintenance
             .as_deref()
             .ok_or_else(|| Error::failure("the journal has no roll"))?;
-        self.show_nodes(events, &plan.journal);
+        self.show_nodes(events, &plan.journal, now);
         for line in &plan.report.guidance.news {
             self.news.say_once(events, line.clone());
         }
@@ -295,7 +301,7 @@ impl<S: Site> Procedure<S> for Rolling {
                     .iter()
                     .filter(|_| stopped.is_none_or(|at| now.duration_since(at) >= SHOW_AFTER * 2))
                 {
-                    self.waits.say_once(events, format!("waiting for {lack}"));
+                    self.waits.remind(events, format!("waiting for {lack}"), now);
                 }
             }
             Notice::Held(reasons) => {

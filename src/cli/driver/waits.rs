@@ -19,12 +19,17 @@ const SHOW_AFTER: SignedDuration = SignedDuration::from_secs(3);
 const ADVANCE_EVERY: SignedDuration = SignedDuration::from_secs(5);
 const STANDSTILL_EVERY: SignedDuration = SignedDuration::from_mins(1);
 
+/// A reason to wait is repeated after this time of silence.
+const REMIND_EVERY: SignedDuration = SignedDuration::from_mins(5);
+
 #[derive(Default)]
 pub(super) struct Waits {
     /// The present reason to wait, and since when it holds.
     waiting: Option<(String, Timestamp)>,
     /// The lines that were shown since the last task that has succeeded.
     shown: BTreeSet<String>,
+    /// When a reason was shown last.
+    reminded: Option<Timestamp>,
     /// The progress that was shown last, and when.
     advance: Option<(Advance, Timestamp)>,
 }
@@ -32,6 +37,15 @@ pub(super) struct Waits {
 impl Waits {
     pub fn say_once(&mut self, events: &Events, line: String) {
         if self.shown.insert(line.clone()) {
+            events.say(line);
+        }
+    }
+
+    pub fn remind(&mut self, events: &Events, line: String, now: Timestamp) {
+        if self.shown.insert(line.clone())
+            || self.reminded.is_some_and(|at| now.duration_since(at) >= REMIND_EVERY)
+        {
+            self.reminded = Some(now);
             events.say(line);
         }
     }
@@ -71,7 +85,7 @@ impl Waits {
         let Some((text, since)) = &self.waiting else { return SignedDuration::ZERO };
         let lasted = now.duration_since(*since);
         if lasted >= SHOW_AFTER && plan.actions.is_empty() {
-            self.say_once(events, format!("waiting: {text}"));
+            self.remind(events, format!("waiting: {text}"), now);
         }
         lasted
     }

@@ -1,7 +1,7 @@
 //! The record of a rolling restart of ScyllaDB nodes, on machines and in pods.
 
 use crate::model::request::Risk;
-use k8s_openapi::jiff::Timestamp;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;
 use std::collections::BTreeSet;
@@ -27,6 +27,8 @@ pub(crate) struct Turn {
     pub pod: Option<String>,
     /// When the stop was last requested.
     pub requested_at: Option<Timestamp>,
+    /// When a stop was requested after which the node has failed to return.
+    pub away_since: Option<Timestamp>,
     /// Since when the node is back without a break.
     pub back_at: Option<Timestamp>,
     /// The first line says why it has failed. Further lines are from a log.
@@ -83,6 +85,7 @@ impl TurnStage {
 impl Turn {
     pub fn fail(&mut self, error: String) {
         (self.stage, self.error) = (TurnStage::Failed, Some(error));
+        self.away_since = self.away_since.or(self.requested_at.filter(|_| self.returned.is_none()));
     }
 
     pub fn has_prepared(&mut self) {
@@ -98,6 +101,7 @@ impl Turn {
             host: self.host,
             node: std::mem::take(&mut self.node),
             is_suspect,
+            away_since: self.away_since,
             is_retried: self.is_retried,
             ..Self::default()
         };
@@ -133,6 +137,24 @@ impl Roll {
         self.turns.iter().all(|it| it.stage == TurnStage::Done)
     }
 
+    /// Estimates the rest of the roll from its finished nodes. The median ignores a pause between two runs.
+    pub(crate) fn time_left(&self, now: Timestamp) -> Option<SignedDuration> {
+        let mut stops: Vec<_> =
+            self.in_stage(TurnStage::Done).filter_map(|it| it.requested_at).collect();
+        let (finished, left) =
+            (stops.len(), self.turns.len() - self.in_stage(TurnStage::Done).count());
+        stops.push(
+            self.in_stage(TurnStage::Restarting).find_map(|it| it.requested_at).unwrap_or(now),
+        );
+        stops.sort_unstable();
+        // Nodes that have stopped together are one batch.
+        stops.dedup();
+        let mut times: Vec<_> = stops.windows(2).map(|it| it[1].duration_since(it[0])).collect();
+        times.sort_unstable();
+        let usual = times.get(times.len().checked_sub(1)? / 2)?;
+        usual.checked_mul((left * times.len()).div_ceil(finished).try_into().ok()?)
+    }
+
     /// Whether all other nodes are done.
     pub(crate) fn ends_with(&self, hosts: &BTreeSet<Uuid>) -> bool {
         self.turns.iter().all(|it| it.stage == TurnStage::Done || hosts.contains(&it.host))
@@ -149,4 +171,23 @@ impl Roll {
             }
         }
     }
+}
+
+#[test]
+fn the_time_left_ignores_a_pause_and_counts_batches() {
+    let at = |minutes: i64| Timestamp::from_second(60 * minutes).unwrap();
+    let left = |stops: &[i64], now| {
+        let done = stops.iter().map(|it| Turn {
+            stage: TurnStage::Done,
+            requested_at: Some(at(*it)),
+            ..Turn::default()
+        });
+        Roll { turns: done.chain(vec![Turn::default(); 4]).collect() }
+            .time_left(at(now))
+            .map(|it| it.as_mins())
+    };
+    assert_eq!(
+        [left(&[], 5), left(&[0, 10, 900], 910), left(&[0, 0], 10)],
+        [None, Some(40), Some(20)]
+    );
 }

@@ -33,3 +33,14 @@ fn a_shared_list_changes_no_verdict() {
         );
     }
 }
+
+#[test]
+fn a_node_that_outlasts_its_hints_needs_a_repair() {
+    for (hours, words) in [(2, "!repair it"), (4, "repair it")] {
+        Scene::load("2026.1.11/dead-blocks-a").older(hours * 3_600).serve().expect(
+            "health",
+            '1',
+            &[words],
+        );
+    }
+}

@@ -23,7 +23,7 @@ use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
 /// The grace period that scylla-operator gives a node, and five minutes for the ConfigMap.
-const RESTART_MAX: Duration = Duration::from_mins(20);
+const RESTART_MAX: Duration = Duration::from_hours(1);
 /// After this time, the status shows that the container has ended.
 const NOTICED_WITHIN: Duration = Duration::from_secs(10);
 

@@ -17,6 +17,9 @@ use uuid::Uuid;
 /// A node that has announced its stop counts as restarting for this time, and then as down.
 pub(crate) const RESTART_MAX: SignedDuration = SignedDuration::from_mins(2);
 
+/// The default of `max_hint_window_in_ms`. No peer keeps the later writes for a node that is down.
+pub(crate) const HINT_WINDOW: SignedDuration = SignedDuration::from_hours(3);
+
 /// A live node may keep its CQL port closed for this time after its start or its join.
 const START_MAX: SignedDuration = SignedDuration::from_mins(30);
 

@@ -11,7 +11,7 @@ use crate::{
         disks::Disk,
         facts::Migration,
         liveness::Liveness,
-        members::{Member, RESTART_MAX, State},
+        members::{HINT_WINDOW, Member, RESTART_MAX, State},
         states::Mode,
         survey::Probe,
     },
@@ -140,12 +140,19 @@ impl Cluster<'_> {
         } else {
             " Until it is back, no node can join or leave, and no tablet can migrate."
         };
+        let misses_writes = !self.reference.is_group0_node()
+            && members.iter().filter_map(|it| it.heard).any(|at| self.age(at) >= HINT_WINDOW);
+        let repair = if misses_writes {
+            " If it returns, repair it: by default, hints cover only three hours."
+        } else {
+            ""
+        };
         let down = |message: &str, remedy: &str, operation| {
             let finding = about(members, Code::NodeDown, &format!("{message}{effect}"))?;
             Some(
                 finding
                     .shown_by(each(members, |it| self.absence(it)))
-                    .remedy(remedy)
+                    .remedy(format!("{remedy}{repair}"))
                     .on_each(&operation),
             )
         };

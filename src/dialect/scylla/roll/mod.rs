@@ -21,7 +21,7 @@ use terms::Terms;
 use uuid::Uuid;
 
 pub(super) use order::upcoming;
-pub(super) use returned::{Effect, Fault, follow, process, release};
+pub(super) use returned::{Effect, Fault, follow, missed_writes, process, release};
 
 /// A request that has left the node's process running is repeated after this time.
 pub(super) const REPEAT_AFTER: SignedDuration = SignedDuration::from_secs(10);

@@ -5,7 +5,7 @@ use super::terms::Terms;
 use crate::{
     dialect::scylla::cluster::{
         answer::ReadFailure,
-        members::State,
+        members::{HINT_WINDOW, State},
         release::Release,
         states::Mode,
         survey::{Barrier, Vitals},
@@ -33,6 +33,17 @@ pub(crate) fn process(view: &View<'_>, host: Uuid) -> Option<Timestamp> {
 /// Returns the release that this host runs.
 pub(crate) fn release(view: &View<'_>, host: Uuid) -> Option<Release> {
     view.facts().find(|it| it.host_id == host)?.version.parse().ok()
+}
+
+/// Returns the advice for a node that was away for longer than its peers keep hints.
+pub(crate) fn missed_writes(turn: &Turn, view: &View<'_>) -> Option<String> {
+    let away = process(view, turn.host)?.duration_since(turn.away_since.or(turn.requested_at)?);
+    (away >= HINT_WINDOW).then(|| {
+        format!(
+            "it was away for {} hours, which hints do not cover. Repair it after this run",
+            away.as_hours()
+        )
+    })
 }
 
 /// A sign that the change does not work on a node.
