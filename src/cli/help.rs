@@ -60,6 +60,13 @@ const HEADINGS: [(&str, &[&str]); 9] = [
     ("Output", &["output", "verbose", "show-commands"]),
 ];
 
+/// The options that `-h` shows for a command that reads a cluster.
+#[rustfmt::skip]
+const USUAL: [&str; 21] = [
+    "to", "install", "set", "rack", "lost", "add-nodes", "replace", "fail-on", "dry-run", "yes", "rollback", "resume",
+    "stop-before-last", "wait", "context", "hosts", "ssh", "namespace", "credentials-secret", "user", "password-file",
+];
+
 /// Begins the last line of a command's help.
 pub(super) const MANUAL: &str = "Manual: ";
 
@@ -77,6 +84,8 @@ pub(super) fn of_plugin(command: Command) -> Command {
 }
 
 fn headed(option: Arg) -> Arg {
+    let is_rare = option.get_long().is_some_and(|it| !USUAL.contains(&it));
+    let option = option.hide_short_help(is_rare);
     match HEADINGS.iter().find(|it| option.get_long().is_some_and(|name| it.1.contains(&name))) {
         Some((heading, _)) => option.help_heading(*heading),
         None => option,

@@ -83,3 +83,14 @@ fn the_runbook_shows_the_loss_of_its_recording() {
         "{output:?}"
     );
 }
+
+#[test]
+fn the_short_help_has_the_usual_options_and_the_long_one_all() {
+    for command in ["upgrade", "roll", "recover", "health"] {
+        let [short, long] = ["-h", "--help"].map(|it| super::scene::run(&[command, it]).1);
+        let options =
+            short.lines().filter(|it| it.starts_with("      --") || it.starts_with("  -"));
+        assert!(options.count() <= 14 && short.contains("Examples:"), "{short}");
+        assert!(!short.contains("--api-port") && long.contains("--api-port"), "{command}");
+    }
+}
