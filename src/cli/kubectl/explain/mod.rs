@@ -96,7 +96,9 @@ pub(super) fn explain_for(
     let section =
         || Some(pages::moved(topic).unwrap_or(topic).to_owned()).filter(|it| page(it).is_some());
     let of_command = [NAME, OPERATOR].into_iter().find_map(|it| pages::of_command(it, topic));
-    let Some(name) = of_command.or(named).or_else(section) else {
+    let term = pages::of_term(topic)
+        .map(|it| if dialect == Some(Dialect::Group0) { "node/concepts" } else { it });
+    let Some(name) = of_command.or(named).or_else(section).or(term.map(Into::into)) else {
         return Err(format!(
             "the manual has no topic {topic}.{} To list all topics, run: {NAME} explain",
             change::meant(topic, topics())

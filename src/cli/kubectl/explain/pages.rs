@@ -63,6 +63,7 @@ pages! {
     "contributing/releasing",
     "contributing/testing",
     "moved",
+    "scylladb/concepts",
     "node/clients",
     "node/configuration",
     "node/cql",
@@ -83,6 +84,17 @@ const MOVED: &str = include_str!("../../../../docs/moved.md");
 pub fn moved(former: &str) -> Option<&'static str> {
     let row = MOVED.split_once(&format!("| `{former}` | ["))?.1;
     Some(row.split_once(']')?.0)
+}
+
+/// Returns the section that explains a term to an administrator of ScyllaDB.
+pub(super) fn of_term(term: &str) -> Option<&'static str> {
+    Some(match term.to_lowercase().replace([' ', '-'], "").trim_end_matches('s') {
+        "group0" | "raft" | "gossip" | "leader" => "scylladb/concepts#group-0",
+        "voter" | "nonvoter" | "majority" | "quorum" => "scylladb/concepts#voter-and-majority",
+        "move" | "jump" | "rollback" | "pointofnoreturn" => "scylladb/concepts#the-two-moves",
+        "recovery" => "scylladb/concepts#recovery",
+        _ => return None,
+    })
 }
 
 /// Returns the text of a page, or of its section if the name ends with `#` and that section.
