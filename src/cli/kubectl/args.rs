@@ -72,7 +72,7 @@ pub enum PluginCommand {
     Pause(ChangeArguments),
     /// Continue a paused upgrade.
     Resume(ChangeArguments),
-    /// Cancel a run before its point of no return. The operator rolls it back.
+    /// Cancel a run before its point of no return. The operator rolls group0-node back, but not ScyllaDB.
     Cancel(ChangeArguments),
     /// Begin again after a run was cancelled, or after its first restarted pod has failed.
     Retry(ChangeArguments),
