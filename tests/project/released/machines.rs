@@ -55,8 +55,12 @@ fn assert_kept(stored: &Value, today: &Value, path: &str) {
 
 #[test]
 fn the_journal_of_each_step_opens_whole() {
-    let first = [include_str!("recover-journal.json"), include_str!("rollback-journal.json")]
-        .map(|it| serde_json::from_str(it).unwrap());
+    let first = [
+        include_str!("recover-journal.json"),
+        include_str!("rollback-journal.json"),
+        include_str!("rollout-object.json"),
+    ]
+    .map(|it| serde_json::from_str(it).unwrap());
     let simulated: Vec<Vec<Value>> = recorded("simulated");
     assert!(simulated.len() >= 10 && simulated.iter().all(|steps| steps.len() > 1));
     for stored in runs().into_iter().map(|run| run.journals).chain(simulated).flatten().chain(first)
