@@ -22,6 +22,8 @@ def lose_a_machine(user):
     application.verify(user)
     lost = cluster.nodes.pop()
     lost.switch_off()
+    # The audit row of an earlier login would hold the replacement up for an hour.
+    until("the peers to notice", lambda: all(it.rest("GET", "/gossiper/endpoint/down/") for it in cluster.nodes))
     way = r"replace it with release (\S+)\. .*`(\w+): (\S+)`"
     until("the advice", lambda: re.search(way, " ".join(user.run("health").stdout.split())))
     wanted, key, host = re.search(way, " ".join(user.run("upgrade", *line, "--yes", "--wait", "0", "--journal", str(cluster.folder / "group0-roll.json")).stdout.split())).groups()

@@ -30,6 +30,15 @@ fn a_kill_for_a_barrier_is_allowed_by_its_name() {
     replay.expect("ok-to-stop .1 --consistency ONE --allow BarrierStuck", '1', &[]);
 }
 
+/// The facts are of a real replacement between 2026.1.11 and 2026.2.5.
+#[test]
+fn a_barrier_beside_a_dead_node_gets_an_hour() {
+    let file = format!("{}/barrier-audit.json", super::FOLDER);
+    let text = super::scene::run(&["health", "--from", &file]).1;
+    assert!(text.contains("Wait. A write to a dead node"), "{text}");
+    assert!(!text.contains("KILL") && !text.contains("replace_node_first_boot"), "{text}");
+}
+
 #[test]
 fn an_old_join_is_a_problem_and_a_restore_is_none() {
     let join = Scene::load("2026.1.11/busy-join-a").older(3 * HOUR).serve();

@@ -17,6 +17,9 @@ use k8s_openapi::jiff::SignedDuration;
 
 /// ScyllaDB itself first warns of a barrier after this time.
 const BARRIER_MAX: SignedDuration = SignedDuration::from_mins(5);
+/// The time-out of ScyllaDB's internal statements.
+const OWN_WRITE_MAX: SignedDuration = SignedDuration::from_hours(1);
+
 const LIST_REPAIRS: Remedy = Remedy::Rest("GET", "/storage_service/active_repair/");
 
 impl Cluster<'_> {
@@ -34,6 +37,7 @@ impl Cluster<'_> {
                 let finding = self.of_awaited(
                     &self.those(|it| hosts.contains(&it.host_id)),
                     has_lasted,
+                    self.age(since),
                     operations,
                 )?;
                 finding.shown_by(format!("{age}; the leader waits for {command}"))
@@ -47,6 +51,7 @@ impl Cluster<'_> {
         &self,
         members: &[&Member],
         has_lasted: bool,
+        age: SignedDuration,
         operations: &[Operation],
     ) -> Option<ExplainedFinding> {
         let repairs = |it: &Member| self.vitals(it).and_then(|it| it.repairs);
@@ -75,6 +80,12 @@ impl Cluster<'_> {
             );
         }
         finding = finding.on_each(&Remedy::Log);
+        if age < OWN_WRITE_MAX && self.members.iter().any(|it| it.state.is_dead()) {
+            return Some(finding.remedy(
+                "Wait. A write to a dead node, such as the audit row of a login, holds a barrier \
+                 for up to an hour. A restart would take a further node away.",
+            ));
+        }
         if members.iter().any(|it| it.state != State::Up) {
             return Some(finding.remedy("Read its log. Do not stop a node that joins or leaves."));
         } else if members.iter().any(|it| repairs(it).is_none()) {

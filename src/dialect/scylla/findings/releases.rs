@@ -29,7 +29,8 @@ pub(crate) fn replacement(view: &View<'_>) -> Option<String> {
     let oldest: Release = view.facts().filter_map(|it| it.version.parse().ok()).min()?;
     let dead = view.those(|it| it.state.is_dead() && it.mode.is_none());
     let (first, others) = dead.split_first()?;
-    if view.is_quorum_lost() || view.is_moving() {
+    let has_begun = view.survey.activity.iter().any(|it| !it.replaced.is_empty());
+    if view.is_quorum_lost() || view.is_moving() || has_begun {
         return None;
     }
     let mut keys = vec![format!("`replace_node_first_boot: {}`", first.host_id)];
