@@ -56,7 +56,7 @@ pub(crate) struct Request {
     pub options: Vec<String>,
 }
 
-/// Who gives the orders, and so how a step is approved and carried out.
+/// The source of the orders. It decides how a step is approved and carried out.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Source {
     #[default]

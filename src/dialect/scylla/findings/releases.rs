@@ -37,7 +37,7 @@ pub(crate) fn replacement(view: &View<'_>) -> Option<String> {
     if !others.is_empty() {
         let ids: Vec<_> = others.iter().map(|it| it.host_id.to_string()).collect();
         keys.push(format!(
-            "`ignore_dead_nodes_for_replace: {}`, which bans those for ever",
+            "`ignore_dead_nodes_for_replace: {}`, so that these hosts can never return",
             ids.join(",")
         ));
     }
