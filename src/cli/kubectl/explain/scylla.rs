@@ -8,7 +8,7 @@ use crate::model::{
 };
 
 /// The reasons that only the upgrade of a ScyllaDB cluster has, each with its page.
-const REASONS: [(&str, &str); 13] = [
+const REASONS: [(&str, &str); 17] = [
     ("ClusterNotReady", SCYLLA_FINDINGS),
     ("NodeNeeded", OVERVIEW),
     ("NodesReplaced", OVERVIEW),
@@ -19,12 +19,17 @@ const REASONS: [(&str, &str); 13] = [
     ("RecoveryStepFailed", IN_PODS),
     ("RecoveryStepRunning", IN_PODS),
     ("RollUnderWay", OVERVIEW),
+    ("RolloutHalted", ROLLOUT),
+    ("RolloutRefused", ROLLOUT),
+    ("RolloutUnguarded", ROLLOUT),
+    ("RolloutWaits", ROLLOUT),
     ("TopologyRequested", OVERVIEW),
     ("TopologySettling", OVERVIEW),
     ("WorkUnderWay", OVERVIEW),
 ];
 /// The page for every other topic.
 const OVERVIEW: &str = "scylladb/upgrade-kubernetes";
+const ROLLOUT: &str = "scylladb/rollout";
 const IN_PODS: &str = "scylladb/recover-kubernetes";
 
 /// Returns the codes of `check` and `recovery-plan`, each with its meaning and its page. They are
@@ -75,6 +80,12 @@ pub fn page_about(name: &str) -> &'static str {
 mod tests {
     use super::*;
     use crate::model::blocker::Blocker;
+
+    #[test]
+    fn each_reason_of_a_rollout_leads_to_its_runbook() {
+        let reasons = Blocker::REFERENCE.iter().filter(|it| it.0.starts_with("Rollout"));
+        assert_eq!(reasons.map(|it| page_about(it.0)).collect::<Vec<_>>(), [ROLLOUT; 4]);
+    }
 
     #[test]
     fn the_manual_has_each_code_and_no_other() {
