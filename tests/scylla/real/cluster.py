@@ -14,6 +14,7 @@ sys.path[:0] = [str(SCENES), str(SCENES.parents[1] / "support/hosts")]
 import record  # noqa: E402
 import settings  # noqa: E402
 from hosts import Machine, Network  # noqa: E402
+from sites import Site  # noqa: E402
 
 T = TypeVar("T")
 SUPERUSER = ("admin", "it's a $ecret")
@@ -41,7 +42,9 @@ class Ended(Exception):
 class Node(Machine):
     def __init__(self, cluster: "Cluster", number: int, data_center: str, rack: str | None) -> None:
         super().__init__(cluster, number)
-        self.cluster, self.number = cluster, number
+        self.cluster, self.number, self.data_center = cluster, number, data_center
+        if data_center in cluster.sites:
+            cluster.sites[data_center].take(self)
         self.settings: dict[str, Any] = {}
         self.written = ""
         self.has_served = False
@@ -98,7 +101,7 @@ class Node(Machine):
 
     def successor(self) -> "Node":
         """Returns an empty node in this one's rack. If the seed is lost, the administrator gives it another."""
-        new = self.cluster.add()
+        new = self.cluster.add(self.data_center)
         shutil.copy(self.folder / "cassandra-rackdc.properties", new.folder)
         new.own["seeds"] = next(it.address for it in self.cluster.nodes if it.runs())
         return new
@@ -142,6 +145,8 @@ class Cluster(Network):
         super().__init__(folder, number)
         self.nodes: list[Node] = []
         self.settings: dict[str, Any] = {}
+        # The data centres that are far away, by name.
+        self.sites: dict[str, Site] = {}
         self.access: list[str] = []
         self.client_port = 9042
         # Each machine's firewall then offers its REST API. For pods that stands in for the kubelet's port-forward.

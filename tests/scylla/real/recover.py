@@ -14,7 +14,7 @@ from loss import Loss, lose, one_of_three, two_of_five, verify
 from settings import ABORTING, ON_GOSSIP
 from user import User
 
-PATIENCE = 1800
+PATIENCE = 3600
 
 
 class Agent(ThreadingHTTPServer):
