@@ -106,6 +106,7 @@ codes! {
         RecoveryObstacle,
         RunOpen,
         RunHalted,
+        NotCovered,
     }
 }
 

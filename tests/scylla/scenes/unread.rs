@@ -1,7 +1,7 @@
 //! Fails each request of a command in turn. The command must refuse, or say something about it.
 //!
 //! The tests list the exceptions. `system.cluster_status` stands in for gossip, and the host id only matches the two ports.
-//! `health` and `recovery-plan` also work through CQL alone, and `health` promises nothing about disks.
+//! `recovery-plan` works through CQL alone.
 
 use crate::scenes::{HEALTHY, scene::Scene};
 use expect_test::expect;
@@ -39,10 +39,7 @@ fn unnoticed(name: &str, lines: &[&str]) -> String {
 fn in_a_healthy_cluster() {
     expect![["
         health: GET /failure_detector/endpoints/
-        health: GET /storage_service/active_repair/
         health: GET /storage_service/hostid/local
-        health: POST /raft/read_barrier
-        health: system.load_per_node
         ok-to-stop: GET /failure_detector/endpoints/
         ok-to-stop: GET /storage_service/hostid/local
     "]]

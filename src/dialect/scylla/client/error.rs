@@ -1,5 +1,6 @@
 //! Why a port, the REST API or the CQL server of a node gives no answer.
 
+use crate::dialect::scylla::cluster::fact::Fact;
 use cassandra_protocol::frame::message_error::ErrorType;
 use std::time::Duration;
 
@@ -93,5 +94,15 @@ impl CqlFailure {
     /// Whether the node's release lacks the table or the column.
     pub(crate) const fn is_missing(&self) -> bool {
         matches!(self, Self::Refused { code: ErrorType::Invalid, .. })
+    }
+}
+
+impl<T> From<Result<T, Error>> for Fact<T> {
+    fn from(answer: Result<T, Error>) -> Self {
+        match answer {
+            Ok(value) => Self::Known(value),
+            Err(Error::NoRest(_) | Error::Status { status: 404, .. }) => Self::Absent,
+            Err(why) => Self::Unread { why: why.to_string() },
+        }
     }
 }

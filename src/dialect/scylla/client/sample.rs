@@ -13,6 +13,8 @@ use crate::{
     dialect::scylla::{
         cluster::{
             answer::{Api, Node, ReadFailure},
+            disks::Disk,
+            fact::Fact,
             facts::Migration,
             identity::keep_strangers_out,
             rows::kept,
@@ -347,11 +349,18 @@ impl<'a> Sampler<'a> {
 
     /// Adds the operations, from one node.
     pub async fn add_activity(&self, survey: &mut Survey, routes: &BTreeMap<String, Route>) {
-        let Ok((mut session, route)) = self.furthest(survey, routes).await else { return };
+        let opened = self.furthest(survey, routes).await;
         let host = survey.furthest().map(|it| it.0);
         let Some(vitals) = host.and_then(|it| survey.vitals.get_mut(&it)) else { return };
-        survey.activity = session.activity(vitals).await;
-        self.close(route, session);
+        match opened {
+            Ok((mut session, route)) => {
+                survey.activity = session.activity(vitals).await;
+                self.close(route, session);
+            }
+            Err(why) => {
+                vitals.failure = Some(format!("its keyspaces and operations are unread: {why}"))
+            }
+        }
     }
 
     /// Adds the disks, if group 0 has a leader that can know them.
@@ -359,11 +368,30 @@ impl<'a> Sampler<'a> {
         let can_know = View::of(survey).is_some_and(|it| {
             it.reference.topology == Migration::Raft && it.quorum().is_some_and(Quorum::is_majority)
         });
-        if can_know && let Ok((mut session, route)) = self.furthest(survey, routes).await {
-            // A connection whose answer is still to come cannot be used again.
-            let Ok(disks) = timeout(DISKS_MAX, session.disks()).await else { return };
-            survey.disks = disks.unwrap_or_default();
-            self.close(route, session);
+        if can_know {
+            survey.disks = self
+                .disks(survey, routes)
+                .await
+                .unwrap_or_else(|why| Fact::Unread { why: format!("system.load_per_node: {why}") });
+        }
+    }
+
+    async fn disks(
+        &self,
+        survey: &Survey,
+        routes: &BTreeMap<String, Route>,
+    ) -> Result<Fact<BTreeMap<Uuid, Disk>>, String> {
+        let (mut session, route) =
+            self.furthest(survey, routes).await.map_err(|why| why.to_string())?;
+        // A connection whose answer is still to come cannot be used again.
+        let answer = timeout(DISKS_MAX, session.disks())
+            .await
+            .map_err(|_| format!("no answer within {} s", DISKS_MAX.as_secs()))?;
+        self.close(route, session);
+        match answer {
+            Ok(disks) => Ok(Fact::Known(disks)),
+            Err(why) if why.is_missing() => Ok(Fact::Absent),
+            Err(why) => Err(why.to_string()),
         }
     }
 

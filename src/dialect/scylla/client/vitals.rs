@@ -72,12 +72,11 @@ impl Session {
         vitals.heard = self.gossip.iter().filter_map(Endpoint::missed).collect();
         // On Raft, these two lists can raise an internal error.
         if facts.is_on_gossip() && !facts.is_group0_node() {
-            let joining = self.addresses(JOINING).await;
-            vitals.changing = joining.zip(self.addresses(LEAVING).await).map(Into::into);
+            vitals.changing = self.changing().await.into();
         }
         if let Some(rest) = self.rest().ok().filter(|_| !facts.is_group0_node()) {
             vitals.repairs =
-                rest.list(ACTIVE_REPAIRS, |_: IgnoredAny| ()).await.ok().map(|it| !it.is_empty());
+                rest.list(ACTIVE_REPAIRS, |_: IgnoredAny| ()).await.map(|it| !it.is_empty()).into();
         }
         if api.leader == Some(facts.host_id) && vitals.transition.is_some() {
             vitals.command = self.command().await;
@@ -85,7 +84,7 @@ impl Session {
         // Only a node that runs group 0 is asked for its leader. Any other would raise an internal
         // error at a barrier, too.
         if with_barrier && api.leader.is_some() {
-            vitals.barrier = self.read_barrier().await;
+            vitals.barrier = self.read_barrier().await.into();
         }
         vitals
     }
@@ -95,32 +94,35 @@ impl Session {
         self.rest().ok()?.addresses(path).await.ok()
     }
 
+    async fn changing(&mut self) -> Result<[BTreeSet<IpAddr>; 2], Error> {
+        let rest = self.rest()?;
+        Ok([rest.addresses(JOINING).await?, rest.addresses(LEAVING).await?])
+    }
+
     async fn command(&mut self) -> Option<String> {
         let answer = self.rest().ok()?.read(COMMAND).await.ok()?;
         answer.as_str().map(|text| if text == "none" { String::new() } else { text.to_owned() })
     }
 
-    async fn read_barrier(&mut self) -> Option<Barrier> {
-        let Ok(answer) = timeout(READ_BARRIER_MAX, self.rest().ok()?.order(READ_BARRIER)).await
-        else {
-            self.give_up_rest(Error::Timeout {
-                path: READ_BARRIER.into(),
-                limit: READ_BARRIER_MAX,
-            });
-            return None;
+    async fn read_barrier(&mut self) -> Result<Barrier, Error> {
+        let Ok(answer) = timeout(READ_BARRIER_MAX, self.rest()?.order(READ_BARRIER)).await else {
+            let why = format!("no answer within {} s", READ_BARRIER_MAX.as_secs());
+            let error = Error::Broken { path: READ_BARRIER.into(), why };
+            self.give_up_rest(error.clone());
+            return Err(error);
         };
         match answer {
-            Ok(()) => Some(Barrier::Passed),
+            Ok(()) => Ok(Barrier::Passed),
             // A node that shuts down stops its Raft server, too, but without a background error.
             Err(Error::Status { message: Some(text), .. })
                 if text.contains("stopped_error") && text.contains("background error") =>
             {
-                Some(Barrier::Stopped(shortened(&text, 400)))
+                Ok(Barrier::Stopped(shortened(&text, 400)))
             }
             Err(Error::Status { message: Some(text), .. }) if text.contains("no raft quorum") => {
-                Some(Barrier::NoQuorum)
+                Ok(Barrier::NoQuorum)
             }
-            Err(_) => None,
+            Err(why) => Err(why),
         }
     }
 }

@@ -205,7 +205,7 @@ impl<'a> Judge<'a> {
             is_witness: self.views.is_witness(host),
             // A peer that has restarted since reports its own start.
             heard: news.min().copied(),
-            disk: self.survey.disks.get(&host).copied(),
+            disk: self.survey.disks.known().and_then(|all| all.get(&host).copied()),
             failure: node.map_or_else(
                 || Some(ReadFailure::Other("it was not asked".into())),
                 |node| node.answer.as_ref().err().cloned(),
@@ -222,7 +222,7 @@ impl<'a> Judge<'a> {
     }
 
     fn standing(&self, listed: &Listed, mode: Option<Mode>) -> Standing {
-        let lists = || self.survey.vitals.values().flat_map(|it| &it.changing);
+        let lists = || self.survey.vitals.values().filter_map(|it| it.changing.known());
         if mode == Some(Mode::Leaving) || lists().any(|[_, leaving]| leaving.contains(&listed.peer))
         {
             Standing::Leaving
@@ -239,13 +239,13 @@ impl<'a> Judge<'a> {
         let is_behind = now.zip(before).is_some_and(|(now, before)| {
             now.history == before.history
                 && now.changed().is_some_and(|changed| Some(changed) < self.applied_before)
-                && now.barrier != Some(Barrier::Passed)
+                && now.barrier.known() != Some(&Barrier::Passed)
         });
         let is_outside = (facts.schema == Migration::Recovery && facts.voters.is_empty())
             || (self.reference.schema == Migration::Raft
                 && (facts.group != self.reference.group
                     || facts.voters.is_empty() != self.reference.voters.is_empty()));
-        match now.and_then(|it| it.barrier.as_ref()) {
+        match now.and_then(|it| it.barrier.known()) {
             _ if is_outside && facts.unread.is_empty() => State::Outside,
             Some(Barrier::Stopped(_)) => State::Halted,
             _ if is_behind => State::Behind,

@@ -8,6 +8,7 @@ pub(crate) mod addresses;
 pub(crate) mod answer;
 pub(crate) mod caveats;
 pub(crate) mod disks;
+pub(crate) mod fact;
 pub mod facts;
 mod hosts;
 pub(crate) mod identity;

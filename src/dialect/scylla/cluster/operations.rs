@@ -105,8 +105,14 @@ impl View<'_> {
 
     /// Returns the addresses that join or leave a topology on gossip, but that no member has.
     pub fn unlisted_changes(&self) -> Vec<String> {
-        let mut all: BTreeSet<_> =
-            self.survey.vitals.values().flat_map(|it| &it.changing).flatten().flatten().collect();
+        let mut all: BTreeSet<_> = self
+            .survey
+            .vitals
+            .values()
+            .filter_map(|it| it.changing.known())
+            .flatten()
+            .flatten()
+            .collect();
         all.retain(|address| {
             self.reference.members.iter().all(|it| it.peer != **address || it.host_id.is_none())
         });
@@ -117,6 +123,6 @@ impl View<'_> {
     pub fn hides_operations(&self) -> bool {
         self.reference.is_on_gossip()
             && !self.reference.is_group0_node()
-            && self.survey.vitals.values().all(|it| it.changing.is_none())
+            && self.survey.vitals.values().all(|it| it.changing.known().is_none())
     }
 }

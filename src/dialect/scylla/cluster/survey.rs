@@ -4,6 +4,7 @@
 use super::{
     answer::{Node, ReadFailure},
     disks::{Disk, Volume},
+    fact::Fact,
     facts::Facts,
     quorum,
 };
@@ -38,7 +39,8 @@ pub(crate) struct Survey {
     /// The operations, from the node that is furthest. `None` if it did not return them.
     pub activity: Option<Activity>,
     /// The disk of each host, as far as the leader of group 0 knows it.
-    pub disks: BTreeMap<Uuid, Disk>,
+    #[serde(skip_serializing_if = "Fact::is_absent")]
+    pub disks: Fact<BTreeMap<Uuid, Disk>>,
     /// Read only before a removal.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub volumes: BTreeMap<Uuid, Volume>,
@@ -74,7 +76,7 @@ pub(crate) struct Vitals {
     /// The command that it has sent as the leader, with the hosts that have not answered. Empty if
     /// there is none, and `None` if it does not tell.
     pub command: Option<String>,
-    pub barrier: Option<Barrier>,
+    pub barrier: Fact<Barrier>,
     /// The members that it sees down. `None` if it does not tell.
     pub down: Option<BTreeSet<Uuid>>,
     /// The hosts that gossip without being members. The nil id stands for an unnamed one.
@@ -87,12 +89,12 @@ pub(crate) struct Vitals {
     pub unreachable: Option<BTreeSet<IpAddr>>,
     /// The addresses that join and that leave a topology on gossip. Gossip itself calls a node normal
     /// until it has left.
-    pub changing: Option<[BTreeSet<IpAddr>; 2]>,
+    pub changing: Fact<[BTreeSet<IpAddr>; 2]>,
     /// Whether it leads a repair of vnodes. Only the REST API tells.
-    pub repairs: Option<bool>,
+    pub repairs: Fact<bool>,
 }
 
-/// The result of a read barrier, if it proves something. A time-out alone does not.
+/// The result of a read barrier. A time-out proves nothing, and leaves it unread.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Barrier {
     /// The node has applied everything that was committed.

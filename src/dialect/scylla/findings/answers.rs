@@ -118,6 +118,32 @@ fn cause(
 }
 
 impl Cluster<'_> {
+    /// Names the requests that have failed on nodes which answer otherwise.
+    pub fn not_covered(&self) -> Option<ExplainedFinding> {
+        let mut gaps = BTreeMap::new();
+        for (host, vitals) in &self.survey.vitals {
+            for (what, why) in [
+                ("whether Raft runs on each node", vitals.barrier.failure()),
+                ("repairs", vitals.repairs.failure()),
+                ("joins and leaves", vitals.changing.failure()),
+            ] {
+                gaps.extend(why.map(|why| (what, format!("{}: {why}", self.name(*host)))));
+            }
+        }
+        gaps.extend(self.survey.disks.failure().map(|why| ("full disks", why.into())));
+        if gaps.is_empty() || self.reference.is_group0_node() {
+            return None;
+        }
+        let (subjects, errors): (Vec<_>, Vec<_>) = gaps.into_iter().unzip();
+        let message =
+            format!("A request has failed, so this is not covered: {}.", listed(&subjects));
+        Some(
+            ExplainedFinding::new(Code::NotCovered, message)
+                .shown_by(errors.join(". "))
+                .remedy("Try again."),
+        )
+    }
+
     /// Returns a note about each row of `system.peers` that describes no present member.
     pub fn leftovers(&self) -> Vec<ExplainedFinding> {
         let mut stale = BTreeMap::<_, Vec<String>>::new();

@@ -54,7 +54,7 @@ impl Cluster<'_> {
         age: SignedDuration,
         operations: &[Operation],
     ) -> Option<ExplainedFinding> {
-        let repairs = |it: &Member| self.vitals(it).and_then(|it| it.repairs);
+        let repairs = |it: &Member| self.vitals(it).and_then(|it| it.repairs.known().copied());
         // A repair also works on the other replicas.
         let mut repairing = self.those(|it| repairs(it) == Some(true));
         let is_own = members.iter().any(|it| repairs(it) == Some(true));

@@ -67,7 +67,8 @@ impl Cluster<'_> {
                 named(Code::WouldBeJoiner, addresses(&down), message).graded(Grade::Past),
             );
         }
-        let lacks_quorum = survey.vitals.values().any(|it| it.barrier == Some(Barrier::NoQuorum));
+        let lacks_quorum =
+            survey.vitals.values().any(|it| it.barrier.known() == Some(&Barrier::NoQuorum));
         let is_overdue = hosts.iter().any(|host| {
             let started = survey.pulses.get(host).and_then(|pulse| pulse.started);
             self.before.is_some_and(|before| before.joiners.contains(host))

@@ -31,7 +31,7 @@ impl Cluster<'_> {
         let message = "The node's Raft server has stopped after an error. The node still serves \
                        clients, with a schema and a topology that no longer change.";
         let remedy = "Look for that error in its log, and restart it.";
-        let error = |it: &Member| match self.vitals(it).and_then(|it| it.barrier.as_ref()) {
+        let error = |it: &Member| match self.vitals(it).and_then(|it| it.barrier.known()) {
             Some(Barrier::Stopped(error)) => {
                 format!("a read barrier fails: {}", shortened(error, 300))
             }

@@ -95,7 +95,7 @@ pub(crate) const fn policy(code: Code) -> Policy {
         C::VotersInOneDataCenter | C::VotersInOneRack  => (Risk,    Health,           No,      No,      No,      None),
         C::SharedMachine | C::RecoveryObstacle         => (Risk,    Health,           No,      No,      No,      None),
         C::RunHalted                                   => (Risk,    Health,           No,      No,      No,      None),
-        C::RunOpen                                     => (Note,    Health,           No,      No,      No,      None),
+        C::RunOpen | C::NotCovered                     => (Note,    Health,           No,      No,      No,      None),
         C::NoRecovery                                  => (Risk,    Health,           No,      No,      No,      Some(R::Tablets)),
         C::TabletsMoving | C::NonVoters | C::NoRestApi => (Note,    Health,           No,      No,      No,      None),
         C::UntestedRelease | C::UnusedAddress          => (Note,    Both,             No,      No,      No,      None),

@@ -35,7 +35,7 @@ impl Cluster<'_> {
 
     fn lost_quorum(&self) -> Option<ExplainedFinding> {
         let survey = self.survey;
-        let has = |barrier| survey.vitals.values().any(|it| it.barrier.as_ref() == Some(barrier));
+        let has = |barrier| survey.vitals.values().any(|it| it.barrier.known() == Some(barrier));
         // A node in recovery mode does not run group 0, on purpose.
         let is_paused = self.facts().any(|node| {
             node.schema == Migration::Recovery

@@ -71,7 +71,8 @@ pub(crate) fn doubts(findings: &[ExplainedFinding]) -> Ruling {
 /// Names the repairs that run. Each also works on other replicas than the node that leads it. A node whose REST API
 /// answers, but not with its list of repairs, may lead one.
 pub(super) fn repairs(view: &View<'_>) -> Option<String> {
-    let leading = view.those(|it| view.vitals(it).is_some_and(|it| it.repairs == Some(true)));
+    let leading =
+        view.those(|it| view.vitals(it).is_some_and(|it| it.repairs.known() == Some(&true)));
     (!leading.is_empty())
         .then(|| {
             format!("A repair runs on {}. It fails if one of its replicas stops.", names(&leading))
@@ -80,10 +81,14 @@ pub(super) fn repairs(view: &View<'_>) -> Option<String> {
 }
 
 fn unread_repairs(view: &View<'_>, counts: impl Fn(&Member) -> bool) -> Option<String> {
-    let unread =
-        view.those(|it| counts(it) && view.vitals(it).is_some_and(|it| it.repairs.is_none()));
+    let unread = view
+        .those(|it| counts(it) && view.vitals(it).is_some_and(|it| it.repairs.known().is_none()));
     (!unread.is_empty() && !view.reference.is_group0_node()).then(|| {
-        format!("A repair may run on {}: the REST API gives no list of them.", names(&unread))
+        let why = unread.iter().find_map(|it| view.vitals(it)?.repairs.failure());
+        let why = why.map(|why| format!(" ({why})")).unwrap_or_default();
+        let nodes =
+            if unread.len() == view.members.len() { "any node".into() } else { names(&unread) };
+        format!("A repair may run on {nodes}: the REST API gives no list of them{why}.")
     })
 }
 
@@ -330,7 +335,7 @@ impl Gate<'_> {
         let untried = view.those(|it| {
             it.voter
                 && votes(it)
-                && view.vitals(it).is_none_or(|it| it.barrier != Some(Barrier::Passed))
+                && view.vitals(it).is_none_or(|it| it.barrier.known() != Some(&Barrier::Passed))
         });
         if !untried.is_empty() {
             ruling.except(

@@ -4,6 +4,7 @@ use crate::{
     dialect::scylla::{
         cluster::{
             answer::{Api, Node, ReadFailure},
+            fact::Fact,
             identity::{add_remote, keep_strangers_out, unlisted},
             pod::PodFacts,
             survey::{Probe, Samples, Signs, Survey},
@@ -99,7 +100,9 @@ pub(in crate::dialect::scylla) fn survey(input: &PlanInput<'_>) -> Survey {
         if let Some(signs) = signs {
             add_signs(&mut survey, *signs);
         }
-        survey.disks.extend(disks);
+        if !disks.is_empty() {
+            survey.disks = Fact::Known(disks);
+        }
         survey.vitals.extend(vitals.map(|it| (node.facts.host_id, it)));
         survey.earlier.extend(earlier.map(|it| (node.facts.host_id, it)));
         survey.activity = survey.activity.take().or(activity);

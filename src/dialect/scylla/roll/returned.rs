@@ -225,7 +225,7 @@ fn lack(turn: &Turn, view: &View<'_>) -> Option<String> {
 
 /// Releases before 6.1 have no read barrier.
 fn has_caught_up(own: &Vitals, view: &View<'_>) -> bool {
-    own.barrier.as_ref().map_or_else(
+    own.barrier.known().map_or_else(
         || view.survey.vitals.values().all(|it| it.changed() <= own.changed()),
         |it| *it == Barrier::Passed,
     )
