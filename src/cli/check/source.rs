@@ -14,6 +14,7 @@ use crate::{
     dialect::scylla::{
         client::{
             ask::Access,
+            reading::Wanted,
             sample::{Depth, Sampler},
             sessions::Sessions,
             ssh::Ssh,
@@ -22,11 +23,8 @@ use crate::{
         cluster::{
             answer::{Node, ReadFailure},
             facts::Table,
-            release::Behavior,
-            view::View,
         },
         findings::STUCK_AFTER,
-        gate::advice::needs_placement,
         procedure::commands::Commands,
         recovery::{
             refusal::Refusal,
@@ -47,18 +45,7 @@ use std::{
 use uuid::Uuid;
 
 pub(crate) use super::saved::Cluster;
-
-/// The command for which a cluster is read. Each reads only what it needs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Purpose {
-    Check,
-    Health,
-    /// `ok-to-stop` and `ok-to-remove`.
-    Gate,
-    /// A roll that waits for a node: one sample, without the replicas.
-    Return,
-    Recovery,
-}
+pub(crate) use crate::dialect::scylla::client::reading::Purpose;
 
 /// Where the nodes are.
 enum Place {
@@ -226,8 +213,6 @@ impl Source {
     }
 
     async fn read_once(&self, purpose: Purpose) -> Result<Vec<Cluster>, Error> {
-        // A file must serve every command.
-        let wants = |wanted: &[Purpose]| self.save.is_some() || wanted.contains(&purpose);
         let depth = match (&self.place, purpose) {
             (Place::Hosts(_), Purpose::Health) if self.save.is_none() => Depth::Views,
             (Place::Hosts(_), Purpose::Gate | Purpose::Return) if self.save.is_none() => {
@@ -249,38 +234,22 @@ impl Source {
         for mut found in all {
             let mut survey = sampler.survey(std::mem::take(&mut found.nodes));
             survey.pods = std::mem::take(&mut found.pods);
-            // A cluster with a silent node is not ready, whatever a second sample shows.
-            let is_open = wants(&[Purpose::Health, Purpose::Gate])
-                || (purpose == Purpose::Check && survey.nodes.iter().all(|it| it.answer.is_ok()));
-            // The choice of a recovery's leader needs logs that are at rest.
-            let mut answers = survey.nodes.iter().flat_map(|node| &node.answer);
-            let has_leader =
-                purpose == Purpose::Recovery && answers.any(|it| it.has(Behavior::RecoveryLeader));
-            if (is_open || has_leader) && !survey.is_quiet() {
-                sampler.again(&mut survey, &found.routes, self.gap).await;
-            } else if purpose == Purpose::Check {
-                sampler.add_probes(&mut survey, &found.routes).await;
-            }
-            if is_open || purpose == Purpose::Check {
-                sampler.add_activity(&mut survey, &found.routes).await;
-            }
-            let is_gated = wants(&[Purpose::Gate])
-                || (purpose == Purpose::Health
-                    && View::of(&survey).is_some_and(|it| needs_placement(&it, self.stuck_after)));
-            // In a troubled cluster the disks often keep their reader waiting.
-            if is_gated || (is_open && survey.is_quiet()) {
-                sampler.add_disks(&mut survey, &found.routes).await;
-            }
+            let wanted = Wanted {
+                // A file must serve every command, and the gate reads most.
+                purpose: if self.save.is_some() { Purpose::Gate } else { purpose },
+                gap: self.gap,
+                stuck_after: self.stuck_after,
+                known: None,
+            };
+            let placement = Box::pin(sampler.complete(&mut survey, &found.routes, wanted)).await;
+            let has_silent_node = survey.nodes.iter().any(|it| it.answer.is_err());
             let mut cluster = Cluster::new(found, survey);
-            if purpose == Purpose::Health || (purpose == Purpose::Check && !is_open) {
+            cluster.placement = placement.unwrap_or(cluster.placement);
+            if purpose == Purpose::Health || (purpose == Purpose::Check && has_silent_node) {
                 cluster.survey.runs = Box::pin(cluster.copies().open_runs()).await;
             }
-            if wants(&[Purpose::Recovery]) {
+            if purpose == Purpose::Recovery || self.save.is_some() {
                 add_details(sampler.access, &mut cluster).await;
-            }
-            if is_gated || purpose == Purpose::Recovery {
-                let read = sampler.placement(&cluster.survey, &cluster.found.routes).await;
-                cluster.placement = read.map_err(|why| why.to_string());
             }
             clusters.push(cluster);
         }

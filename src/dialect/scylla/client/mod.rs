@@ -18,6 +18,7 @@ mod metadata;
 mod metrics;
 mod placement;
 pub(crate) mod poll;
+pub(crate) mod reading;
 pub mod recovery;
 mod relay;
 mod repair;

@@ -195,7 +195,7 @@ impl<'a> Sampler<'a> {
 
     /// Asks each node again, `gap` after its first answer. A node that has kept the first sample
     /// waiting gets only `gap` to answer, so both samples take at most one time limit and one gap.
-    pub async fn again(
+    pub(super) async fn again(
         &self,
         survey: &mut Survey,
         routes: &BTreeMap<String, Route>,
@@ -295,7 +295,7 @@ impl<'a> Sampler<'a> {
     }
 
     /// Adds the signs of the nodes that did not answer, in place of a second sample.
-    pub async fn add_probes(&self, survey: &mut Survey, routes: &BTreeMap<String, Route>) {
+    pub(super) async fn add_probes(&self, survey: &mut Survey, routes: &BTreeMap<String, Route>) {
         let probe = async |node: &Node| {
             let route = routes.get(&node.name)?;
             let has_hung = self.notes().hanging.contains(&route.to_string());
@@ -348,7 +348,7 @@ impl<'a> Sampler<'a> {
     }
 
     /// Adds the operations, from one node.
-    pub async fn add_activity(&self, survey: &mut Survey, routes: &BTreeMap<String, Route>) {
+    pub(super) async fn add_activity(&self, survey: &mut Survey, routes: &BTreeMap<String, Route>) {
         let opened = self.furthest(survey, routes).await;
         let host = survey.furthest().map(|it| it.0);
         let Some(vitals) = host.and_then(|it| survey.vitals.get_mut(&it)) else { return };
@@ -358,13 +358,13 @@ impl<'a> Sampler<'a> {
                 self.close(route, session);
             }
             Err(why) => {
-                vitals.failure = Some(format!("its keyspaces and operations are unread: {why}"))
+                vitals.failure = Some(format!("its keyspaces and operations are unread: {why}"));
             }
         }
     }
 
     /// Adds the disks, if group 0 has a leader that can know them.
-    pub async fn add_disks(&self, survey: &mut Survey, routes: &BTreeMap<String, Route>) {
+    pub(super) async fn add_disks(&self, survey: &mut Survey, routes: &BTreeMap<String, Route>) {
         let can_know = View::of(survey).is_some_and(|it| {
             it.reference.topology == Migration::Raft && it.quorum().is_some_and(Quorum::is_majority)
         });
@@ -396,7 +396,7 @@ impl<'a> Sampler<'a> {
     }
 
     /// Reads where the data lies, from one node.
-    pub async fn placement(
+    pub(super) async fn placement(
         &self,
         survey: &Survey,
         routes: &BTreeMap<String, Route>,

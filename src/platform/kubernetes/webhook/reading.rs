@@ -4,6 +4,7 @@
 use crate::{
     dialect::scylla::{
         client::{
+            reading::{Purpose, Wanted},
             route::Route,
             sample::{AT_ONCE, Depth, Sampler},
             sessions::Sessions,
@@ -11,11 +12,11 @@ use crate::{
         cluster::{
             addresses::addresses,
             answer::{self, Node, ReadFailure},
-            facts::Facts,
             identity::{add_remote, keep_strangers_out, unlisted},
             pod::PodFacts,
             survey::Survey,
         },
+        findings::STUCK_AFTER,
         placement::Placement,
     },
     model::{
@@ -122,32 +123,25 @@ impl Reader {
         sampler.own_hosts = object.own_hosts();
         sampler.sessions = Some(self.sessions.clone());
         let mut survey = sampler.survey(nodes(&sampler, object, &mut routes).await);
-        if !survey.is_quiet() {
-            sampler.again(&mut survey, &routes, GAP).await;
-        }
-        sampler.add_activity(&mut survey, &routes).await;
-        sampler.add_disks(&mut survey, &routes).await;
-        survey.pods = pod_facts(client, &namespace, cluster, &pods).await?;
-        let placement = match self.unchanged_placement(&survey) {
-            Some(it) => Ok(it),
-            None => {
-                sampler.placement(&survey, &routes).await.map(Arc::new).map_err(|it| it.to_string())
-            }
+        let last = self
+            .last
+            .as_ref()
+            .map_or_else(|| Err("they were not read".into()), |it| it.1.placement.clone());
+        let wanted = Wanted {
+            purpose: Purpose::Gate,
+            gap: GAP,
+            stuck_after: STUCK_AFTER,
+            known: last.as_deref().ok(),
         };
+        let read = Box::pin(sampler.complete(&mut survey, &routes, wanted)).await;
+        let placement = read.map_or(last, |it| it.map(Arc::new));
+        survey.pods = pod_facts(client, &namespace, cluster, &pods).await?;
         let deleted = pods
             .iter()
             .filter(|it| it.metadata.deletion_timestamp.is_some())
             .map(Pod::name_any)
             .collect();
         Ok(Reading { began, survey, placement, deleted })
-    }
-
-    /// A ring on gossip changes without group 0.
-    fn unchanged_placement(&self, survey: &Survey) -> Option<Arc<Placement>> {
-        let known = self.last.as_ref()?.1.placement.as_ref().ok()?;
-        (known.history? == survey.furthest()?.1.history?
-            && !survey.facts().any(Facts::is_on_gossip))
-        .then(|| known.clone())
     }
 }
 
