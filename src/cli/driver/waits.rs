@@ -90,3 +90,18 @@ impl Waits {
         lasted
     }
 }
+
+#[test]
+fn a_long_wait_is_repeated_every_five_minutes() {
+    let (sender, said) = std::sync::mpsc::channel();
+    let (events, mut waits) =
+        (Events(std::sync::Arc::new(move |it| sender.send(it).unwrap())), Waits::default());
+    for minute in 0..=20 {
+        waits.remind(
+            &events,
+            "it starts".into(),
+            Timestamp::UNIX_EPOCH + SignedDuration::from_mins(minute),
+        );
+    }
+    assert_eq!(said.try_iter().count(), 5);
+}

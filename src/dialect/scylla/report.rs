@@ -62,7 +62,7 @@ pub(super) fn report(plan: &Plan, observed: &Observation) -> ClusterReport {
         is_schema_on_raft: observed.every(|node| node.facts.schema == Migration::Raft),
         is_flagged: false,
         is_degraded: observed.is_degraded(ScyllaNode::is_normal),
-        eta: None,
+        eta: plan.journal.roll.as_ref().and_then(crate::model::journal::Roll::estimated_end),
         synchronize_window_millis: None,
         page: plan.report.blockers.iter().find_map(page).map(str::to_owned),
         recovery: recovery(plan),

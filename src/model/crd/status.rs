@@ -95,8 +95,8 @@ pub struct Group0UpgradeStatus {
     /// When the lack of progress becomes a stall. Absent while the wait is intended.
     #[schemars(with = "Option<TimeSchema>")]
     pub deadline_at: Option<Time>,
-    /// The estimated time at which all nodes will have the setting consistent_cluster_management,
-    /// based on the restarts so far. Absent while no estimate is possible.
+    /// The estimated end of the rolling restart, based on the restarts so far. Absent while no estimate
+    /// is possible.
     #[schemars(with = "Option<TimeSchema>")]
     pub eta: Option<Time>,
     /// When the schemas of all nodes had been backed up.

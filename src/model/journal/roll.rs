@@ -155,6 +155,12 @@ impl Roll {
         usual.checked_mul((left * times.len()).div_ceil(finished).try_into().ok()?)
     }
 
+    /// Changes only with the next stop, so a status that shows it needs no further write.
+    pub(crate) fn estimated_end(&self) -> Option<Timestamp> {
+        let stopped = self.in_stage(TurnStage::Restarting).find_map(|it| it.requested_at)?;
+        stopped.checked_add(self.time_left(stopped)?).ok()
+    }
+
     /// Whether all other nodes are done.
     pub(crate) fn ends_with(&self, hosts: &BTreeSet<Uuid>) -> bool {
         self.turns.iter().all(|it| it.stage == TurnStage::Done || hosts.contains(&it.host))

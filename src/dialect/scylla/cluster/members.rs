@@ -21,7 +21,7 @@ pub(crate) const RESTART_MAX: SignedDuration = SignedDuration::from_mins(2);
 pub(crate) const HINT_WINDOW: SignedDuration = SignedDuration::from_hours(3);
 
 /// A live node may keep its CQL port closed for this time after its start or its join.
-const START_MAX: SignedDuration = SignedDuration::from_mins(30);
+pub(crate) const START_MAX: SignedDuration = SignedDuration::from_mins(30);
 
 /// A new member opens its CQL port within this time after its join, unless it is known to wait for data.
 const JOINED_MAX: SignedDuration = SignedDuration::from_mins(1);

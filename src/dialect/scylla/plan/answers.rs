@@ -6,6 +6,7 @@ use crate::{
             answer::{Api, Node, ReadFailure},
             fact::Fact,
             identity::{add_remote, keep_strangers_out, unlisted},
+            members::START_MAX,
             pod::PodFacts,
             survey::{Probe, Samples, Signs, Survey},
             view::View,
@@ -17,10 +18,11 @@ use crate::{
     },
     model::observe::{HostId, Inspection, Part, Pod, PodName, PodState, RemoteNode},
 };
-use k8s_openapi::jiff::SignedDuration;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeSet;
 
-/// A node whose container has started counts as starting for this time, and then as down.
+/// A node whose container has started counts as starting for this time. After that, it does so only while its peers
+/// have not heard of it: a large node loads its tables before it gossips.
 const CONTAINER_START_MAX: SignedDuration = SignedDuration::from_mins(5);
 
 /// The maximum age of the answer of a member without a pod. Such members are polled less often,
@@ -129,9 +131,11 @@ pub(in crate::dialect::scylla) fn survey(input: &PlanInput<'_>) -> Survey {
     }
     // A container that has just started stands for the REST API of a node that starts.
     for (name, view) in &input.observed.nodes {
+        let host = input.journal.node(name).host;
+        let heard = survey.vitals.values().filter_map(|it| it.heard.get(&host?.0)).max();
         let pod = view.pod.known().filter(|pod| {
             matches!(pod.state, PodState::Running | PodState::Changing)
-                && input.now.duration_since(pod.since) < CONTAINER_START_MAX
+                && is_starting(pod.since, heard.copied(), input.now)
         });
         let starts = |pod: &Pod| Probe::Runs {
             mode: "STARTING".into(),
@@ -141,6 +145,11 @@ pub(in crate::dialect::scylla) fn survey(input: &PlanInput<'_>) -> Survey {
         survey.probes.extend(pod.map(|pod| (name.name.clone(), starts(pod))));
     }
     survey
+}
+
+fn is_starting(since: Timestamp, last_heard: Option<Timestamp>, now: Timestamp) -> bool {
+    let is_loading = last_heard.is_some_and(|at| at <= since);
+    now.duration_since(since) < if is_loading { START_MAX } else { CONTAINER_START_MAX }
 }
 
 fn add_signs(survey: &mut Survey, Signs { failures, probes, pulses, .. }: Signs) {
@@ -194,4 +203,12 @@ pub(in crate::dialect::scylla) fn with_returned_gossip_key<'a>(
 
 pub(in crate::dialect::scylla) fn gossip_key(input: &PlanInput<'_>) -> GossipKey {
     GossipKey::of(input.observed.answers().map(|it| &it.facts))
+}
+
+#[test]
+fn a_start_may_take_twenty_minutes_but_a_death_after_it_is_no_start() {
+    let at = |minutes| Timestamp::UNIX_EPOCH + SignedDuration::from_mins(minutes);
+    assert!(is_starting(at(1), Some(at(0)), at(21)));
+    assert!(!is_starting(at(1), Some(at(9)), at(21)));
+    assert!(!is_starting(at(1), Some(at(0)), at(40)));
 }
