@@ -15,8 +15,9 @@ use serde::{Deserialize, Serialize};
 const NOT_AUTOMATIC: &str = "self.clusterRef.dialect != 'ScyllaDB' || !has(self.recovery) || \
                              self.recovery.mode != 'Automatic'";
 
-/// Moves the schema of one cluster from gossip to Raft (group 0), once, and monitors that group
-/// afterwards.
+/// Moves one cluster from gossip to Raft (group 0), monitors that group, and recovers it. For
+/// ScyllaDB it also rolls out releases and settings. A field applies to both dialects, unless its
+/// description names one.
 ///
 /// A Group0Upgrade refers to existing StatefulSets, which you or another tool manage. If the
 /// Group0Upgrade is deleted, the operator stops acting on this cluster and leaves it as it is.
@@ -31,8 +32,9 @@ const NOT_AUTOMATIC: &str = "self.clusterRef.dialect != 'ScyllaDB' || !has(self.
     category = "all",
     status = "Group0UpgradeStatus",
     derive = "PartialEq",
-    doc = "Moves the schema of one cluster from gossip to Raft (group 0), once, and monitors that \
-           group afterwards.",
+    doc = "Moves one cluster from gossip to Raft (group 0), monitors that group, and recovers it. \
+           The dialect Group0 moves the schema. The dialect ScyllaDB moves schema and topology, \
+           and can roll out releases and settings.",
     printcolumn(name = "PHASE", type_ = "string", json_path = ".status.phase"),
     printcolumn(name = "PROGRESS", type_ = "string", json_path = ".status.progress"),
     printcolumn(
@@ -71,7 +73,7 @@ pub struct Group0UpgradeSpec {
     /// The cluster: its StatefulSets and how to reach its nodes.
     pub cluster_ref: ClusterRef,
     /// Automatic runs to the end without asking. Supervised waits for approval before the point of
-    /// no return.
+    /// no return. The dialect ScyllaDB always waits.
     #[serde(default)]
     pub mode: Mode,
     /// Stop before the next action. The operator keeps observing and updating status.
@@ -82,9 +84,9 @@ pub struct Group0UpgradeSpec {
     /// each safety check.
     #[serde(default)]
     pub dry_run: bool,
-    /// Cancel the upgrade. Before the point of no return, the operator removes the setting
-    /// consistent_cluster_management from all nodes by another rolling restart. A later run then
-    /// starts fresh. After the point of no return, cancelling is impossible: the upgrade continues,
+    /// Cancel the run before its point of no return. For the dialect Group0, the operator then removes
+    /// consistent_cluster_management from all nodes by another rolling restart. For ScyllaDB, the
+    /// changes so far stay. A later run starts fresh. After the point of no return the run continues,
     /// and the status reports this.
     #[serde(default)]
     pub cancel: bool,
@@ -94,7 +96,7 @@ pub struct Group0UpgradeSpec {
     #[serde(default, rename = "approvedRunID", skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub approved_run_id: Option<String>,
-    /// How fast the rolling restart may go.
+    /// How fast the rolling restart may go. For ScyllaDB clusters it needs spec.rollout.
     #[serde(default)]
     pub pacing: Pacing,
     /// The maintenance window in which the operator may restart nodes and pass the point of no
@@ -106,19 +108,21 @@ pub struct Group0UpgradeSpec {
     /// call to a node.
     #[serde(default)]
     pub deadlines: Deadlines,
-    /// Safety checks (guards) to override, each with a reason and an expiry time. Each override
+    /// For the dialect Group0 only: safety checks (guards) to override, each with a reason and an expiry time. Each override
     /// that is used is recorded in status.history.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 32))]
     pub overrides: Vec<GuardOverride>,
-    /// Backups of the schema, made before irreversible steps. ScyllaDB clusters get none.
+    /// For the dialect Group0 only: backups of the schema, made before irreversible steps.
     #[serde(default)]
     pub backup: Backup,
     /// The actions that the operator may take when nodes are permanently lost, or when a node was
     /// left in recovery mode.
     #[serde(default)]
     pub recovery: Recovery,
-    /// Lets the operator restart ScyllaDB pods without force_gossip_topology_changes, which the move needs.
+    /// For ScyllaDB clusters only: lets the operator restart the pods with the setting that a move needs.
+    /// The schema's move needs consistent_cluster_management: true. The topology's move needs a file
+    /// without force_gossip_topology_changes.
     /// If absent, that is left to you.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub roll: Option<RollSpec>,

@@ -27,21 +27,22 @@ pub struct ClusterRef {
     #[x_kube(validation = Rule::new("self == oldSelf").message("statefulSets cannot be changed: create another Group0Upgrade for another cluster"))]
     #[x_kube(validation = Rule::new("self.all(a, self.exists_one(b, a == b))").message("a StatefulSet is named twice"))]
     pub stateful_sets: Vec<String>,
-    /// The software that the nodes run. It decides how the cluster moves to Raft.
+    /// The software that the nodes run. Set ScyllaDB for a ScyllaDB cluster: the default, Group0,
+    /// is for group0-node.
     #[serde(default)]
     #[x_kube(validation = Rule::new("self == oldSelf").message("dialect cannot be changed: create another Group0Upgrade for another cluster"))]
     pub dialect: Dialect,
     /// For ScyllaDB clusters only: how the operator reaches the nodes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub scylla: Option<ScyllaAccess>,
-    /// The container in which the node runs. For the upgrade, the operator sets two environment
+    /// The container in which the node runs. For the dialect Group0, the operator sets two environment
     /// variables in this container: GROUP0_CONSISTENT_CLUSTER_MANAGEMENT and
     /// GROUP0_CONSISTENT_CLUSTER_MANAGEMENT_HOLD. In a ScyllaDB pod without this container, the
     /// container named scylla is used.
     #[serde(default = "container")]
     #[schemars(length(min = 1, max = 63))]
     pub container: String,
-    /// The port of the node's Admin service.
+    /// For the dialect Group0 only: the port of the node's Admin service.
     #[serde(default = "admin_port")]
     #[schemars(range(min = 1, max = 65535))]
     pub admin_port: u16,
@@ -75,7 +76,7 @@ pub enum Dialect {
     /// with the setting consistent_cluster_management, and their schema moves to Raft.
     #[default]
     Group0,
-    /// ScyllaDB from 6.0 on. The nodes keep running, and their topology moves to Raft on request.
+    /// ScyllaDB. Its schema moves to Raft on 5.2 and 5.4, and its topology from 6.0 on.
     #[serde(rename = "ScyllaDB")]
     ScyllaDb,
 }
@@ -155,11 +156,11 @@ pub enum Mode {
     Supervised,
 }
 
-/// The rolling restart that takes force_gossip_topology_changes from ScyllaDB nodes before the move.
+/// The rolling restart that prepares ScyllaDB nodes for a move to Raft.
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct RollSpec {
-    /// After the approval, remove the key from the ConfigMap, and evict each pod that has it, one at a
+    /// After the approval, change the key in the ConfigMap, and evict each pod that needs it, one at a
     /// time. If the nodes demand a login, first give system_auth enough replicas, and repair it.
     /// No eviction takes the majority of group 0, QUORUM, LOCAL_QUORUM or the logins away.
     #[serde(default)]
@@ -229,7 +230,7 @@ pub enum Weekday {
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct Deadlines {
-    /// How long a restarted node may take to become ready.
+    /// How long a restarted node may take to become ready. A ScyllaDB pod gets at least 30 minutes.
     #[serde(default = "pod_ready")]
     #[x_kube(validation = Rule::new("duration(self) >= duration('1s')").message("must be at least 1s"))]
     #[schemars(with = "String", regex(pattern = DURATION), length(max = 32))]
@@ -321,10 +322,10 @@ fn yes() -> bool {
 pub struct Recovery {
     /// What the operator does when nodes are permanently lost. Disabled: only report the loss.
     /// Approve: prepare a recovery plan and wait for approval. Automatic: carry out the plan as
-    /// soon as the loss of each node is proven.
+    /// soon as the loss of each node is proven; only the dialect Group0 offers this.
     #[serde(default)]
     pub mode: RecoveryMode,
-    /// How long a host must be unresponsive before it can count as permanently lost. Even after
+    /// For the dialect Group0 only: how long a host must be unresponsive before it can count as permanently lost. Even after
     /// this time, the operator needs evidence: either the host's volume and pod are both gone, or
     /// its Kubernetes node is out of service. A person can also declare the loss in confirmDead.
     #[serde(default = "dead_after")]
@@ -339,7 +340,7 @@ pub struct Recovery {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 128))]
     pub approved_plan_hash: Option<String>,
-    /// After a recovery, delete the volume claims and the pod of each removed host. The StatefulSet
+    /// For the dialect Group0 only: after a recovery, delete the volume claims and the pod of each removed host. The StatefulSet
     /// then starts a new member in place of that host. In mode Automatic, this also applies to a
     /// lost host that was removed without a recovery.
     #[serde(default = "yes")]

@@ -99,14 +99,14 @@ pub struct Group0UpgradeStatus {
     /// is possible.
     #[schemars(with = "Option<TimeSchema>")]
     pub eta: Option<Time>,
-    /// When the schemas of all nodes had been backed up.
+    /// For the dialect Group0 only: when the schemas of all nodes had been backed up.
     #[schemars(with = "Option<TimeSchema>")]
     pub backed_up_at: Option<Time>,
-    /// When the cancelled run ended: the setting consistent_cluster_management had been removed
+    /// When the cancelled run ended. For the dialect Group0, consistent_cluster_management had been removed
     /// from all nodes.
     #[schemars(with = "Option<TimeSchema>")]
     pub cancelled_at: Option<Time>,
-    /// The first pod that was restarted with the setting consistent_cluster_management. Absent once
+    /// For the dialect Group0 only: the first pod that was restarted with the setting consistent_cluster_management. Absent once
     /// that pod is ready.
     #[schemars(length(max = 253))]
     pub canary: Option<String>,
@@ -133,11 +133,11 @@ pub struct Group0UpgradeStatus {
     /// everything that changes when the upgrade makes progress.
     #[schemars(length(max = 32))]
     pub progress_marker: Option<String>,
-    /// The safety checks that were overridden in this run, each with its reason.
+    /// For the dialect Group0 only: the safety checks that were overridden in this run, each with its reason.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 32), inner(length(max = 1100)))]
     pub overridden: Vec<String>,
-    /// When the run passed the point of no return. This is when the operator recorded its intent to
+    /// When the run passed the point of no return. For the dialect Group0, the operator was then about to
     /// send the first Proceed, the call that lets a node start the upgrade.
     #[schemars(with = "Option<TimeSchema>")]
     pub point_of_no_return_at: Option<Time>,
@@ -148,7 +148,7 @@ pub struct Group0UpgradeStatus {
     /// hashes do not include the environment variables that the operator itself sets.
     #[schemars(length(max = 1100))]
     pub template_hash: Option<String>,
-    /// How long schema changes were refused, in milliseconds. Measured from when the first node
+    /// For the dialect Group0 only: how long schema changes were refused, in milliseconds. Measured from when the first node
     /// entered the state synchronize until the last node completed the upgrade.
     pub synchronize_window_millis: Option<i64>,
     /// The state of each node.
