@@ -55,7 +55,7 @@ pub(crate) fn lines(
          loss. Read it anew after each step: it marks the completed steps, and detects changes in \
          the cluster.",
     ));
-    let no_return = plan.steps.iter().position(|step| !step.reversible);
+    let no_return = point_of_no_return(plan);
     for (index, step) in plan.steps.iter().enumerate() {
         if Some(index) == no_return {
             let text =
@@ -74,6 +74,13 @@ pub(crate) fn lines(
     lines.extend(plan.afterwards.iter().map(item));
     lines.extend(no_return.map(|_| summary(plan)));
     lines
+}
+
+/// A leader that has only forgotten its group can get it back, so its next start decides.
+fn point_of_no_return(plan: &RecoveryPlan) -> Option<usize> {
+    plan.steps.iter().position(|step| {
+        !step.reversible && (plan.led.is_none() || step.kind != StepKind::ForgetGroup)
+    })
 }
 
 fn later_steps(plan: &RecoveryPlan) -> impl Iterator<Item = String> {
@@ -145,7 +152,7 @@ fn summary(plan: &RecoveryPlan) -> String {
 
 /// Returns the plan for a person who lets the program run its commands. Only the first step is that person's.
 pub(crate) fn brief(plan: &RecoveryPlan) -> Vec<String> {
-    let (mut lines, no_return) = (lost(plan), plan.steps.iter().position(|step| !step.reversible));
+    let (mut lines, no_return) = (lost(plan), point_of_no_return(plan));
     let leader = plan
         .led
         .as_ref()
@@ -160,6 +167,9 @@ pub(crate) fn brief(plan: &RecoveryPlan) -> Vec<String> {
             _ if step.is_done() => " [done]".into(),
             StepKind::Isolate => format!(". This step is yours. {}", step.note),
             _ if Some(index) == no_return => " (the point of no return)".into(),
+            StepKind::ForgetGroup if plan.led.is_some() => {
+                ". From now on, a crash of the leader takes the next step".into()
+            }
             _ => String::new(),
         };
         lines.push(item(format!("{}. {}{remark}", index + 1, step.title)));
