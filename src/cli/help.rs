@@ -57,7 +57,7 @@ const HEADINGS: [(&str, &[&str]); 9] = [
     ("Login", &["cqlshrc", "user", "password-file"]),
     ("TLS", &["ca", "cert", "key", "key-password-file", "skip-name-check", "server-name"]),
     ("Saved facts", &["save", "from"]),
-    ("Output", &["output", "verbose", "show-commands"]),
+    ("Output", &["output", "verbose", "show-commands", "details"]),
 ];
 
 /// The options that `-h` shows for a command that reads a cluster.

@@ -132,7 +132,7 @@ pub async fn run(
     )?);
     stored.complete(&mut request)?;
     site.object = stored.resume(request, site.keeper.media.time());
-    let procedure = Rolling::at(&mut site);
+    let procedure = Rolling::at(&mut site, false);
     drive(&mut site, procedure, console, Warnings::default()).await.map(|it| it.exit_code)
 }
 

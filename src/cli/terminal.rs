@@ -32,19 +32,42 @@ pub(crate) fn plan(lines: &[String], margin: &str, width: usize) -> String {
     let lines = || lines.iter().map(|line| Line::read(line));
     let has_sections = lines().any(|line| matches!(line, Line::Item(_)));
     let (first, rest) = (format!("{margin}- "), format!("{margin}  "));
+    // The items after a numbered one belong to it.
+    let mut under_number = None;
     let shown = |line| match line {
-        Line::Text(text) if has_sections => "\n".to_owned() + &wrapped(text, margin, margin, width),
+        Line::Text(text) if has_sections => {
+            under_number = None;
+            "\n".to_owned() + &wrapped(text, margin, margin, width)
+        }
+        Line::Item(text)
+            if let Some((number, _)) = text.split_once(". ")
+                && number.parse::<u8>().is_ok() =>
+        {
+            wrapped(
+                text,
+                margin,
+                under_number.insert(margin.to_owned() + &" ".repeat(number.len() + 2)),
+                width,
+            )
+        }
+        Line::Item(text) if let Some(indent) = &under_number => {
+            wrapped(text, indent, indent, width)
+        }
         Line::Text(text) | Line::Item(text) => wrapped(text, &first, &rest, width),
         Line::Command("") => "\n".to_owned(),
-        Line::Command(text) => format!("{rest}  {}\n", printable(text)),
+        Line::Command(text) => {
+            format!("{}  {}\n", under_number.as_ref().unwrap_or(&rest), printable(text))
+        }
     };
     lines().map(shown).collect()
 }
 
 /// Returns the width for text on standard output: the terminal's width, but at most [`WIDTH`].
-/// Returns [`WIDTH`] if standard output is not a terminal.
+/// Without a terminal, the variable `COLUMNS` stands in for it.
 pub fn text_width() -> usize {
-    if io::stdout().is_terminal() { size().0.clamp(WIDTH_MIN, WIDTH) } else { WIDTH }
+    let given = || env::var("COLUMNS").ok()?.parse().ok();
+    let columns = if io::stdout().is_terminal() { size().0 } else { given().unwrap_or(WIDTH) };
+    columns.clamp(WIDTH_MIN, WIDTH)
 }
 
 /// Columns and rows of the terminal, or `usize::MAX` if they are not known.

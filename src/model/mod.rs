@@ -26,6 +26,7 @@ pub(crate) mod report;
 pub(crate) mod request;
 pub(crate) mod rules;
 pub mod setback;
+pub(crate) mod short_plan;
 pub(crate) mod text;
 pub(crate) mod timing;
 pub mod unique;

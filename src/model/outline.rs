@@ -44,6 +44,31 @@ pub(crate) struct Section {
     pub step: Option<&'static str>,
     pub title: String,
     pub entries: Vec<Entry>,
+    /// The short form of the title.
+    #[serde(skip)]
+    pub short: Short,
+}
+
+/// What becomes of a line in the [short plan](super::short_plan). Equal texts stand there once.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Short {
+    #[default]
+    Whole,
+    Omitted,
+    As(String),
+    /// This text goes to the list of what cannot be undone.
+    Irreversible(String),
+    /// This text goes to the list of what is not covered.
+    Gap(String),
+}
+
+/// JSON has only the whole entry.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(transparent)]
+pub(crate) struct Marked {
+    whole: Entry,
+    #[serde(skip)]
+    short: Short,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -60,6 +85,8 @@ pub(crate) enum Entry {
         rack: String,
         leader: bool,
     },
+    #[serde(untagged)]
+    Marked(Box<Marked>),
 }
 
 impl Entry {
@@ -67,8 +94,28 @@ impl Entry {
         Self::Item(text.into())
     }
 
+    /// Returns an item that the short plan leaves out.
+    pub fn detail(text: impl Into<String>) -> Self {
+        Self::item(text).in_short(Short::Omitted)
+    }
+
+    /// Returns an item about something that is not covered.
+    pub fn gap(text: impl Into<String>) -> Self {
+        let text = text.into();
+        Self::item(&text).in_short(Short::Gap(text))
+    }
+
+    pub fn in_short(self, short: Short) -> Self {
+        Self::Marked(Box::new(Marked { whole: self, short }))
+    }
+
+    pub fn short(&self) -> &Short {
+        if let Self::Marked(it) = self { &it.short } else { &Short::Whole }
+    }
+
     pub fn line(&self) -> String {
         match self {
+            Self::Marked(it) => it.whole.line(),
             Self::Heading(text) => text.clone(),
             Self::Item(text) => item(text),
             Self::Command(text) | Self::Diff(text) => command(text),
@@ -82,7 +129,19 @@ impl Entry {
 
 impl Section {
     pub fn new(title: impl Into<String>, entries: impl IntoIterator<Item = Entry>) -> Self {
-        Self { step: None, title: title.into(), entries: entries.into_iter().collect() }
+        Self { title: title.into(), entries: entries.into_iter().collect(), ..Self::default() }
+    }
+
+    pub fn in_short(self, short: Short) -> Self {
+        Self { short, ..self }
+    }
+
+    pub fn numbered(mut self, number: usize) -> Self {
+        self.title = format!("{number}. {}", self.title);
+        if let Short::As(text) = &mut self.short {
+            *text = format!("{number}. {text}");
+        }
+        self
     }
 
     /// Reads a plan in the stored form.

@@ -18,6 +18,7 @@ use crate::{
         plan::Plan,
         progress::{End, Event, Events},
         request::Risk,
+        short_plan,
     },
     platform::machines::site::Site,
 };
@@ -36,6 +37,8 @@ pub(crate) struct Rolling {
     news: Waits,
     /// Whether the person has the commands that lead on.
     is_advised: bool,
+    /// Whether the plan is shown in its short form.
+    is_short: bool,
 }
 
 /// Notes the person's answer, or the end, durably.
@@ -61,8 +64,9 @@ fn roll_of(journal: &Journal) -> Option<(Timestamp, Roll)> {
 }
 
 impl Rolling {
-    pub fn at(site: &mut impl Site) -> Self {
+    pub fn at(site: &mut impl Site, is_short: bool) -> Self {
         Self {
+            is_short,
             shown: site.object().status.as_ref().and_then(|it| roll_of(it.journal.as_ref()?)),
             ..Self::default()
         }
@@ -246,7 +250,7 @@ impl<S: Site> Procedure<S> for Rolling {
         };
         match notice {
             Notice::Ask(scope, sections) => {
-                console.show_plan(sections);
+                console.show_plan(if self.is_short { short_plan::of(&sections) } else { sections });
                 let question = if run.request.is_upgrade {
                     "Carry this plan out?"
                 } else {

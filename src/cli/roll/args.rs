@@ -84,6 +84,9 @@ pub(super) struct Options {
     /// Only show the plan, or what forbids it. Needs no ssh.
     #[arg(long)]
     pub dry_run: bool,
+    /// Show the whole plan, with each node, each task and the sources of warnings. JSON always has it.
+    #[arg(long)]
+    pub details: bool,
     /// Do not ask.
     #[arg(short, long)]
     pub yes: bool,

@@ -124,7 +124,8 @@ async fn start(
     let reading = reader.reading(cluster, recorded_at.is_none());
     let mut site = Sampled::new(request, (keeper, stored), (reader, reading), channels);
     site.recorded_at = recorded_at;
-    let procedure = Rolling::at(&mut site);
+    let procedure =
+        Rolling::at(&mut site, !options.details && options.cluster.output == Output::Text);
     drive(&mut site, procedure, console, Warnings::default()).await
 }
 

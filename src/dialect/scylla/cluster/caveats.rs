@@ -13,6 +13,8 @@ pub(crate) struct Caveat {
 enum Concern {
     /// The move has a defect on these releases.
     Move(&'static [Range<Release>]),
+    /// The same, but only for tables with CDC.
+    Cdc(&'static [Range<Release>]),
     /// It holds for a jump from one of these releases to that one, or to a later one.
     Jump(Range<Release>, Release),
     /// Such a jump changes the format of hints.
@@ -31,8 +33,8 @@ const OLD_HINTS: &str = "The new release may not read the hints of the former on
 
 static ALL: [Caveat; 9] = [
     Caveat {
-        concern: Concern::Move(&[at(6, 0, 0)..at(7, 0, 0)]),
-        text: "A node can miss the new CDC generation",
+        concern: Concern::Cdc(&[at(6, 0, 0)..at(7, 0, 0)]),
+        text: "If you use CDC, a node can miss the new CDC generation",
         source: "commit 4f5550d7f2",
     },
     Caveat {
@@ -89,14 +91,27 @@ static ALL: [Caveat; 9] = [
 
 impl fmt::Display for Caveat {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} ({} in ScyllaDB's repository).", self.text, self.source)
+        write!(f, "{}.", self.text)
+    }
+}
+
+impl Caveat {
+    pub fn source(&self) -> String {
+        format!("Source: {} in ScyllaDB's repository.", self.source)
+    }
+
+    /// Whether the run itself deals with it, so that it asks nothing of a person.
+    pub const fn is_handled(&self) -> bool {
+        matches!(self.concern, Concern::Hints(..))
     }
 }
 
 /// Returns the defects of the move on this release, each with the next release that lacks it.
 fn move_defects(on: Release) -> impl Iterator<Item = (&'static Caveat, Release)> {
     ALL.iter().filter_map(move |it| match it.concern {
-        Concern::Move(ranges) => Some((it, ranges.iter().find(|it| it.contains(&on))?.end)),
+        Concern::Move(ranges) | Concern::Cdc(ranges) => {
+            Some((it, ranges.iter().find(|it| it.contains(&on))?.end))
+        }
         _ => None,
     })
 }
@@ -107,13 +122,16 @@ pub(crate) fn patch_before_move(on: Release) -> Option<Release> {
     fixes.skip(1).last().filter(|it| it.series() == on.series())
 }
 
-pub(crate) fn defects_of_move(on: Release) -> impl Iterator<Item = String> {
-    move_defects(on).map(|it| format!("known defect of the move: {}", it.0))
+pub(crate) fn defects_of_move(on: Release, may_use_cdc: bool) -> Vec<&'static Caveat> {
+    move_defects(on)
+        .map(|it| it.0)
+        .filter(|it| may_use_cdc || !matches!(it.concern, Concern::Cdc(_)))
+        .collect()
 }
 
-/// Warns of the defects of the move on this release, and says how to avoid them.
-pub(crate) fn of_move(on: Release) -> Option<String> {
-    let defects: Vec<_> = move_defects(on).map(|it| it.0.to_string()).collect();
+/// Warns of these defects of the move on this release, and says how to avoid them.
+pub(crate) fn warning(on: Release, defects: &[&Caveat]) -> Option<String> {
+    let defects: Vec<_> = defects.iter().map(ToString::to_string).collect();
     let cure = patch_before_move(on).map_or_else(
         || {
             "No patch level of this series mends it; on machines, --postpone-move leaves the move to a later \
@@ -129,14 +147,14 @@ pub(crate) fn of_move(on: Release) -> Option<String> {
     })
 }
 
-pub(crate) fn of_jump(from: Release, to: Release) -> impl Iterator<Item = String> {
+pub(crate) fn of_jump(from: Release, to: Release) -> impl Iterator<Item = &'static Caveat> {
     let holds = move |it: &&Caveat| match &it.concern {
         Concern::Jump(former, first) | Concern::Hints(former, first) => {
             former.contains(&from) && to >= *first
         }
         _ => false,
     };
-    ALL.iter().filter(holds).map(Caveat::to_string)
+    ALL.iter().filter(holds)
 }
 
 /// Returns why this jump would fail, and the patch level that must come first.

@@ -17,6 +17,8 @@ pub(crate) struct Leg {
     #[serde(serialize_with = "as_text")]
     pub to: Target,
     pub notes: Vec<String>,
+    /// Only JSON has these.
+    pub sources: Vec<String>,
 }
 
 /// The first release that needs everything on Raft.
@@ -70,7 +72,8 @@ fn legs(mut from: Release, mut is_on_gossip: bool, end: Target, in_pods: bool) -
     let patch = patch.map(|it| Target { series: it.series(), patch: Some(it.patch) });
     let leg = |to: Target| {
         let is_patch = to.series == from.series();
-        let mut notes: Vec<_> = caveats::of_jump(from, to.release()).collect();
+        let mut known: Vec<_> = caveats::of_jump(from, to.release()).collect();
+        let mut notes: Vec<_> = known.iter().map(ToString::to_string).collect();
         notes.extend(is_patch.then(|| {
             format!("A later patch level will do, too. {from} has a known defect on this route.")
         }));
@@ -85,11 +88,13 @@ fn legs(mut from: Release, mut is_on_gossip: bool, end: Target, in_pods: bool) -
             if from.has_move() && !is_patch { (from, "before") } else { (to.release(), "after") };
         if is_on_gossip && on.has_move() {
             notes.push(format!("The topology moves to Raft {when} the install."));
-            notes.extend(caveats::of_move(on));
+            let defects = caveats::defects_of_move(on, true);
+            notes.extend(caveats::warning(on, &defects));
+            known.extend(defects);
             is_on_gossip = false;
         }
         from = to.release();
-        Leg { to, notes }
+        Leg { to, notes, sources: known.iter().map(|it| it.source()).collect() }
     };
     patch.into_iter().chain(jumps).map(leg).collect()
 }

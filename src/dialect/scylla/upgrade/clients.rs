@@ -12,7 +12,7 @@ use crate::{
         guidance::{Needs, Notice},
         journal::{Job, Maintenance, Roll, Turn, TurnStage, watch::Verdict},
         observe::Traffic,
-        outline::{Entry, Section},
+        outline::{Entry, Section, Short},
         request::Risk,
     },
 };
@@ -227,24 +227,35 @@ impl<'a> Clients<'a> {
         let Some(run) = self.context.memory().filter(|_| is_wanted(self.context)) else {
             return Ok(None);
         };
-        let text = match &run.clients {
+        let gap = |why: &str| {
+            Section::new(format!("The errors of clients are not covered: {why}."), [])
+                .in_short(Short::Gap(format!("The errors of clients: {why}.")))
+        };
+        let mut section = match &run.clients {
             None => {
                 let mut wait = Wait::inspecting(self.context.all_nodes());
                 wait.guidance.needs.traffic = Some(PROBE_FOR[usize::from(!run.probe.is_empty())]);
                 return Err(wait);
             }
-            _ if self.are_watched() => format!(
-                "CQL clients must use the first changed node of each data centre for {:#}. The run halts if they keep getting more errors on any node, or stay away from a changed one.",
-                run.request.watch
-            ),
-            Some(Err(why)) => format!("The errors of clients are not covered: {why}."),
-            Some(Ok(())) => "The errors of clients are not covered: no request was counted before the first node had the change.".into(),
+            _ if self.are_watched() => {
+                let text = format!(
+                    "CQL clients must use the first changed node of each data centre for {:#}. The \
+                     run halts if they keep getting more errors on any node, or stay away from a \
+                     changed one.",
+                    run.request.watch
+                );
+                let short = "The run halts if clients get more errors, or avoid a changed node.";
+                Section::new(text, []).in_short(Short::As(short.into()))
+            }
+            Some(Err(why)) => gap(why),
+            Some(Ok(())) => gap("no request was counted before the first node had the change"),
         };
         let consent = self
             .context
             .accepts(Risk::ClientErrors)
             .then(|| Entry::item("--accept client-errors covers only what a halt has shown. --watch 0 ignores clients."));
-        Ok(Some(Section::new(text, consent)))
+        section.entries.extend(consent);
+        Ok(Some(section))
     }
 
     /// Fails until it is known whether the cluster has clients. Nobody reads the plan of a rollout, so metrics that

@@ -19,7 +19,7 @@ use crate::{
         crd::Phase,
         guidance::Guidance,
         journal::{Action, Advance, Journal, TurnStage},
-        outline::{Entry, Section},
+        outline::{Entry, Section, Short},
         request::Target,
     },
 };
@@ -125,25 +125,26 @@ impl UpgradeStep for FollowSchema<'_> {
             .releases()
             .map(Release::series)
             .find(|it| matches!(it, (5, 2) | (2023 | 2024, _)));
+        let effect =
+            "The move needs every node. Schema changes fail for a moment; reads and writes go on.";
         let entries = [
-            trigger,
-            Some(
-                "The move needs every node. Schema changes fail for a moment; reads and writes go \
-                 on."
-                .into(),
-            ),
-            self.new_dependence(),
-            untested.map(|(major, minor)| {
+trigger.map(|text| Entry::item(&text).in_short(Short::Irreversible(text))),
+Some(Entry::detail(effect)),
+self.new_dependence().map(Entry::Item),
+untested.map(|(major, minor)| {
                 format!(
                     "This step is untested on release {major}.{minor}. Try a copy of the cluster \
-                     first."
-                )
-            }),
+                     first.") }).map(Entry::Item),
         ];
-        Ok(vec![Section::new(
-            "Wait until each node has joined group 0, and has its schema on Raft.",
-            entries.into_iter().flatten().map(Entry::Item),
-        )])
+        Ok(vec![
+            Section::new(
+                "Wait until each node has joined group 0, and has its schema on Raft.",
+                entries.into_iter().flatten(),
+            )
+            .in_short(Short::As(
+                "Wait until all nodes are in group 0. Schema changes fail for a moment.".into(),
+            )),
+        ])
     }
 
     fn outlook(&self) -> Option<String> {

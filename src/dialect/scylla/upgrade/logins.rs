@@ -19,7 +19,7 @@ use crate::{
         guidance::Guidance,
         journal::{Action, Advance, Journal, MaintenanceTask},
         observe::PodState,
-        outline::{Entry, Section},
+        outline::{Entry, Section, Short},
         request::Goal,
     },
 };
@@ -147,12 +147,18 @@ impl UpgradeStep for RaiseLogins<'_> {
         let warning = Entry::item(
             "Logins and checks of permissions can fail for a moment, until the new replicas are \
              filled.",
-        );
+        )
+        .in_short(Short::Omitted);
         let entries = [warning].into_iter().chain(self.statement.clone().map(Entry::Command));
-        Ok(vec![Section::new(
-            "Give system_auth more replicas. Otherwise a restart locks users out.",
-            entries,
-        )])
+        Ok(vec![
+            Section::new(
+                "Give system_auth more replicas. Otherwise a restart locks users out.",
+                entries,
+            )
+            .in_short(Short::As(
+                "Give system_auth more replicas. Logins can fail for a moment.".into(),
+            )),
+        ])
     }
 
     fn outlook(&self) -> Option<String> {

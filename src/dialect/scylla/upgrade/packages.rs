@@ -9,7 +9,7 @@ use crate::{
     model::{
         journal::Job,
         observe::Packages,
-        outline::Entry,
+        outline::{Entry, Short},
         request::{Goal, Risk, Target},
         text::{listed, shell_word},
     },
@@ -206,28 +206,34 @@ fn changes(answer: &Packages) -> String {
 
 /// Describes the install, once for all machines on which it is the same.
 pub(super) fn describe(context: Context<'_>, job: &Job, hosts: &Batch) -> Vec<Entry> {
-    let mut all = BTreeMap::<_, Batch>::new();
+    let (mut all, mut without) = (BTreeMap::<_, Batch>::new(), Batch::new());
     for &host in hosts {
         let Some(answer) = answer(context, host) else { continue };
         if job.changes.installs_packages() {
             all.entry(changes(answer)).or_default().insert(host);
         }
-        let way_back = if are_kept(context, job, host) {
-            format!("The former ones stay in {STORE} for a rollback.")
+        if are_kept(context, job, host) {
+            all.entry(format!("The former ones stay in {STORE} for a rollback."))
+                .or_default()
+                .insert(host);
         } else if untouched(context, job, host).is_some() {
-            "The former ones cannot be had, so there is no rollback.".into()
-        } else {
-            continue;
-        };
-        all.entry(way_back).or_default().insert(host);
+            without.insert(host);
+        }
     }
+    let warning = (!without.is_empty()).then(|| {
+        let text = format!(
+            "The former packages of {} cannot be had, so there is no rollback.",
+            context.names(&without)
+        );
+        Entry::item(&text).in_short(Short::Irreversible(text))
+    });
     let mut joined = BTreeMap::<_, Vec<_>>::new();
     for (text, hosts) in all.into_iter().rev() {
         joined.entry(context.names(&hosts)).or_default().push(text);
     }
     let each =
         joined.iter().map(|(nodes, texts)| format!("Packages of {nodes}: {}", texts.join(" ")));
-    each.chain(pins(context)).map(Entry::Item).collect()
+    each.chain(pins(context)).map(Entry::Item).chain(warning).collect()
 }
 
 /// Warns of the files that would bring the former release back.

@@ -14,9 +14,8 @@ use crate::{
         guidance::Notice,
         journal::Job,
         observe::{Inspection, PodName, Service},
-        outline::{Entry, Section},
+        outline::{Entry, Section, Short},
         request::{Goal, Request, Risk},
-        text::listed,
     },
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -103,7 +102,7 @@ fn faults(context: Context<'_>, job: &Job, hosts: &Batch) -> Vec<Entry> {
         nodes.sort();
     }
     let each = all.into_iter().flat_map(|((why, commands), nodes)| {
-        [Entry::Item(format!("{}: {why}", listed(&nodes)))]
+        [Entry::Item(format!("{}: {why}", context.listed(&nodes)))]
             .into_iter()
             .chain(commands.into_iter().map(Entry::Command))
     });
@@ -310,7 +309,7 @@ pub(super) fn diffs(context: Context<'_>, job: &Job, hosts: &Batch) -> Vec<Entry
         nodes.sort();
         entries.push(Entry::Heading(format!(
             "scylla.yaml of {}{}",
-            listed(&nodes),
+            context.listed(&nodes),
             if lines.is_empty() { " stays as it is." } else { " changes:" }
         )));
         entries.extend(lines.into_iter().map(Entry::Diff));
@@ -339,20 +338,24 @@ pub(super) fn summary(context: Context<'_>, job: &Job, hosts: &Batch) -> Option<
             .filter(|it| it.1.service.is_some() && lacks(it.1))
             .map(|it| &it.0.name)
             .collect();
-        (!nodes.is_empty())
-            .then(|| format!("{what} of {} cannot be read, and is not covered.", listed(&nodes)))
+        (!nodes.is_empty()).then(|| {
+            let text = format!("{what} of {} cannot be read", context.listed(&nodes));
+            Entry::Item(format!("{text}, and is not covered.")).in_short(Short::Gap(text + "."))
+        })
     };
     let entries: Vec<_> = releases
         .iter()
-        .map(|(release, nodes)| format!("Release {release} is installed on {}.", listed(nodes)))
+        .map(|(release, nodes)| {
+            Entry::detail(format!("Release {release} is installed on {}.", context.listed(nodes)))
+        })
         .chain(least.map(|(bytes, node)| {
-            format!("{node} has the least free space for data: {}.", gigabytes(bytes))
+            Entry::Item(format!("{node} has the least free space for data: {}.", gigabytes(bytes)))
         }))
         .chain(gap("The installed release", &|it| it.release.is_none()))
         .chain(gap("The room for the snapshot", &|it| {
             snapshots && it.data_bytes.and(it.free_bytes).is_none()
         }))
-        .map(Entry::Item)
         .collect();
-    (!entries.is_empty()).then(|| Section::new("The machines report:", entries))
+    (!entries.is_empty())
+        .then(|| Section::new("The machines report:", entries).in_short(Short::Omitted))
 }

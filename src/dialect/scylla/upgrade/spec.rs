@@ -91,10 +91,11 @@ pub(super) fn decide(context: Context<'_>) -> Plan {
         let first = if has_begun { Vec::new() } else { preconditions(input) };
         plan.report.outlook =
             first.into_iter().chain(steps.iter().filter_map(|it| it.outlook())).collect();
-        if !has_begun {
+        if !has_begun && let Some(release) = context.releases().min() {
+            let defects = caveats::defects_of_move(release, context.may_use_cdc());
             plan.report
                 .outlook
-                .extend(context.releases().min().into_iter().flat_map(caveats::defects_of_move));
+                .extend(defects.iter().map(|it| format!("known defect of the move: {it}")));
         }
     }
     plan

@@ -174,10 +174,15 @@ impl<'a> Context<'a> {
     /// Names these hosts in a sentence.
     pub fn names(self, hosts: &BTreeSet<Uuid>) -> String {
         let nodes = self.nodes(hosts.iter().copied());
+        self.listed(&nodes.iter().map(|it| &it.name).collect::<Vec<_>>())
+    }
+
+    pub fn listed(self, nodes: &[&String]) -> String {
         if nodes.len() > 1 && nodes.len() == self.input.observed.nodes.len() {
-            return "all nodes".into();
+            "all nodes".into()
+        } else {
+            listed(nodes)
         }
-        listed(&nodes.iter().map(|it| &it.name).collect::<Vec<_>>())
     }
 
     pub fn all_nodes(self) -> BTreeSet<PodName> {
@@ -223,6 +228,14 @@ impl<'a> Context<'a> {
             terms.allowed.extend(ON_GOSSIP);
         }
         Some(terms)
+    }
+
+    /// A cluster whose tables are unread may use it.
+    pub fn may_use_cdc(self) -> bool {
+        let tables = self.view.and_then(|it| it.placement.ok()).map(|it| &it.table_names);
+        tables.is_none_or(|all| {
+            all.is_empty() || all.iter().any(|it| it.ends_with("_scylla_cdc_log"))
+        })
     }
 
     pub fn gossip_key(self) -> GossipKey {

@@ -18,7 +18,7 @@ use crate::{
         guidance::Guidance,
         journal::{Action, Advance, Comparison, Journal},
         observe::NodeFacts as _,
-        outline::{Entry, Section},
+        outline::{Entry, Section, Short},
         quorum::Quorum,
     },
 };
@@ -71,15 +71,20 @@ impl UpgradeStep for Move<'_> {
 
     fn describe(&self) -> Result<Vec<Section>, Wait> {
         let has_logins = self.0.facts().any(|it| it.needs_login != Some(false));
-        let entries = [
-            Some("This cannot be undone. It needs every node.".into()),
-            has_logins.then(|| "New logins can fail for a moment, while the roles move.".into()),
-            self.0.release_of_move().and_then(caveats::of_move),
-        ];
-        Ok(vec![Section::new(
-            "Move the topology to Raft.",
-            entries.into_iter().flatten().map(Entry::Item),
-        )])
+        let short = Short::Irreversible(
+            "The topology never returns to gossip. The move needs every node.".into(),
+        );
+        let mut entries =
+            vec![Entry::item("This cannot be undone. It needs every node.").in_short(short)];
+        if has_logins {
+            entries.push(Entry::item("New logins can fail for a moment, while the roles move."));
+        }
+        if let Some(release) = self.0.release_of_move() {
+            let defects = caveats::defects_of_move(release, self.0.may_use_cdc());
+            entries.extend(caveats::warning(release, &defects).map(Entry::Item));
+            entries.extend(defects.iter().map(|it| Entry::detail(it.source())));
+        }
+        Ok(vec![Section::new("Move the topology to Raft.", entries)])
     }
 
     fn outlook(&self) -> Option<String> {
@@ -141,7 +146,7 @@ impl UpgradeStep for Follow<'_> {
         let parts = if has_views { "topology, roles and views" } else { "topology and roles" };
         Ok(vec![Section::new(
             format!("Wait until {parts} are on Raft, and then one more minute."),
-            [Entry::item(
+            [Entry::detail(
                 "Compare roles, grants, service levels and built views with those before.",
             )],
         )])

@@ -70,7 +70,7 @@ impl UpgradeStep for FollowViews<'_> {
     fn describe(&self) -> Result<Vec<Section>, Wait> {
         Ok(vec![Section::new(
             "Wait until the build status of views is on Raft. The new release moves it by itself.",
-            [Entry::item("Check that each built view is still listed as built.")],
+            [Entry::detail("Check that each built view is still listed as built.")],
         )])
     }
 

@@ -2,14 +2,14 @@
 //! asks the person before any step that the approved plan lacks.
 
 mod obstacles;
+mod question;
 mod stops;
 
 use super::{
-    effect, group0,
-    list::{self, Steps},
+    effect, group0, list,
     logins::RepairLogins,
     packages, preflight, rollback,
-    step::{self, Consent, Context},
+    step::{self, Context},
     topology::Settle,
     views,
 };
@@ -17,26 +17,20 @@ use crate::{
     dialect::scylla::{
         cluster::view::View,
         procedure::runner::{self, Wait},
-        roll::{self, ending, terms::Terms},
+        roll::{self, terms::Terms},
     },
     model::{
         crd::Phase,
         guidance::Notice,
         journal::{Action, Comparison, FailedAction, Maintenance, MaintenanceTask},
         observe::Part,
-        outline::{Entry, Section},
+        outline::Entry,
         plan::Plan,
-        request::{Origin, Risk, Scope, Settings},
+        request::{Origin, Settings},
         text::listed,
     },
 };
-use k8s_openapi::jiff::SignedDuration;
 use obstacles::refused;
-
-const MEANWHILE: &str = "Until the end, nobody may change the schema, repair, or add, remove or \
-                         restart nodes. Suspend ScyllaDB Manager, and tools that write \
-                         scylla.yaml. If a key that keeps gossip returns to a file, it is \
-                         corrected again.";
 
 pub(super) fn decide(context: Context<'_>, run: &Maintenance) -> Plan {
     let mut plan = next(context, run)
@@ -118,7 +112,7 @@ fn next(context: Context<'_>, run: &Maintenance) -> Result<Plan, Wait> {
         .map_err(|it| it.needing(context.all_nodes()))?;
         rollback::refusal(context, view).map_or(Ok(()), |why| Err(refused(why)))?;
     }
-    ask(context, view, run, &steps)?;
+    question::ask(context, view, run, &steps)?;
     let Some(first) = steps.first() else {
         if run.approved.is_none() {
             preflight::inspected(context, context.all_nodes())?;
@@ -143,97 +137,6 @@ fn unread(context: Context<'_>) -> Wait {
         "No node can be read{}",
         why.unwrap_or_default()
     ))]))
-}
-
-/// Fails with the plan, unless the person has approved the next step that needs that.
-fn ask(
-    context: Context<'_>,
-    view: &View<'_>,
-    run: &Maintenance,
-    steps: &Steps<'_>,
-) -> Result<(), Wait> {
-    let Some(next) = steps.iter().find(|it| it.consent() != Consent::Needless) else {
-        return Ok(());
-    };
-    let members = view.members.iter().map(|it| it.host_id);
-    let reached = steps.iter().position(|it| it.ends_run()).map_or(steps.len(), |it| it + 1);
-    let chosen = &run.request.chosen;
-    let scope = Scope {
-        steps: steps[..reached].iter().map(|it| it.name()).collect(),
-        hosts: members.filter(|it| chosen.is_empty() || chosen.contains(it)).collect(),
-        ..Scope::default()
-    };
-    let covers = |it: &Scope| {
-        next.consent() == Consent::Implied
-            || (it.steps.contains(next.name()) && it.hosts.is_superset(&scope.hosts))
-    };
-    if run.approved.as_ref().is_some_and(covers) {
-        return Ok(());
-    }
-    let (mut plan, mut remarks) = (Vec::new(), Vec::<Section>::new());
-    for step in &steps[..reached] {
-        let mut sections = step.describe()?.into_iter();
-        let Some(own) = sections.next() else { continue };
-        let title = if run.request.is_upgrade {
-            format!("{}. {}", plan.len() + 1, own.title)
-        } else {
-            own.title
-        };
-        plan.push(Section { step: Some(step.name()), title, entries: own.entries });
-        let new: Vec<_> =
-            sections.filter(|it| remarks.iter().all(|known| known.title != it.title)).collect();
-        remarks.extend(new);
-    }
-    let has_more = steps[reached..].iter().any(|it| it.consent() == Consent::Named);
-    plan.extend(
-        has_more.then(|| Section::new("Your limit leaves the further steps to a later run.", [])),
-    );
-    plan.extend(
-        run.request.until.map(|it| {
-            Section::new(format!("No node stops, and no move begins, after {it:.0}."), [])
-        }),
-    );
-    let unfinished =
-        run.job.as_ref().zip(context.input.journal.roll.as_ref()).filter(|(job, record)| {
-            if context.is_rollback() {
-                Some(job.origin()) == run.request.undoes
-            } else {
-                !record.is_done()
-            }
-        });
-    let earlier = unfinished.map(|(job, record)| {
-        let (verb, remark) = if effect::continues(context, job) {
-            ("continues", None)
-        } else if context.is_rollback() {
-            ("undoes", None)
-        } else if job.former.is_empty()
-            || (job.origin() == run.request.origin()
-                && (run.request.is_upgrade || job.changes.overlaps(&run.request.changes)))
-        {
-            ("abandons", Some("Its changes stay, unless this plan replaces them. To undo them, use --rollback first."))
-        } else {
-            ("interrupts", Some("That roll stays open, with its changes and its halt."))
-        };
-        Section::new(
-            format!("This plan {verb} the roll of {:.0}. {}", job.began_at, ending::states(record)),
-            remark.map(Entry::item),
-        )
-    });
-    remarks.extend(context.accepts(Risk::LostHints).then(|| {
-        Section::new(
-            "No node waits for its hints, so they may be lost. Repair all data afterwards.",
-            [],
-        )
-    }));
-    let gaps = &run.request.means.gaps;
-    remarks.extend(
-        (!gaps.is_empty()).then(|| Section::new("Not covered:", gaps.iter().map(Entry::item))),
-    );
-    remarks.extend(run.request.is_upgrade.then(|| Section::new(MEANWHILE, [])));
-    let whole = earlier.into_iter().chain(plan).chain(remarks).collect();
-    let orders =
-        steps.iter().map(|it| (it.name(), it.order())).filter(|it| !it.1.is_empty()).collect();
-    Err(Wait::telling(Notice::Ask(Scope { orders, ..scope }, whole)).lasting(SignedDuration::ZERO))
 }
 
 fn complete(context: Context<'_>, view: &View<'_>, run: &Maintenance) -> Notice {

@@ -26,7 +26,7 @@ use crate::{
         guidance::{Guidance, Notice},
         journal::{Action, Advance, Job, Journal, MaintenanceTask, Roll, TurnStage},
         observe::PodName,
-        outline::{Entry, Section},
+        outline::{Entry, Section, Short},
         request::{Goal, Source},
         text::listed,
     },
@@ -211,10 +211,26 @@ impl UpgradeStep for Restarts<'_> {
                 .filter(|it| *it != to.to_string() && context.releases().any(|runs| to.is(runs)));
             plan.entries.extend(packages::describe(context, &self.job, &hosts));
             plan.entries.extend(exact.map(|it| Entry::Item(format!("Each gets {it}, which a node runs already. For a later patch level, name it in --to."))));
-            plan.entries.extend(caveats::of_jump(from, to.release()).map(Entry::Item));
+            for caveat in caveats::of_jump(from, to.release()) {
+                let short = if caveat.is_handled() {
+                    Short::As(
+                        "Each first delivers its hints, which the new release may not read.".into(),
+                    )
+                } else {
+                    Short::Whole
+                };
+                plan.entries.extend([
+                    Entry::item(caveat.to_string()).in_short(short),
+                    Entry::detail(caveat.source()),
+                ]);
+            }
             plan.entries.extend(context.postpones_move().then(|| Entry::item(POSTPONED)));
         }
-        let promise = text::promise(view, &terms, &order);
+        let knows_space = view
+            .members
+            .iter()
+            .all(|it| context.inspection(it.host_id).is_some_and(|it| it.free_bytes.is_some()));
+        let promise = text::promise(view, &terms, &order, knows_space);
         let clients = self.clients().describe()?;
         Ok([plan, promise]
             .into_iter()

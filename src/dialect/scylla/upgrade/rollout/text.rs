@@ -55,7 +55,7 @@ pub(super) fn outlook(context: Context<'_>, drift: &Drift, stored: &Rollout) -> 
     }
     if let (Goal::Release(to), Some(from)) = (job.goal, context.releases().min()) {
         all.push(format!("each pod gets {to}, after the snapshot group0-{}", job.tag()));
-        all.extend(caveats::of_jump(from, to.release()));
+        all.extend(caveats::of_jump(from, to.release()).map(ToString::to_string));
         all.push("the last pod waits for approval, because it ends the rollback".into());
         all.push("not covered: the free space for the snapshot".into());
     }
