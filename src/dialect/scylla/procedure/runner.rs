@@ -9,6 +9,7 @@ use crate::{
         guidance::{Guidance, Notice},
         journal::{Action, Advance},
         observe::PodName,
+        outline::Entry,
         plan::{Plan, RECONCILE_EVERY},
         setback::Setback,
     },
@@ -98,6 +99,31 @@ impl Wait {
     pub fn telling(notice: Notice) -> Self {
         let guidance = Box::new(Guidance { notice: Some(notice), ..Guidance::default() });
         Self { guidance, ..Self::on([]).lasting(SignedDuration::from_secs(1)) }
+    }
+
+    /// Adds the obstacles of a further check. An inspection that this check lacks comes first.
+    pub fn and(mut self, other: Option<Self>) -> Self {
+        let (Some(Notice::Held(all) | Notice::Refused(all)), Some(other)) =
+            (&mut self.guidance.notice, other)
+        else {
+            return self;
+        };
+        match &other.guidance.notice {
+            Some(Notice::Held(more) | Notice::Refused(more)) => {
+                for reason in more.chunk_by(|_, next| matches!(next, Entry::Command(_))) {
+                    if !all.contains(&reason[0]) {
+                        all.extend_from_slice(reason);
+                    }
+                }
+            }
+            None if other.guidance.needs.traffic.is_none()
+                && !other.guidance.needs.machines.is_empty() =>
+            {
+                return other;
+            }
+            _ => {}
+        }
+        self
     }
 
     pub fn failed(setback: Setback) -> Self {

@@ -80,16 +80,19 @@ fn faults(context: Context<'_>, job: &Job, hosts: &Batch) -> Vec<Entry> {
                 )
             })
         };
-        let fault = machine
-            .access()
-            .or_else(returned_key)
-            .or_else(|| machine.file())
-            .or_else(|| machine.settings())
-            .or_else(|| machine.release())
-            .or_else(|| machine.space());
-        for why in fault
-            .map(|it| (it, Vec::new()))
+        let faults = match machine.access() {
+            Some(why) => vec![Some(why)],
+            None => vec![
+                returned_key(),
+                machine.file().or_else(|| machine.settings()),
+                machine.release(),
+                machine.space(),
+            ],
+        };
+        for why in faults
             .into_iter()
+            .flatten()
+            .map(|it| (it, Vec::new()))
             .chain(packages::refusal(context, job, host))
         {
             all.entry(why).or_default().push(&node.name);
@@ -243,7 +246,8 @@ impl Machine<'_> {
         in_vain.or_else(|| {
             change
                 .risks(self.request.means.entrance, self.job.chosen.len() != 1)
-                .find_map(|(risk, why)| self.unless(risk, &why))
+                .filter_map(|(risk, why)| self.unless(risk, &why))
+                .reduce(|all, next| format!("{all}. Also, {next}"))
         })
     }
 

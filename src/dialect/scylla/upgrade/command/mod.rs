@@ -103,7 +103,8 @@ fn next(context: Context<'_>, run: &Maintenance) -> Result<Plan, Wait> {
     let steps = list::open(context);
     stops::keep_time(context, run, &steps)?;
     if request.is_upgrade {
-        obstacles::check(context, view, run, &steps)?;
+        obstacles::check(context, view, run, &steps)
+            .map_err(|it| obstacles::with_later(it, run, &steps))?;
     } else if context.is_rollback() {
         preflight::inspected(
             context,
@@ -112,7 +113,8 @@ fn next(context: Context<'_>, run: &Maintenance) -> Result<Plan, Wait> {
         .map_err(|it| it.needing(context.all_nodes()))?;
         rollback::refusal(context, view).map_or(Ok(()), |why| Err(refused(why)))?;
     }
-    question::ask(context, view, run, &steps)?;
+    question::ask(context, view, run, &steps)
+        .map_err(|it| obstacles::with_later(it, run, &steps))?;
     let Some(first) = steps.first() else {
         if run.approved.is_none() {
             preflight::inspected(context, context.all_nodes())?;

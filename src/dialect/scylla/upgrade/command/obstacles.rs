@@ -80,6 +80,21 @@ pub(super) fn check(
     if all.is_empty() { Ok(()) } else { Err(Wait::telling(Notice::Held(all))) }
 }
 
+/// Adds the obstacles of all steps to the refusal of a dry run, so that its user need not find them one by one.
+pub(super) fn with_later(mut first: Wait, run: &Maintenance, steps: &Steps<'_>) -> Wait {
+    if run.request.is_dry_run
+        && matches!(first.guidance.notice, Some(Notice::Held(_) | Notice::Refused(_)))
+    {
+        for step in steps {
+            first = first.and(step.describe().err());
+            if step.ends_run() {
+                break;
+            }
+        }
+    }
+    first
+}
+
 /// Refuses a jump, and shows the runs that lead to its release.
 fn detour(view: &View<'_>, run: &Maintenance, why: String) -> Wait {
     let route = run.request.target.map(|it| route::of(view.facts(), it, false)).unwrap_or_default();

@@ -197,10 +197,18 @@ impl UpgradeStep for Restarts<'_> {
             let moves_first = context.is_behind() && context.early_install().is_none();
             terms.ignored.extend(moves_first.then(|| AUTH.into()));
         }
-        let order =
-            roll::preview(&self.record, view, &terms).map_err(|all| self.objections(&all))?;
+        let hosts: Batch = self.order().into_iter().collect();
+        let order = roll::preview(&self.record, view, &terms).map_err(|all| {
+            let refusal = self.objections(&all);
+            if context.orders.is_dry_run {
+                refusal.and(preflight::check(context, &self.job, &hosts).err())
+            } else {
+                refusal
+            }
+        })?;
         let hosts: Batch = order.iter().flatten().copied().collect();
-        preflight::check(context, &self.job, &hosts)?;
+        preflight::check(context, &self.job, &hosts)
+            .map_err(|it| it.and(self.judge_earlier().err()))?;
         let earlier = self.judge_earlier()?;
         let mut plan = text::plan(&self.job, context.orders, view, &terms, &order);
         plan.entries.extend(preflight::diffs(context, &self.job, &hosts));
