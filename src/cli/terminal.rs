@@ -1,6 +1,9 @@
 //! Text for terminals: lines of a limited width, colours, and a screen that is drawn again in place.
 
-use crate::model::{outline::Line, text::printable};
+use crate::model::{
+    outline::Line,
+    text::{aligned, printable},
+};
 use clap::ValueEnum;
 use console::{Term, truncate_str};
 use std::{
@@ -24,6 +27,11 @@ pub fn wrapped(text: &str, first: &str, rest: &str, width: usize) -> String {
         .break_words(false)
         .word_splitter(textwrap::WordSplitter::NoHyphenation);
     textwrap::fill(&printable(text), options) + "\n"
+}
+
+/// Aligns rows. One that is too long goes on in the next line.
+pub(crate) fn table(rows: &[Vec<String>], width: usize) -> String {
+    aligned(rows).iter().map(|line| wrapped(line, "", "    ", width)).collect()
 }
 
 /// Lays out a plan in the form of [`crate::model::outline`], with `margin` before each line. A plan

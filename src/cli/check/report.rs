@@ -2,7 +2,10 @@
 
 use super::shell::Shell;
 use crate::{
-    cli::driver::commands::{self, plan_of_upgrade},
+    cli::{
+        driver::commands::{self, plan_of_upgrade},
+        terminal::{table, text_width, wrapped},
+    },
     dialect::scylla::{
         cluster::{
             answer::{Node, ReadFailure},
@@ -17,7 +20,7 @@ use crate::{
     model::{
         finding::{Finding, Outcome},
         quorum::Quorum,
-        text::{aligned, printable},
+        text::printable,
     },
 };
 use serde::Serialize;
@@ -118,13 +121,13 @@ impl CheckReport {
             .into_iter()
             .chain(self.nodes.iter().map(Line::cells))
             .collect();
-        for line in aligned(&rows) {
-            let _ = writeln!(text, "{line}");
-        }
+        let width = text_width();
+        let paragraph = |text: &str| "\n".to_owned() + &wrapped(text, "", "", width);
+        text += &table(&rows, width);
         if let Some(Quorum { up, voters }) = self.quorum {
             let _ = writeln!(text, "\nquorum: {up} of {voters} voters of group 0 take part");
         }
-        let _ = writeln!(text, "\n{}", self.summary);
+        text += &paragraph(&self.summary);
         text.extend(self.findings.iter().map(|finding| self.line(finding)));
         if !self.notes.is_empty() {
             text += "\nNotes:\n";
@@ -134,10 +137,15 @@ impl CheckReport {
         if self.route.len() > 1 {
             let _ = writeln!(text, "\nThe route to {USUAL_END}:");
             text.extend(
-                self.route.iter().zip(1..).map(|(leg, number)| format!("{number}. {leg}\n")),
+                self.route
+                    .iter()
+                    .zip(1..)
+                    .map(|(leg, number)| wrapped(&format!("{number}. {leg}"), "", "   ", width)),
             );
             text.extend(
-                self.route_command.iter().map(|it| format!("The plan of the first jump: {it}\n")),
+                self.route_command
+                    .iter()
+                    .map(|it| format!("The plan of the first jump:\n  {it}\n")),
             );
         }
         if let Some(command) = &self.command {
@@ -150,16 +158,17 @@ impl CheckReport {
         if let Some(command) = &self.next {
             let _ = writeln!(
                 text,
-                "\nOr by hand, without its checks, on one node, once:\n\n  {command}\n\nBefore \
-                 you run this command, make sure that nobody changes the schema, that no repair \
+                "\nOr by hand, without its checks, on one node, once:\n\n  {command}"
+            );
+            text += &paragraph(
+                "Before you run this command, make sure that nobody changes the schema, that no repair \
                  runs, and that `nodetool status` shows no node that leaves. Do not add, replace, \
                  remove or start a node in the 2 minutes before the command, or while it runs. A \
-                 node that is still starting would be left out of the cluster permanently."
+                 node that is still starting would be left out of the cluster permanently.",
             );
-            let _ = writeln!(
-                text,
+            text += &paragraph(
                 "Afterwards, run this check again. Do not add, replace or remove nodes until one \
-                 minute after the last node has moved its topology to Raft."
+                 minute after the last node has moved its topology to Raft.",
             );
         }
         text
@@ -170,7 +179,7 @@ impl CheckReport {
             || (nodes.len() == self.nodes.len()
                 && self.nodes.iter().all(|it| nodes.contains(&it.node)));
         let about = if are_all { "all nodes".to_owned() } else { nodes.join(", ") };
-        printable(&format!("- {about}: {message}")) + "\n"
+        wrapped(&format!("{about}: {message}"), "- ", "  ", text_width())
     }
 }
 

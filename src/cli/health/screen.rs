@@ -2,7 +2,7 @@
 
 use super::judged::Judged;
 use crate::{
-    cli::terminal::{Layout, Style, wrapped},
+    cli::terminal::{Layout, Style, table, wrapped},
     dialect::scylla::{
         cluster::{
             members::{Member, State},
@@ -12,17 +12,22 @@ use crate::{
         health::Status,
     },
     model::{
-        finding::Severity,
-        text::{aligned, counted, listed, printable, span},
+        finding::{Code, Severity},
+        text::{aligned, counted, listed, printable, shortened, span},
     },
 };
+use console::measure_text_width;
 use std::fmt::Write as _;
 
-/// A larger cluster shows one line for the nodes of a rack that are up and have no vote.
+/// A larger cluster shows one line for the nodes of a rack that have no vote, if they are up, or all alike.
 const ROWS_MAX: usize = 24;
 
 /// The most commands that are shown for one finding. JSON has all.
 const COMMANDS_MAX: usize = 10;
+/// A command for more nodes than this is shown once.
+const REPEATS_MAX: usize = 3;
+/// The digits of a host id in a table that has no room for all.
+const SHORT_ID: usize = 8;
 
 /// The width of the labels, in columns.
 const LABEL: usize = 9;
@@ -33,8 +38,20 @@ pub(super) fn text(judged: &Judged<'_>, is_on_machines: bool, layout: Layout) ->
         wrapped(text, &format!("{label:LABEL$}"), &" ".repeat(LABEL), layout.width)
     };
     let mut text = verdict(judged, layout);
+    // Problems stand above the nodes, because `--watch` cuts the screen at its last row.
+    let (mut problems, others): (Vec<_>, Vec<_>) = health
+        .findings
+        .iter()
+        .partition(|it| it.severity == Severity::Problem || it.caused_by.is_some());
+    problems.sort_by_key(|it| (judged.ignores(it), it.code != Code::QuorumLost));
+    let mut shown = Vec::new();
+    for problem in &problems {
+        let follows = problem.caused_by.is_some_and(|cause| shown.contains(&cause));
+        text += &finding(judged, problem, follows, layout);
+        shown.push(problem.code);
+    }
     if !health.members.is_empty() {
-        let _ = write!(text, "\n{}\n", map(&health.members));
+        let _ = write!(text, "\n{}\n", map(&health.members, layout.width));
         text +=
             &field("voters", &health.voters.as_ref().map_or("there is no group 0".into(), voters));
         for (number, operation) in health.operations.iter().enumerate() {
@@ -43,12 +60,16 @@ pub(super) fn text(judged: &Judged<'_>, is_on_machines: bool, layout: Layout) ->
             text += &field(label, &(operation.description.clone() + &age.unwrap_or_default()));
         }
     }
-    text.extend(health.findings.iter().map(|finding| self::finding(judged, finding, layout)));
+    text.extend(others.iter().map(|it| finding(judged, it, false, layout)));
     for (when, command) in is_on_machines.then(|| judged.ways_on()).into_iter().flatten() {
         let _ =
             writeln!(text, "\n{}  {}", wrapped(&when, "", "", layout.width), printable(&command));
     }
-    if let Some(first) = judged.counted().find(|finding| finding.severity > Severity::Note) {
+    if let Some(first) = problems
+        .iter()
+        .chain(&others)
+        .find(|it| it.severity > Severity::Note && !judged.ignores(it))
+    {
         let _ = writeln!(text, "\nMore: group0-operator explain {}", first.code.name());
     }
     text
@@ -73,18 +94,19 @@ fn verdict(judged: &Judged<'_>, layout: Layout) -> String {
     format!("cluster {name}: {}{counts}\n", layout.colours.paint(style, &status.name()))
 }
 
-fn map(members: &[Member]) -> String {
+fn map(members: &[Member], width: usize) -> String {
     let headings = ["DC", "RACK", "NODE", "STATE", "GROUP 0", "LAG", "HOST ID"];
     let mut rows = vec![headings.map(str::to_owned).to_vec()];
     let mut last = None;
     let outside = if members.iter().any(|it| it.voter) { "non-voter" } else { "-" };
     for rack in members.chunk_by(|a, b| (&a.data_center, &a.rack) == (&b.data_center, &b.rack)) {
-        let is_plain =
-            |it: &&Member| members.len() > ROWS_MAX && it.state == State::Up && !it.voter;
+        let usual =
+            if rack.iter().all(|it| it.state == rack[0].state) { rack[0].state } else { State::Up };
+        let is_plain = |it: &&Member| members.len() > ROWS_MAX && it.state == usual && !it.voter;
         let (plain, single): (Vec<_>, Vec<_>) = rack.iter().partition(is_plain);
         let rest = (!plain.is_empty()).then(|| {
             let lag = plain.iter().filter_map(|member| member.lag).max();
-            [counted(plain.len(), "node"), "up".into(), outside.into(), number(lag), String::new()]
+            [counted(plain.len(), "node"), usual.name(), outside.into(), number(lag), String::new()]
         });
         for (index, cells) in
             single.into_iter().map(|it| cells(it, outside)).chain(rest).enumerate()
@@ -96,7 +118,12 @@ fn map(members: &[Member]) -> String {
             rows.push(place.into_iter().chain(cells).collect());
         }
     }
-    aligned(&rows).into_iter().map(|line| line + "\n").collect()
+    if aligned(&rows).iter().any(|line| measure_text_width(line) > width) {
+        rows.iter_mut()
+            .filter_map(|row| row.last_mut())
+            .for_each(|id| *id = shortened(id, SHORT_ID));
+    }
+    table(&rows, width)
 }
 
 fn number(value: Option<i64>) -> String {
@@ -131,18 +158,31 @@ fn voters(voters: &VoterCount) -> String {
     text
 }
 
-fn finding(judged: &Judged<'_>, finding: &ExplainedFinding, layout: Layout) -> String {
+/// `follows` says that its cause stands above it.
+fn finding(
+    judged: &Judged<'_>,
+    finding: &ExplainedFinding,
+    follows: bool,
+    layout: Layout,
+) -> String {
     let style = match finding.severity {
         Severity::Problem => Style::Bad,
         Severity::Risk => Style::Waiting,
         Severity::Note => Style::Strong,
     };
-    let (lead, indent) =
-        if finding.caused_by.is_some() { ("  so: ", "      ") } else { ("\n", "  ") };
+    let (lead, indent) = if follows { ("  so: ", "      ") } else { ("", "  ") };
     let severity = if judged.ignores(finding) { "ignored" } else { finding.severity.name() };
-    let title = layout.colours.paint(style, &format!("{severity} {}", finding.code.name()));
-    let mut text = format!("{lead}{title} {}", printable(&listed(&finding.nodes)));
-    text = text.trim_end().to_owned() + "\n";
+    let title = format!("{severity} {}", finding.code.name());
+    let members = &judged.health.members;
+    let is_all =
+        members.len() > REPEATS_MAX && members.iter().all(|it| finding.nodes.contains(&it.node));
+    let nodes = if is_all { "all nodes".into() } else { listed(&finding.nodes) };
+    let mut text = if follows { String::new() } else { "\n".into() };
+    text += &wrapped(format!("{title} {nodes}").trim_end(), lead, indent, layout.width).replacen(
+        &title,
+        &layout.colours.paint(style, &title),
+        1,
+    );
     for (label, part) in
         [("", &finding.message), ("Seen: ", &finding.evidence), ("Next: ", &finding.remedy)]
     {
@@ -151,8 +191,21 @@ fn finding(judged: &Judged<'_>, finding: &ExplainedFinding, layout: Layout) -> S
         }
     }
     // A command is never wrapped, because people copy it.
-    for (node, command) in judged.commands(finding).into_iter().take(COMMANDS_MAX) {
-        let _ = writeln!(text, "{indent}  {}  # on {}", printable(&command), printable(node));
+    for same in judged.commands(finding).chunk_by(|a, b| a.1 == b.1).take(COMMANDS_MAX) {
+        let (nodes, command) = (same.iter().map(|it| it.0), printable(&same[0].1));
+        if same.len() > REPEATS_MAX {
+            text += &wrapped(
+                &format!("On {}:", nodes.collect::<Vec<_>>().join(", ")),
+                indent,
+                indent,
+                layout.width,
+            );
+            let _ = writeln!(text, "{indent}  {command}");
+        } else {
+            text.extend(
+                nodes.map(|node| format!("{indent}  {command}  # on {}\n", printable(node))),
+            );
+        }
     }
     text
 }

@@ -142,12 +142,31 @@ fn about(members: &[&Member], code: Code, message: &str) -> Option<ExplainedFind
     if_named(ExplainedFinding { hosts: members.iter().map(|it| it.host_id).collect(), ..finding })
 }
 
-/// Returns a text about the first few members. Several are each named.
+/// Returns a text about the first few members. The signs that all of them share, separated by semicolons, stand once.
 fn each(members: &[&Member], text: impl Fn(&Member) -> String) -> String {
     const SHOWN_MAX: usize = 3;
     if let [only] = members {
         return text(only);
     }
-    let texts = members.iter().take(SHOWN_MAX).map(|it| format!("{}: {}", it.node, text(it)));
-    texts.collect::<Vec<_>>().join(". ")
+    let texts: Vec<_> = members.iter().map(|it| text(it)).collect();
+    let signs: Vec<Vec<_>> = members
+        .iter()
+        .zip(&texts)
+        .map(|(member, text)| {
+            text.split("; ").map(|sign| (sign, sign.replace(&member.node, "NODE"))).collect()
+        })
+        .collect();
+    let is_shared = |sign: &String| signs.iter().all(|own| own.iter().any(|it| it.1 == *sign));
+    let shared: Vec<_> = signs
+        .iter()
+        .take(1)
+        .flatten()
+        .filter(|it| is_shared(&it.1))
+        .map(|it| it.1.as_str())
+        .collect();
+    let own = members.iter().zip(&signs).take(SHOWN_MAX).map(|(member, own)| {
+        (member.node.as_str(), own.iter().filter(|it| !is_shared(&it.1)).map(|it| it.0).collect())
+    });
+    let all = [("each", shared)].into_iter().chain(own).filter(|it| !it.1.is_empty());
+    all.map(|(who, signs)| format!("{who}: {}", signs.join("; "))).collect::<Vec<_>>().join(". ")
 }

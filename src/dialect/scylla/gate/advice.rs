@@ -101,7 +101,7 @@ impl Gate<'_> {
             notes.insert(0, "The remedy works only once group 0 has its majority again.".into());
             finding.operations.clear();
         }
-        let (mut stops, code) = (0, finding.code.name());
+        let (mut stops, mut told, code) = (0, BTreeSet::new(), finding.code.name());
         finding.operations.retain(|operation| match (operation, stopped(self.view, operation)) {
             ((node, _), Some(host)) => {
                 let is_dead = self.view.member(host).is_some_and(|it| it.state.is_dead());
@@ -110,9 +110,13 @@ impl Gate<'_> {
                     return false;
                 }
                 let ruling = self.stop(&[host].into());
-                notes.extend(costs(&ruling).map(|it| {
-                    format!("A stop of {node} has a cost, and `ok-to-stop` says no: {it}")
-                }));
+                if let Some(cost) = costs(&ruling) {
+                    notes.push(if told.insert(cost.clone()) {
+                        format!("A stop of {node} has a cost, and `ok-to-stop` says no: {cost}")
+                    } else {
+                        format!("A stop of {node} has that cost, too.")
+                    });
+                }
                 if !is_dead
                     && (stops > 1 || ruling.objections.iter().any(|it| it.code == Ground::Unknown))
                 {
