@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """Measures the webhook's answer to a dry-run eviction, and `ok-to-stop` on the same replayed cluster.
 
-    bench.py PROGRAM [NODES TABLETS]    200 nodes and 200,000 tablets by default
+    bench.py PROGRAM [NODES TABLETS [TABLES]]    200 nodes and 200,000 tablets by default
 
 Three nodes have pods, and the operator reads the others at their addresses. The replica does not lead, so no
 reconcile counts in its processor time. The time includes the API server. It also includes the replay, which is
-one Python process for all nodes; the last column has its processor time.
+one Python process for all nodes; the column replay has its processor time.
+
+With TABLES, gossip has a figure for each, and every node has a pod. An operator then first watches for two minutes.
 """
 import functools
 import multiprocessing
@@ -15,10 +17,11 @@ import statistics
 import sys
 import time
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from io import BytesIO
 from multiprocessing.connection import Connection
 from pathlib import Path
-from typing import Any, BinaryIO
+from typing import Any, BinaryIO, NamedTuple
 
 sys.dont_write_bytecode = True
 from git import Git  # noqa: E402
@@ -31,6 +34,8 @@ from scenes import replay, scale  # noqa: E402
 REPEATS = 5
 # `kubectl drain` retries at this interval.
 PAUSE_SECONDS = 5
+# One life of the shared list of gossip.
+WATCH_SECONDS = 120
 
 
 class ReplayedServers:
@@ -46,8 +51,16 @@ class ReplayedServers:
         return True
 
 
-def serve(net: str, count: int, tablets: int, parent: Connection) -> None:
+def serve(net: str, count: int, tablets: int, tables: int, parent: Connection) -> None:
     served, select = replay.Replay(scale.generated(net, count, tablets, is_healthy=True), 1), functools.cache(replay.select)
+    totals = [0, 0]
+    for endpoint in served.scene["rest"][replay.GOSSIP][f"{net}.1"][1]["body"]:
+        endpoint["application_state"].append(scale.hit_rates(tables))
+
+    def counted(reply: bytes) -> bytes:
+        totals[0] += 1
+        totals[1] += len(reply)
+        return reply
 
     @functools.cache
     def answer(node: str, route: str) -> Any:
@@ -60,20 +73,34 @@ def serve(net: str, count: int, tablets: int, parent: Connection) -> None:
             yield answer(node if route.endswith("hostid/local") else f"{net}.1", route)
 
     replay.select = lambda it, node, query: select(it, node if "system.local" in query else f"{net}.1", query)
-    replay.SERVERS["rest"] = 10000, serve_rest
+    replay.SERVERS["rest"] = 10000, lambda *given: map(counted, serve_rest(*given))
+    replay.SERVERS["cql"] = 9042, lambda *given: map(counted, replay.serve_cql(*given))
     served.show(1)
     parent.send("ready")
-    parent.poll(3600)
+    with suppress(EOFError):
+        while parent.poll(3600) and parent.recv():
+            parent.send(totals)
 
 
-def start_replay(box: Sandbox, count: int, tablets: int) -> int:
+class Server(NamedTuple):
+    pid: int
+    link: Connection
+
+    def totals(self) -> tuple[int, int]:
+        """Returns the requests so far, and the bytes of their answers."""
+        self.link.send("totals")
+        requests, size = self.link.recv()
+        return requests, size
+
+
+def start_replay(box: Sandbox, count: int, tablets: int, tables: int) -> Server:
     own, other = multiprocessing.Pipe()
-    server = multiprocessing.get_context("spawn").Process(target=serve, args=(box.net, count, tablets, other), daemon=True)
+    server = multiprocessing.get_context("spawn").Process(target=serve, args=(box.net, count, tablets, tables, other), daemon=True)
     server.start()
     other.close()
     box.callback(own.close)
     assert own.poll(600) and own.recv() and server.pid, "the replay has not started"
-    return server.pid
+    return Server(server.pid, own)
 
 
 def hold_lease(box: Sandbox, namespace: str) -> None:
@@ -93,6 +120,25 @@ def processor_seconds(pid: int) -> float:
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
+def peak_megabytes(pid: int) -> float:
+    return int(Path(f"/proc/{pid}/status").read_text().partition("VmHWM:")[2].split()[0]) / 1024
+
+
+def watch(box: Sandbox, release: Release, server: Server, count: int) -> None:
+    process = release.start().process
+    time.sleep(30)
+    used, before = processor_seconds(process.pid), server.totals()
+    time.sleep(WATCH_SECONDS)
+    requests, size = ((end - start) / WATCH_SECONDS / count for start, end in zip(before, server.totals(), strict=True))
+    health = box.call("GET", "group0upgrades/db").get("status", {}).get("health", {}).get("status")
+    print(f"watching: {size / 1e3:.1f} KB and {requests:.1f} requests a second and node, {peak_megabytes(process.pid):.0f} MB, "
+          f"{(processor_seconds(process.pid) - used) / WATCH_SECONDS:.2f} cores; the cluster is {health}", flush=True)
+    process.kill()
+    process.wait()
+    release.replicas.clear()
+    box.plane.call("DELETE", box.path(f"leases/{box.name}", release.namespace))
+
+
 def evict(release: Release) -> tuple[float, float, float]:
     """Returns the seconds, the seconds of processor time and the peak megabytes of the newest replica."""
     pid = release.replicas[-1].process.pid
@@ -100,7 +146,7 @@ def evict(release: Release) -> tuple[float, float, float]:
     status, message = release.evict("db-1", "?dryRun=All")
     seconds = time.monotonic() - began
     assert status == 201, f"{status} after {seconds:.1f} s: {message}"
-    return seconds, processor_seconds(pid) - used, int(Path(f"/proc/{pid}/status").read_text().partition("VmHWM:")[2].split()[0]) / 1024
+    return seconds, processor_seconds(pid) - used, peak_megabytes(pid)
 
 
 def ask_command(box: Sandbox) -> tuple[float, float, float]:
@@ -109,25 +155,32 @@ def ask_command(box: Sandbox) -> tuple[float, float, float]:
     return seconds, processor, memory
 
 
-def report(title: str, measure: Callable[[], tuple[float, float, float]], runs: int, server: int) -> None:
-    samples = []
+def report(title: str, measure: Callable[[], tuple[float, float, float]], runs: int, server: Server) -> None:
+    samples, before = [], server.totals()
     for _ in range(runs):
         time.sleep(PAUSE_SECONDS)
-        used = processor_seconds(server)
-        samples.append((*measure(), processor_seconds(server) - used))
+        used = processor_seconds(server.pid)
+        samples.append((*measure(), processor_seconds(server.pid) - used))
     seconds, processor, memory, replayed = map(statistics.median, zip(*samples, strict=True))
-    print(f"{title:18}  {runs:4}  {seconds:5.2f} s  {max(samples)[0]:5.2f} s  {processor:7.2f} s  {memory:3.0f} MB  {replayed:5.2f} s", flush=True)
+    requests, size = ((end - start) / runs for start, end in zip(before, server.totals(), strict=True))
+    print(f"{title:18}  {runs:4}  {seconds:5.2f} s  {max(samples)[0]:5.2f} s  {processor:7.2f} s  {memory:3.0f} MB  {replayed:5.2f} s"
+          f"  {requests:8.0f}  {size / 1e6:5.1f} MB", flush=True)
 
 
-def main(program: str, count: int = 200, tablets: int = 200_000) -> None:
+def main(program: str, count: int = 200, tablets: int = 200_000, tables: int = 0) -> None:
     assert 3 <= count <= 250, "the subnet has room for 3 to 250 nodes"
     files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
     with control_plane(program) as plane, Sandbox(plane, "bench") as box:
-        server = start_replay(box, count, tablets)
-        kubelet, release = Kubelet(box, ReplayedServers()), Release(box)
-        Git(box, {"dryRun": True}).sync()
-        kubelet.await_ready()
+        server = start_replay(box, count, tablets, tables)
+        Kubelet(box, ReplayedServers())
+        release = Release(box)
+        git = Git(box, {"dryRun": True})
+        git.replicas = count if tables else 3
+        git.sync()
+        box.until("all pods", lambda: box.call("GET", "statefulsets/db")["status"].get("readyReplicas") == git.replicas)
+        if tables:
+            watch(box, release, server, count)
         hold_lease(box, release.namespace)
 
         # The replay encodes each answer once. Other processes cause that, so that the measured replica starts cold.
@@ -138,7 +191,7 @@ def main(program: str, count: int = 200, tablets: int = 200_000) -> None:
         release.change_webhook(clientConfig={"url": release.url(1)})
         release.start()
 
-        print(f"{count} nodes, {tablets} tablets\n{'':18}  runs   median  slowest  processor  memory   replay")
+        print(f"{count} nodes, {tablets} tablets\n{'':18}  runs   median  slowest  processor  memory   replay  requests  received")
         report("webhook, first", lambda: evict(release), 1, server)
         report("webhook, repeated", lambda: evict(release), REPEATS, server)
         report("ok-to-stop --hosts", lambda: ask_command(box), REPEATS, server)
@@ -146,6 +199,6 @@ def main(program: str, count: int = 200, tablets: int = 200_000) -> None:
 
 
 if __name__ == "__main__":
-    if len(sys.argv) not in (2, 4):
+    if len(sys.argv) not in (2, 4, 5):
         sys.exit(__doc__)
     main(sys.argv[1], *map(int, sys.argv[2:]))

@@ -64,7 +64,7 @@ def main() -> None:
             replay.background(forward, socket.create_server((node, own)), (node, port))
     replay.Replay(scene, 1).show(1)
     for tables in 200, 2000:
-        rates = {"application_state": 15, "value": "tenant_001.events_by_user_01:0.912345;" * tables}
+        rates = scale.hit_rates(tables)
         gossip = replay.response(200, json.dumps([it | {"application_state": [*it["application_state"], rates]} for it in endpoints]))
         for program in sys.argv[1:]:
             counts.clear()

@@ -12,6 +12,7 @@ import subprocess
 import sys
 import time
 import uuid
+from collections.abc import Sequence
 from multiprocessing.synchronize import Event
 from pathlib import Path
 from typing import Any
@@ -24,16 +25,24 @@ SIZES = [(20, 20_000), (200, 20_000), (20, 200_000), (200, 200_000)]
 
 
 def generated(net: str, count: int, tablets: int, is_healthy: bool = False) -> dict[str, Any]:
-    name = "healthy-3-a" if is_healthy else "tablet-stuck-a"
-    scene = replay.load(Path(__file__).parent / f"2026.1.11/{name}.json.gz", net, False)
+    if is_healthy:
+        return grown("2026.1.11/healthy-3-a", net, count, tablets, range(0), "hangs")
+    return grown("2026.1.11/tablet-stuck-a", net, count, tablets, range(count - count // 10, count), "hangs")
+
+
+def grown(name: str, net: str, count: int, tablets: int, away: Sequence[int], ports: str) -> dict[str, Any]:
+    """Returns a scene with `count` nodes in three racks. `away` numbers the silent ones from 0, and `ports` is their state."""
+    scene = replay.load(Path(__file__).parent / f"{name}.json.gz", net, False)
     first = scene["nodes"][0]
-    nodes = {f"{net}.{number + 1}": str(uuid.UUID(int=number + 1, version=4)) for number in range(count)}
-    hosts, silent = list(nodes.values()), [] if is_healthy else list(nodes)[count - count // 10:]
+    nodes = {f"{net}.{number + 1}": str(uuid.UUID(int=(number + 1) << 96, version=4)) for number in range(count)}
+    hosts, silent = list(nodes.values()), [f"{net}.{number + 1}" for number in away]
     rack = {address: f"r{number % 3}" for number, address in enumerate(nodes)}
 
     def like(name: str, rows: list[dict[str, Any]], which: int = 0) -> dict[str, Any]:
         """Returns a table whose rows are a recorded one, each with some other values."""
         table = scene["tables"][name][first][1]
+        if not table.get("rows"):
+            return table
         columns = [column for column, _ in table["columns"]]
         return table | {"rows": [[row.get(column, cell) for column, cell in zip(columns, table["rows"][which])] for row in rows]}
 
@@ -51,6 +60,7 @@ def generated(net: str, count: int, tablets: int, is_healthy: bool = False) -> d
     tokens = {address: [str(hash((address, number))) for number in range(256)] for address in nodes}
     shared = {
         "system.peers": like("system.peers", [{"peer": it, "rpc_address": it, "host_id": nodes[it], "rack": rack[it], "tokens": tokens[it]} for it in nodes]),
+        "system.cluster_status": like("system.cluster_status", [{"peer": it, "host_id": nodes[it], "up": it not in silent} for it in nodes]),
         "system.topology": like("system.topology", [{"host_id": host, "node_state": "normal"} for host in hosts]),
         "system.raft_state": like("system.raft_state", [{"server_id": host, "can_vote": number < 5} for number, host in enumerate(hosts)]),
         "system.tablets": like("system.tablets", [tablet(number) for number in range(tablets)]),
@@ -63,9 +73,14 @@ def generated(net: str, count: int, tablets: int, is_healthy: bool = False) -> d
         bodies = {replay.GOSSIP: endpoints, "GET /raft/leader_host": hosts[0], "GET /gossiper/endpoint/down/": silent,
                   "GET /gossiper/endpoint/live/": [it for it in nodes if it not in silent]}
         scene["rest"][route] = {it: [answers[first][1] | {"body": nodes[it] if route.endswith("hostid/local") else bodies.get(route, answers[first][1]["body"])}] * 2 for it in nodes}
-    states = {it: ["hangs" if it in silent else "open"] * 2 for it in nodes}
+    states = {it: [ports if it in silent else "open"] * 2 for it in nodes}
     scene["ports"] = {"cql": states, "rest": states, "metrics": {}}
     return scene | {"nodes": list(nodes)}
+
+
+def hit_rates(tables: int) -> dict[str, Any]:
+    """Returns the state in which one node gossips a figure for each table."""
+    return {"application_state": 15, "value": "tenant_001.events_by_user_01:0.912345;" * tables}
 
 
 def serve(net: str, count: int, tablets: int, ready: Event) -> None:
