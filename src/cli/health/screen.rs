@@ -122,6 +122,7 @@ fn map(members: &[Member], width: usize) -> String {
         rows.iter_mut()
             .filter_map(|row| row.last_mut())
             .for_each(|id| *id = shortened(id, SHORT_ID));
+        return table(&rows, width) + "-o json has the whole host ids.\n";
     }
     table(&rows, width)
 }

@@ -44,3 +44,14 @@ fn a_node_that_outlasts_its_hints_needs_a_repair() {
         );
     }
 }
+
+/// `recover` polls as the operator does.
+#[test]
+fn polls_with_a_shared_list_prove_a_loss() {
+    let replay = Scene::load("2026.2.5/majority-lost").with_many_tables().with_superuser().serve();
+    let line = format!(
+        "recover --dry-run --configure=true --restart=true --replace=true --lost {}",
+        replay.lost()
+    );
+    replay.expect(&line, '0', &["5. Restart the leader (the point of no return)"]);
+}

@@ -19,6 +19,7 @@ mod roll;
 mod saved;
 mod scene;
 mod screens;
+mod sizes;
 mod stops;
 mod unread;
 

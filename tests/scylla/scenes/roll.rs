@@ -5,14 +5,23 @@ use crate::scenes::{HEALTHY, scene::Scene};
 #[test]
 fn a_dry_run_has_the_order_or_what_forbids_it() {
     let healthy = Scene::load(HEALTHY).serve();
-    healthy.expect("roll --dry-run", '0', &["Restart 3 nodes", "with the leader) For each"]);
-    healthy.expect("roll .2 --dry-run --api-port 1", '0', &["Restart 1 node,", "is not known"]);
+    healthy.expect(
+        "roll --dry-run --details",
+        '0',
+        &["Restart 3 nodes", "with the leader) For each"],
+    );
+    healthy.expect("roll .2 --dry-run --api-port 1", '0', &["Restart 1 node.", "is not known"]);
     healthy.expect("roll .9 --dry-run", '2', &[]);
     healthy.expect("upgrade --dry-run", '0', &["Ready for 2026.2"]);
     healthy.expect(
         "upgrade --dry-run --to 2026.2",
         '0',
-        &["1. Save the schema", "2. Install", "Rollback ends with", "!Move"],
+        &[
+            "1. Save the schema",
+            "2. Install",
+            "cannot be undone: - Step 2: After the last restart",
+            "!Move",
+        ],
     );
     let dead = Scene::load("2026.2.5/one-dead").serve();
     dead.expect("roll --dry-run", '1', &["cannot be read"]);
@@ -45,4 +54,39 @@ fn a_patch_level_comes_before_the_move() {
         &["2. Install", "stays on gossip", "!Move"],
     );
     scene.expect("upgrade --dry-run --to 2026.2 --postpone-move", '2', &[]);
+}
+
+#[test]
+fn json_keeps_the_details_and_their_sources() {
+    let replay = Scene::load("5.4.9/without-raft").serve();
+    replay.expect("upgrade --dry-run --to 6.0", '0', &["!repository", "!before-group0"]);
+    replay.expect(
+        "upgrade --dry-run --to 6.0 -o json",
+        '0',
+        &[r#"{"item":"Source: db/commitlog"#, r#"{"batch":{"#, "before-group0"],
+    );
+}
+
+#[test]
+fn only_a_cluster_with_cdc_is_warned_of_its_defect() {
+    for (table, words) in [("rows", "!CDC"), ("rows_scylla_cdc_log", "CDC generation")] {
+        let scene = Scene::load("5.4.9/without-raft").set(
+            "system_schema.tables",
+            &[1, 2, 3, 4],
+            "table_name",
+            &table.into(),
+        );
+        scene.serve().expect("upgrade --dry-run --to 6.0", '0', &[words]);
+    }
+}
+
+#[test]
+fn a_refused_dry_run_has_the_obstacles_of_cluster_and_machines() {
+    let line =
+        "upgrade --dry-run --to 2026.2 --install apt --stop true --start true --configure true";
+    Scene::load("2026.1.11/gossip-ghost-a").serve().expect(
+        line,
+        '1',
+        &["GhostInGroup0", "all nodes: apt and dnf need"],
+    );
 }

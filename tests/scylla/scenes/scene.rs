@@ -192,26 +192,11 @@ impl Scene {
     }
 
     fn serve_with(self, option: &str) -> Replay {
-        let (subnet, file) = (Subnet::take(), NamedTempFile::new().unwrap());
+        let file = NamedTempFile::new().unwrap();
         let mut packed = GzEncoder::new(&file, Compression::fast());
         packed.write_all(self.0.to_string().as_bytes()).unwrap();
         packed.finish().unwrap();
-        let first = subnet.host(0).to_string();
-        let mut process = Command::new("python3")
-            .args(["-B", &format!("{FOLDER}/replay.py"), option])
-            .arg(file.path())
-            .arg(first.rsplit_once('.').unwrap().0)
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
-            .spawn()
-            .expect("python3 runs");
-        // The test harness shows these lines only after a failure.
-        let errors = BufReader::new(process.stderr.take().unwrap());
-        thread::spawn(|| errors.lines().map_while(Result::ok).for_each(|it| eprintln!("{it}")));
-        let mut lines =
-            BufReader::new(process.stdout.take().unwrap()).lines().map_while(Result::ok);
-        assert_eq!(lines.next().as_deref(), Some("ready"));
-        Replay { subnet, process, requests: Some(thread::spawn(|| lines.collect())) }
+        Replay::start("replay.py", &[option, file.path().to_str().unwrap()])
     }
 }
 
@@ -231,6 +216,27 @@ pub struct Replay {
 }
 
 impl Replay {
+    /// Runs a server of this folder, whose last argument is its subnet.
+    pub fn start(script: &str, arguments: &[&str]) -> Self {
+        let subnet = Subnet::take();
+        let first = subnet.host(0).to_string();
+        let mut process = Command::new("python3")
+            .args(["-B", &format!("{FOLDER}/{script}")])
+            .args(arguments)
+            .arg(first.rsplit_once('.').unwrap().0)
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()
+            .expect("python3 runs");
+        // The test harness shows these lines only after a failure.
+        let errors = BufReader::new(process.stderr.take().unwrap());
+        thread::spawn(|| errors.lines().map_while(Result::ok).for_each(|it| eprintln!("{it}")));
+        let mut lines =
+            BufReader::new(process.stdout.take().unwrap()).lines().map_while(Result::ok);
+        assert_eq!(lines.next().as_deref(), Some("ready"));
+        Self { subnet, process, requests: Some(thread::spawn(|| lines.collect())) }
+    }
+
     /// The address of the node that was recorded at x.y.z.`node`.
     pub fn address(&self, node: u8) -> String {
         self.subnet.host(usize::from(node) - 1).to_string()

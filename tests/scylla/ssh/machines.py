@@ -16,7 +16,7 @@ class Forms(ThreeNodes):
         line = ["roll", machine.address, *self.yes, "--unset", "compaction_static_shares"]
         self.expect(1, "with --unit", *line)
         self.expect(2, "one systemd unit", *line, "--unit", "db*")
-        self.expect(0, "Release 2026.1.11 is installed", *line, "--unit", "db@a")
+        self.expect(0, "Release 2026.1.11 is installed", *line, "--details", "--unit", "db@a")
         self.assertEqual(machine.whole_log().count("Stopping db@a"), 1)
         self.assertEqual(machine.run("cat /etc/other.yaml.before-group0-*"), "num_tokens: 8\n")
         self.expect(0, "- num_tokens: 8", "roll", machine.address, "--dry-run", "--unset=num_tokens", "--restart=true", "--config-file=/etc/other.yaml", *self.ssh)

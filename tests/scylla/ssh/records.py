@@ -73,7 +73,7 @@ class Surroundings(Changed):
         for machine in self.machines:
             (machine.folder / "hook.py").write_text("serve_clients(served, address, 0)")
             machine.run("systemctl restart scylla-server")
-            self.expect(0, f"in this order: - {machine.address} ", "roll", "--dry-run", *self.ssh)
+            self.expect(0, f"in this order: - {machine.address} ", "roll", "--dry-run", "--details", *self.ssh)
             machine.run("rm /etc/scylla/hook.py; systemctl restart scylla-server")
 
     def test_a_restart_outlives_the_terminal(self):
