@@ -41,6 +41,7 @@ pages! {
     "scylladb/recover",
     "scylladb/recover-by-hand",
     "scylladb/releases",
+    "scylladb/figures",
     "scylladb/roll",
     "scylladb/rollback",
     "scylladb/runs",
