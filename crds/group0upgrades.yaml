@@ -65,13 +65,15 @@ spec:
     schema:
       openAPIV3Schema:
         description: >-
-          Moves the schema of one cluster from gossip to Raft (group 0), once, and
-          monitors that group afterwards.
+          Moves one cluster from gossip to Raft (group 0), monitors that group, and
+          recovers it. The dialect Group0 moves the schema. The dialect ScyllaDB moves schema
+          and topology, and can roll out releases and settings.
         properties:
           spec:
             description: |-
-              Moves the schema of one cluster from gossip to Raft (group 0), once, and monitors that group
-              afterwards.
+              Moves one cluster from gossip to Raft (group 0), monitors that group, and recovers it. For
+              ScyllaDB it also rolls out releases and settings. A field applies to both dialects, unless its
+              description names one.
 
               A Group0Upgrade refers to existing StatefulSets, which you or another tool manage. If the
               Group0Upgrade is deleted, the operator stops acting on this cluster and leaves it as it is.
@@ -88,9 +90,7 @@ spec:
               backup:
                 default:
                   enabled: true
-                description: >-
-                  Backups of the schema, made before irreversible steps. ScyllaDB clusters get
-                  none.
+                description: "For the dialect Group0 only: backups of the schema, made before irreversible steps."
                 properties:
                   configMapName:
                     description: |-
@@ -110,9 +110,9 @@ spec:
               cancel:
                 default: false
                 description: |-
-                  Cancel the upgrade. Before the point of no return, the operator removes the setting
-                  consistent_cluster_management from all nodes by another rolling restart. A later run then
-                  starts fresh. After the point of no return, cancelling is impossible: the upgrade continues,
+                  Cancel the run before its point of no return. For the dialect Group0, the operator then removes
+                  consistent_cluster_management from all nodes by another rolling restart. For ScyllaDB, the
+                  changes so far stay. A later run starts fresh. After the point of no return the run continues,
                   and the status reports this.
                 type: boolean
               clusterRef:
@@ -120,14 +120,14 @@ spec:
                 properties:
                   adminPort:
                     default: 7001
-                    description: The port of the node's Admin service.
+                    description: "For the dialect Group0 only: the port of the node's Admin service."
                     maximum: 65535.0
                     minimum: 1.0
                     type: integer
                   container:
                     default: node
                     description: |-
-                      The container in which the node runs. For the upgrade, the operator sets two environment
+                      The container in which the node runs. For the dialect Group0, the operator sets two environment
                       variables in this container: GROUP0_CONSISTENT_CLUSTER_MANAGEMENT and
                       GROUP0_CONSISTENT_CLUSTER_MANAGEMENT_HOLD. In a ScyllaDB pod without this container, the
                       container named scylla is used.
@@ -136,7 +136,9 @@ spec:
                     type: string
                   dialect:
                     default: Group0
-                    description: The software that the nodes run. It decides how the cluster moves to Raft.
+                    description: |-
+                      The software that the nodes run. Set ScyllaDB for a ScyllaDB cluster: the default, Group0,
+                      is for group0-node.
                     enum:
                     - Group0
                     - ScyllaDB
@@ -231,7 +233,9 @@ spec:
                       rule: duration(self) >= duration('1s')
                   podReady:
                     default: 300s
-                    description: How long a restarted node may take to become ready.
+                    description: >-
+                      How long a restarted node may take to become ready. A ScyllaDB pod gets at
+                      least 30 minutes.
                     maxLength: 32
                     pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                     type: string
@@ -288,14 +292,14 @@ spec:
                 default: Automatic
                 description: |-
                   Automatic runs to the end without asking. Supervised waits for approval before the point of
-                  no return.
+                  no return. The dialect ScyllaDB always waits.
                 enum:
                 - Automatic
                 - Supervised
                 type: string
               overrides:
                 description: |-
-                  Safety checks (guards) to override, each with a reason and an expiry time. Each override
+                  For the dialect Group0 only: safety checks (guards) to override, each with a reason and an expiry time. Each override
                   that is used is recorded in status.history.
                 items:
                   description: The override of one safety check (guard).
@@ -331,7 +335,9 @@ spec:
                 default:
                   bakeSeconds: 0
                   minSecondsBetweenNodes: 0
-                description: How fast the rolling restart may go.
+                description: >-
+                  How fast the rolling restart may go. For ScyllaDB clusters it needs
+                  spec.rollout.
                 properties:
                   bakeSeconds:
                     default: 0
@@ -411,7 +417,7 @@ spec:
                   deadAfter:
                     default: 300s
                     description: |-
-                      How long a host must be unresponsive before it can count as permanently lost. Even after
+                      For the dialect Group0 only: how long a host must be unresponsive before it can count as permanently lost. Even after
                       this time, the operator needs evidence: either the host's volume and pod are both gone, or
                       its Kubernetes node is out of service. A person can also declare the loss in confirmDead.
                     maxLength: 32
@@ -436,7 +442,7 @@ spec:
                     description: |-
                       What the operator does when nodes are permanently lost. Disabled: only report the loss.
                       Approve: prepare a recovery plan and wait for approval. Automatic: carry out the plan as
-                      soon as the loss of each node is proven.
+                      soon as the loss of each node is proven; only the dialect Group0 offers this.
                     enum:
                     - Disabled
                     - Approve
@@ -445,7 +451,7 @@ spec:
                   replaceLostNodes:
                     default: true
                     description: |-
-                      After a recovery, delete the volume claims and the pod of each removed host. The StatefulSet
+                      For the dialect Group0 only: after a recovery, delete the volume claims and the pod of each removed host. The StatefulSet
                       then starts a new member in place of that host. In mode Automatic, this also applies to a
                       lost host that was removed without a recovery.
                     type: boolean
@@ -455,14 +461,16 @@ spec:
                 type: object
               roll:
                 description: |-
-                  Lets the operator restart ScyllaDB pods without force_gossip_topology_changes, which the move needs.
+                  For ScyllaDB clusters only: lets the operator restart the pods with the setting that a move needs.
+                  The schema's move needs consistent_cluster_management: true. The topology's move needs a file
+                  without force_gossip_topology_changes.
                   If absent, that is left to you.
                 nullable: true
                 properties:
                   enabled:
                     default: false
                     description: |-
-                      After the approval, remove the key from the ConfigMap, and evict each pod that has it, one at a
+                      After the approval, change the key in the ConfigMap, and evict each pod that needs it, one at a
                       time. If the nodes demand a login, first give system_auth enough replicas, and repair it.
                       No eviction takes the majority of group 0, QUORUM, LOCAL_QUORUM or the logins away.
                     type: boolean
@@ -576,7 +584,7 @@ spec:
             nullable: true
             properties:
               backedUpAt:
-                description: When the schemas of all nodes had been backed up.
+                description: "For the dialect Group0 only: when the schemas of all nodes had been backed up."
                 format: date-time
                 nullable: true
                 type: string
@@ -589,14 +597,14 @@ spec:
                 type: string
               canary:
                 description: |-
-                  The first pod that was restarted with the setting consistent_cluster_management. Absent once
+                  For the dialect Group0 only: the first pod that was restarted with the setting consistent_cluster_management. Absent once
                   that pod is ready.
                 maxLength: 253
                 nullable: true
                 type: string
               cancelledAt:
                 description: |-
-                  When the cancelled run ended: the setting consistent_cluster_management had been removed
+                  When the cancelled run ended. For the dialect Group0, consistent_cluster_management had been removed
                   from all nodes.
                 format: date-time
                 nullable: true
@@ -688,8 +696,8 @@ spec:
                 type: integer
               eta:
                 description: |-
-                  The estimated time at which all nodes will have the setting consistent_cluster_management,
-                  based on the restarts so far. Absent while no estimate is possible.
+                  The estimated end of the rolling restart, based on the restarts so far. Absent while no estimate
+                  is possible.
                 format: date-time
                 nullable: true
                 type: string
@@ -1152,7 +1160,7 @@ spec:
                 maxItems: 16
                 type: array
               overridden:
-                description: The safety checks that were overridden in this run, each with its reason.
+                description: "For the dialect Group0 only: the safety checks that were overridden in this run, each with its reason."
                 items:
                   maxLength: 1100
                   type: string
@@ -1186,7 +1194,7 @@ spec:
                 type: array
               pointOfNoReturnAt:
                 description: |-
-                  When the run passed the point of no return. This is when the operator recorded its intent to
+                  When the run passed the point of no return. For the dialect Group0, the operator was then about to
                   send the first Proceed, the call that lets a node start the upgrade.
                 format: date-time
                 nullable: true
@@ -1549,7 +1557,7 @@ spec:
                 type: string
               synchronizeWindowMillis:
                 description: |-
-                  How long schema changes were refused, in milliseconds. Measured from when the first node
+                  For the dialect Group0 only: how long schema changes were refused, in milliseconds. Measured from when the first node
                   entered the state synchronize until the last node completed the upgrade.
                 format: int64
                 nullable: true
