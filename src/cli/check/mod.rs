@@ -22,7 +22,7 @@ pub(crate) mod source;
 pub(crate) mod space;
 pub(crate) mod ssh;
 
-use super::terminal::Output;
+use super::terminal::{Output, text_width};
 use crate::{
     dialect::scylla::{
         client::ask::Access, findings::STUCK_AFTER, health::assess, readiness::judge,
@@ -74,7 +74,7 @@ pub async fn of_namespace(
 pub fn print_all(reports: &[CheckReport], output: Output) -> Result<u8, Error> {
     print(match output {
         Output::Text | Output::Prometheus => {
-            Ok(reports.iter().map(CheckReport::text).collect::<Vec<_>>().join("\n"))
+            Ok(reports.iter().map(|it| it.text_within(text_width())).collect::<Vec<_>>().join("\n"))
         }
         Output::Json => json(&reports),
     })?;

@@ -4,7 +4,7 @@ use super::shell::Shell;
 use crate::{
     cli::{
         driver::commands::{self, plan_of_upgrade},
-        terminal::{table, text_width, wrapped},
+        terminal::{WIDTH, table, wrapped},
     },
     dialect::scylla::{
         cluster::{
@@ -116,22 +116,25 @@ impl CheckReport {
 
     /// Returns the report as text for people.
     pub fn text(&self) -> String {
+        self.text_within(WIDTH)
+    }
+
+    pub(super) fn text_within(&self, width: usize) -> String {
         let mut text = title(self.cluster.as_deref());
         let rows: Vec<_> = [HEADINGS.map(str::to_owned).to_vec()]
             .into_iter()
             .chain(self.nodes.iter().map(Line::cells))
             .collect();
-        let width = text_width();
         let paragraph = |text: &str| "\n".to_owned() + &wrapped(text, "", "", width);
         text += &table(&rows, width);
         if let Some(Quorum { up, voters }) = self.quorum {
             let _ = writeln!(text, "\nquorum: {up} of {voters} voters of group 0 take part");
         }
         text += &paragraph(&self.summary);
-        text.extend(self.findings.iter().map(|finding| self.line(finding)));
+        text.extend(self.findings.iter().map(|finding| self.line(finding, width)));
         if !self.notes.is_empty() {
             text += "\nNotes:\n";
-            text.extend(self.notes.iter().map(|finding| self.line(finding)));
+            text.extend(self.notes.iter().map(|finding| self.line(finding, width)));
         }
         // The summary names a single jump.
         if self.route.len() > 1 {
@@ -174,12 +177,12 @@ impl CheckReport {
         text
     }
 
-    fn line(&self, Finding { nodes, message, .. }: &Finding) -> String {
+    fn line(&self, Finding { nodes, message, .. }: &Finding, width: usize) -> String {
         let are_all = nodes.is_empty()
             || (nodes.len() == self.nodes.len()
                 && self.nodes.iter().all(|it| nodes.contains(&it.node)));
         let about = if are_all { "all nodes".to_owned() } else { nodes.join(", ") };
-        wrapped(&format!("{about}: {message}"), "- ", "  ", text_width())
+        wrapped(&format!("{about}: {message}"), "- ", "  ", width)
     }
 }
 

@@ -5,6 +5,7 @@ use regex::Regex;
 use std::{fs, os::unix::process::CommandExt as _, process::Command};
 
 fn expect_screens(name: &str, scene: &str, lost_racks: &str, line: &str) {
+    let time = Regex::new(r"\d{8}T\d{6}").unwrap();
     for count in ["6", "60"] {
         let (replay, folder) =
             (Replay::start("grown.py", &[scene, count, lost_racks]), tempfile::tempdir().unwrap());
@@ -24,7 +25,7 @@ fn expect_screens(name: &str, scene: &str, lost_racks: &str, line: &str) {
             .output()
             .unwrap();
         let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-        let text = Regex::new(r"\d{8}T\d{6}").unwrap().replace_all(&text, "YYYYMMDDTHHMMSS");
+        let text = time.replace_all(&text, "YYYYMMDDTHHMMSS");
         expect_test::expect_file![format!("{FOLDER}/sizes/{name}-{count}.txt")].assert_eq(&text);
         assert!(
             text.lines().count() <= 45 && text.lines().all(|it| it.chars().count() <= 80),

@@ -34,7 +34,9 @@ def given(job: Job, **env: str) -> Job:
 
 # With another selection than --workspace, dependencies have other features and are built again.
 TESTS = "test --no-run --workspace"
-EACH_SCENE = ["scenes::each_scene", *(f"scenes::{it}::each_scene" for it in ("health", "recover", "screens")), "scenes::properties::", "scenes::unread::"]
+# Too slow without optimisation.
+SLOW_SCENES = ["scenes::properties::", "scenes::unread::", "scenes::sizes::"]
+EACH_SCENE = ["scenes::each_scene", *(f"scenes::{it}::each_scene" for it in ("health", "recover", "screens")), *SLOW_SCENES]
 SEEDED = [f"sim::story::{it}" for it in ("leader::lost_majorities", "recovery::lost_majorities", "topology::clusters_move", "upgrade::clusters_reach")]
 # The node's simulator is no libtest program.
 COUNTED = "{sim}; echo 'test result: ok. 1 passed; 0 failed'"
@@ -58,7 +60,7 @@ JOBS = [
     given(waits("ssh-2", CI, "tests/scylla/ssh/run.py {group0-operator}", "build"), HALF="1"),
     waits("gitops", CI, "tests/scylla/gitops/run.py {group0-operator}", "build", slots=[HEAVY], needs="operator"),
     waits("operator", CI, Tests("operator"), "build-fast", slots=[HEAVY], needs="operator"),
-    given(waits("scenes", QUICK, Tests("scylla", ["scenes::"], ["scenes::properties::", "scenes::unread::"]), *DEV_TESTS), GROUP0_SCENES="sample"),
+    given(waits("scenes", QUICK, Tests("scylla", ["scenes::"], SLOW_SCENES), *DEV_TESTS), GROUP0_SCENES="sample"),
     waits("upgrade-and-recovery", QUICK, Tests("scylla", ["recovery_plan::"]), *DEV_TESTS),
     waits("every-scene", CI, Tests("scylla", EACH_SCENE), "build-fast"),
     waits("commands", CI, Tests("scylla", ["check::", "recover::"]), "build-fast"),

@@ -142,7 +142,7 @@ fn the_quorum_counts_voters_that_are_up() {
 #[test]
 fn the_report_has_a_row_for_each_node_and_the_next_command() {
     let report = |nodes: &[Node]| CheckReport::new(nodes, judge(nodes), 10000, &Shell::Machine);
-    expect![[r"
+    expect![["
         cluster peer
 
         NODE        RELEASE  SCHEMA  TOPOLOGY  AUTH     VIEWS  UP
@@ -153,12 +153,18 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
         quorum: 3 of 3 voters of group 0 take part
 
         Not ready: something is left to do on this release.
-        - all nodes: The topology is not on Raft yet. `group0-operator upgrade` or a Group0Upgrade moves it.
+        - all nodes: The topology is not on Raft yet. `group0-operator upgrade` or a Group0Upgrade moves
+          it.
 
         The route to 2026.2:
-        1. To 6.1. The topology moves to Raft before the install. The move is known to be faulty on this release. A node can miss the new CDC generation (commit 4f5550d7f2 in ScyllaDB's repository). No patch level of this series mends it; on machines, --postpone-move leaves the move to a later release.
-        2. To 6.2. The new release may not read the hints of the former one, and such a file blocks later hints. So `upgrade` and spec.rollout first let each node deliver its hints (db/commitlog/commitlog.cc of 6.2 in ScyllaDB's repository). Its packages have the new signing key A43E06657BAC99E3.
-        3. To 2025.1. The licence changes: 6.2 is the last release under the AGPL. Read the new licence before you install (LICENSE-ScyllaDB-Source-Available.md in ScyllaDB's repository).
+        1. To 6.1. The topology moves to Raft before the install. The move is known to be faulty on this
+           release. If you use CDC, a node can miss the new CDC generation. No patch level of this
+           series mends it; on machines, --postpone-move leaves the move to a later release.
+        2. To 6.2. The new release may not read the hints of the former one, and such a file blocks
+           later hints. So `upgrade` and spec.rollout first let each node deliver its hints. Its
+           packages have the new signing key A43E06657BAC99E3.
+        3. To 2025.1. The licence changes: 6.2 is the last release under the AGPL. Read the new licence
+           before you install.
         4. To 2026.1. Its packages have the new signing key C503C686B007F39E.
         5. To 2026.2.
 
@@ -170,11 +176,16 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
 
           curl -sS -X POST http://127.0.0.1:10000/storage_service/raft_topology/upgrade
 
-        Before you run this command, make sure that nobody changes the schema, that no repair runs, and that `nodetool status` shows no node that leaves. Do not add, replace, remove or start a node in the 2 minutes before the command, or while it runs. A node that is still starting would be left out of the cluster permanently.
-        Afterwards, run this check again. Do not add, replace or remove nodes until one minute after the last node has moved its topology to Raft.
+        Before you run this command, make sure that nobody changes the schema, that no repair runs, and
+        that `nodetool status` shows no node that leaves. Do not add, replace, remove or start a node in
+        the 2 minutes before the command, or while it runs. A node that is still starting would be left
+        out of the cluster permanently.
+
+        Afterwards, run this check again. Do not add, replace or remove nodes until one minute after the
+        last node has moved its topology to Raft.
     "]]
     .assert_eq(&report(&recorded("a-legacy-healthy")).text());
-    expect![[r"
+    expect![["
         cluster peer
 
         NODE        RELEASE  SCHEMA  TOPOLOGY  AUTH     VIEWS  UP
@@ -185,9 +196,15 @@ fn the_report_has_a_row_for_each_node_and_the_next_command() {
         quorum: 2 of 3 voters of group 0 take part
 
         Not ready: something is left to do on this release.
-        - 127.0.77.3: The node cannot be read: port 9042: connection refused. The node is down. Until it is back, no node can join or leave, and no tablet can migrate. Start it. If it is permanently lost, replace it, or ask `group0-operator ok-to-remove HOST`. After either it can never return.
-        - 127.0.77.3: At least one node does not see this node up and NORMAL. Check again in a minute. If nothing has changed by then, start the nodes that are down, or repair the network between the nodes.
-        - 127.0.77.1, 127.0.77.2: The topology is not on Raft yet. `group0-operator upgrade` or a Group0Upgrade moves it.
+        - 127.0.77.3: The node cannot be read: port 9042: connection refused. The node is down. Until it
+          is back, no node can join or leave, and no tablet can migrate. Start it. If it is permanently
+          lost, replace it, or ask `group0-operator ok-to-remove HOST`. After either it can never
+          return.
+        - 127.0.77.3: At least one node does not see this node up and NORMAL. Check again in a minute.
+          If nothing has changed by then, start the nodes that are down, or repair the network between
+          the nodes.
+        - 127.0.77.1, 127.0.77.2: The topology is not on Raft yet. `group0-operator upgrade` or a
+          Group0Upgrade moves it.
     "]].assert_eq(&report(&recorded("b-legacy-one-down")).text());
     let json = serde_json::to_value(report(&recorded("e-done"))).unwrap();
     assert_eq!(
