@@ -14,7 +14,8 @@ from loss import Loss, lose, one_of_three, two_of_five, verify
 from settings import ABORTING, ON_GOSSIP
 from user import User
 
-PATIENCE = 3600
+# The recovery of the story `far` takes over an hour.
+PATIENCE = 7200
 
 
 class Agent(ThreadingHTTPServer):
