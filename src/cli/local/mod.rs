@@ -146,7 +146,11 @@ fn has_ended(plan: &Plan, is_dry_run: bool) -> bool {
     };
     let is_known = !plan.report.blockers.iter().any(is_unsettled);
     match plan.report.phase {
-        Phase::Complete => plan.report.blockers.is_empty(),
+        // A new operator first fences the nodes, and records the end only afterwards.
+        Phase::Complete => {
+            plan.report.blockers.is_empty()
+                && (plan.actions.is_empty() || plan.journal.completed_at.is_some())
+        }
         Phase::Cancelled => plan.actions.is_empty(),
         _ => is_dry_run && is_known,
     }
