@@ -20,8 +20,13 @@ pub(super) struct Judged<'a> {
 
 impl<'a> Judged<'a> {
     pub fn new(cluster: &'a Cluster, commands: Commands, options: &'a HealthOptions) -> Self {
-        let health =
+        let mut health =
             assess(&cluster.survey, cluster.placement.as_ref().ok(), options.stuck_after());
+        // A problem makes requests fail, and already denies that the cluster is healthy.
+        let counted = health.findings.iter().filter(|it| !options.ignore.contains(&it.code));
+        if Status::of(counted) == Status::Unhealthy {
+            health.findings.retain(|it| it.code != Code::NotCovered);
+        }
         Self { cluster, health, commands, ignored: &options.ignore }
     }
 

@@ -84,6 +84,14 @@ fn options_choose_what_counts() {
 }
 
 #[test]
+fn an_ignored_problem_hides_no_failed_request() {
+    let scene = Scene::load("2026.1.11/gossip-ghost-a");
+    let replay = scene.failing("GET /storage_service/active_repair/").serve();
+    replay.expect("health --ignore GhostInGroup0", '0', &["NotCovered", "repairs"]);
+    assert!(!replay.says("health").contains("NotCovered"));
+}
+
+#[test]
 fn text_of_a_server_stays_text() {
     let name = json!("a\"b\\\n\u{1b}[2J");
     let scene = Scene::load(HEALTHY).set("system.local", ALL, "cluster_name", &name);

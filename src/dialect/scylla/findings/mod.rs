@@ -21,7 +21,7 @@ mod voters;
 use super::cluster::{
     answer::ReadFailure, facts::Facts, members::Member, survey::Survey, view::View,
 };
-use crate::model::finding::{Code, Severity};
+use crate::model::finding::Code;
 use finding::{ExplainedFinding, Grade};
 use k8s_openapi::jiff::SignedDuration;
 use std::ops::Deref;
@@ -65,10 +65,7 @@ pub(crate) fn of(view: &View<'_>, stuck_after: SignedDuration) -> Vec<ExplainedF
     all.extend(rule.iter().flat_map(|rule| cluster.metadata(*rule)));
     all.extend(cluster.would_be_joiners());
     all.extend(cluster.leftovers());
-    // A problem makes such requests fail, and already denies that the cluster is healthy.
-    if all.iter().all(|it| it.severity < Severity::Problem) {
-        all.extend(cluster.not_covered());
-    }
+    all.extend(cluster.not_covered());
     for finding in all.iter_mut().filter(|it| it.hosts.is_empty()) {
         cluster.add_hosts(finding);
     }
