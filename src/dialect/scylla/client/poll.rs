@@ -12,6 +12,7 @@ use crate::{
         scylla::{
             cluster::{
                 answer::{Api, ReadFailure},
+                fact::Fact,
                 facts::{Facts, Table},
                 identity::{belongs, main_cluster},
                 quorum,
@@ -34,7 +35,6 @@ use crate::{
 };
 use k8s_openapi::jiff::Timestamp;
 use std::{
-    collections::BTreeMap,
     fmt::{self, Write as _},
     hash::{DefaultHasher, Hasher as _},
     net::IpAddr,
@@ -424,7 +424,7 @@ impl Poll {
             Some(known) if is_same => Some(known),
             _ => session.activity(&mut vitals).await,
         };
-        let mut disks = BTreeMap::new();
+        let mut disks = Fact::Absent;
         if is_focus && !facts.excluded.is_empty() && vitals.transition.is_none() {
             // A reading that hangs must not block the connection of the polls.
             let read = async { self.shared.access.open(route).await.ok()?.disks().await.ok() };
@@ -432,7 +432,11 @@ impl Poll {
                 .await
                 .ok()
                 .flatten()
-                .unwrap_or_default();
+                .filter(|it| !it.is_empty())
+                .map_or_else(
+                    || Fact::Unread { why: "system.load_per_node gave no figures".into() },
+                    Fact::Known,
+                );
         }
         self.samples = Samples { vitals: Some(vitals), earlier, activity, disks, signs: None };
         self.sampled = Some(Instant::now());

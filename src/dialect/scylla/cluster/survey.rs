@@ -186,7 +186,7 @@ pub struct Samples {
     /// Only the leader of group 0, and that of a recovery, are asked for this.
     pub(crate) activity: Option<Activity>,
     /// Only the leader of a recovery is asked for these, while an excluded host is a member.
-    pub(crate) disks: BTreeMap<Uuid, Disk>,
+    pub(crate) disks: Fact<BTreeMap<Uuid, Disk>>,
     /// One node carries these if all nodes were read together.
     pub(crate) signs: Option<Box<Signs>>,
 }

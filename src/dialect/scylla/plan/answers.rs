@@ -4,7 +4,6 @@ use crate::{
     dialect::scylla::{
         cluster::{
             answer::{Api, Node, ReadFailure},
-            fact::Fact,
             identity::{add_remote, keep_strangers_out, unlisted},
             members::START_MAX,
             pod::PodFacts,
@@ -102,8 +101,8 @@ pub(in crate::dialect::scylla) fn survey(input: &PlanInput<'_>) -> Survey {
         if let Some(signs) = signs {
             add_signs(&mut survey, *signs);
         }
-        if !disks.is_empty() {
-            survey.disks = Fact::Known(disks);
+        if !disks.is_absent() && survey.disks.known().is_none() {
+            survey.disks = disks;
         }
         survey.vitals.extend(vitals.map(|it| (node.facts.host_id, it)));
         survey.earlier.extend(earlier.map(|it| (node.facts.host_id, it)));

@@ -54,7 +54,6 @@ pub(crate) fn answers(
         placement: Some(it.into()),
         ..Details::default()
     });
-    let mut disks = survey.disks.known().cloned().unwrap_or_default();
     let members = survey.nodes.into_iter().filter(|it| it.host_id.is_some());
     members
         .map(|node| {
@@ -69,7 +68,7 @@ pub(crate) fn answers(
                     vitals: survey.vitals.remove(&facts.host_id),
                     earlier: survey.earlier.remove(&facts.host_id),
                     activity: survey.activity.take(),
-                    disks: std::mem::take(&mut disks),
+                    disks: std::mem::take(&mut survey.disks),
                     signs: signs.take(),
                 },
                 facts,
