@@ -90,3 +90,10 @@ fn a_refused_dry_run_has_the_obstacles_of_cluster_and_machines() {
         &["GhostInGroup0", "all nodes: apt and dnf need"],
     );
 }
+
+#[test]
+fn a_dry_run_offers_no_option_against_a_dead_node() {
+    let text = Scene::load("2026.1.11/dead-blocks-a").serve().says("upgrade --dry-run --to 2026.2");
+    assert!(text.starts_with('1') && text.contains("NodeDown"), "{text}");
+    assert!(!text.contains("--consistency"), "{text}");
+}

@@ -104,7 +104,7 @@ fn next(context: Context<'_>, run: &Maintenance) -> Result<Plan, Wait> {
     stops::keep_time(context, run, &steps)?;
     if request.is_upgrade {
         obstacles::check(context, view, run, &steps)
-            .map_err(|it| obstacles::with_later(it, run, &steps))?;
+            .map_err(|it| obstacles::with_later(it, view, run, &steps))?;
     } else if context.is_rollback() {
         preflight::inspected(
             context,
@@ -114,7 +114,7 @@ fn next(context: Context<'_>, run: &Maintenance) -> Result<Plan, Wait> {
         rollback::refusal(context, view).map_or(Ok(()), |why| Err(refused(why)))?;
     }
     question::ask(context, view, run, &steps)
-        .map_err(|it| obstacles::with_later(it, run, &steps))?;
+        .map_err(|it| obstacles::with_later(it, view, run, &steps))?;
     let Some(first) = steps.first() else {
         if run.approved.is_none() {
             preflight::inspected(context, context.all_nodes())?;

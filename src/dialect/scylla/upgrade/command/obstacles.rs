@@ -81,8 +81,15 @@ pub(super) fn check(
 }
 
 /// Adds the obstacles of all steps to the refusal of a dry run, so that its user need not find them one by one.
-pub(super) fn with_later(mut first: Wait, run: &Maintenance, steps: &Steps<'_>) -> Wait {
+/// With a dead node, the steps would list its consequences, and offer options that do not lift the refusal.
+pub(super) fn with_later(
+    mut first: Wait,
+    view: &View<'_>,
+    run: &Maintenance,
+    steps: &Steps<'_>,
+) -> Wait {
     if run.request.is_dry_run
+        && !view.members.iter().any(|it| it.state.is_dead())
         && matches!(first.guidance.notice, Some(Notice::Held(_) | Notice::Refused(_)))
     {
         for step in steps {
