@@ -113,7 +113,8 @@ impl Systemd<'_> {
         is_own.then_some(()).ok_or_else(|| {
             Failure::Refused(format!(
                 "on the machine that ssh reaches, neither the REST API nor `nodetool info` shows \
-                 host {own}. Check your settings of ssh, and --api-port"
+                 host {own}. If the node has just crashed, run this command again. Otherwise check \
+                 your settings of ssh, and --api-port"
             ))
         })
     }
