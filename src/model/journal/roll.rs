@@ -197,3 +197,13 @@ fn the_time_left_ignores_a_pause_and_counts_batches() {
         [None, Some(40), Some(20)]
     );
 }
+
+#[test]
+fn an_estimated_end_needs_one_finished_node() {
+    let at = |minutes: i64| Timestamp::from_second(60 * minutes).ok();
+    let turn = |stage, minutes| Turn { stage, requested_at: at(minutes), ..Turn::default() };
+    let mut roll = Roll { turns: vec![turn(TurnStage::Restarting, 10), Turn::default()] };
+    assert_eq!(roll.estimated_end(), None);
+    roll.turns.push(turn(TurnStage::Done, 0));
+    assert_eq!(roll.estimated_end(), at(30));
+}

@@ -36,8 +36,8 @@ pub(crate) fn release(view: &View<'_>, host: Uuid) -> Option<Release> {
 }
 
 /// Returns the advice for a node that was away for longer than its peers keep hints.
-pub(crate) fn missed_writes(turn: &Turn, view: &View<'_>) -> Option<String> {
-    let away = process(view, turn.host)?.duration_since(turn.away_since.or(turn.requested_at)?);
+pub(crate) fn missed_writes(turn: &Turn, started: Option<Timestamp>) -> Option<String> {
+    let away = started?.duration_since(turn.away_since.or(turn.requested_at)?);
     (away >= HINT_WINDOW).then(|| {
         format!(
             "it was away for {} hours, which hints do not cover. Repair it after this run",
@@ -229,4 +229,13 @@ fn has_caught_up(own: &Vitals, view: &View<'_>) -> bool {
         || view.survey.vitals.values().all(|it| it.changed() <= own.changed()),
         |it| *it == Barrier::Passed,
     )
+}
+
+#[test]
+fn the_hint_window_counts_from_the_first_stop() {
+    let at = |hours: i64| Timestamp::from_second(3600 * hours).ok();
+    let turn = Turn { requested_at: at(4), ..Turn::default() };
+    assert_eq!(missed_writes(&turn, at(5)), None);
+    let resumed = Turn { away_since: at(0), ..turn };
+    assert!(missed_writes(&resumed, at(5)).unwrap().contains("away for 5 hours"));
 }

@@ -238,7 +238,8 @@ fn follow(context: Context<'_>) -> (Journal, Vec<String>) {
             (TurnStage::Done, Some(_))
                 if before.in_stage(TurnStage::Restarting).any(|it| it.host == turn.host) =>
             {
-                turn.remark = roll::missed_writes(turn, view).or(job.watch.figures(turn.host));
+                turn.remark = roll::missed_writes(turn, roll::process(view, turn.host))
+                    .or(job.watch.figures(turn.host));
             }
             _ => {}
         }
