@@ -49,7 +49,7 @@ pub(crate) struct Section {
     pub short: Short,
 }
 
-/// What becomes of a line in the [short plan](super::short_plan). Equal texts stand there once.
+/// The form of a line in the [short plan](super::short_plan), which prints equal texts once.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Short {
     #[default]
