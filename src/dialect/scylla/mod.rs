@@ -17,7 +17,7 @@ pub(crate) mod health;
 mod heartbeats;
 pub(crate) mod log;
 mod node;
-mod plan;
+mod observation;
 pub(crate) mod procedure;
 mod profile;
 pub mod readiness;

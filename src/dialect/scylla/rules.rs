@@ -3,12 +3,13 @@
 use super::{
     audit,
     node::{Observation, PlanInput, ScyllaNode},
-    plan::{
-        answers, due, hosts,
-        recovery::{self, Outcome},
-        spec, stall, writers,
+    observation::{answers, hosts},
+    recovery::{
+        self,
+        run::{Outcome, due},
     },
-    report, upgrade,
+    report::{self, ignored_fields, stall, writers},
+    upgrade,
 };
 use crate::model::{
     crd::{Group0UpgradeSpec, Phase},
@@ -48,7 +49,7 @@ impl Rules for ScyllaNode {
     fn decide(input: &PlanInput<'_>) -> Plan {
         let health = answers::health(input);
         let status = health.status();
-        let mut plan = match recovery::decide(input) {
+        let mut plan = match recovery::run::decide(input) {
             Outcome::Recover(plan) => plan,
             Outcome::Continue { journal, blockers, report } => {
                 let mut plan = upgrade::decide(&input.with(&journal), &health.readiness);
@@ -67,7 +68,7 @@ impl Rules for ScyllaNode {
         due::leave_to_plugin(input, &mut plan);
         writers::report(input, &mut plan);
         plan.report.health = Some(status);
-        plan.report.without_effect = spec::without_effect(input.spec);
+        plan.report.without_effect = ignored_fields::without_effect(input.spec);
         plan
     }
 
@@ -103,7 +104,7 @@ impl Rules for ScyllaNode {
         let restarting = journal.roll.iter().flat_map(|it| it.in_stage(TurnStage::Restarting));
         let refused = journal.failed_action.as_ref().and_then(|it| it.action.disrupts());
         restarting.into_iter().any(|it| refused.is_some_and(|pod| pod.name == it.node))
-            || recovery::will_repeat(journal)
+            || recovery::run::will_repeat(journal)
     }
 
     fn audit(

@@ -136,7 +136,7 @@ pub enum Donor {
 }
 
 /// Lists the steps of a recovery in their order. Each row names a step and its function in
-/// `plan/recovery/steps.rs`, which returns the remaining work of that step. To add a step, add its
+/// `group0/recovery/steps.rs`, which returns the remaining work of that step. To add a step, add its
 /// row and write that function. `$apply` is the macro that receives all rows.
 macro_rules! for_each_step {
     ($apply:ident) => {

@@ -9,7 +9,7 @@
 //! [`survivors`] reads the progress of each surviving node. [`refusal`] explains why no plan can be
 //! made. [`losses`] and [`exposure`] say which data is gone, and [`steps`] and [`leader`] list the commands.
 //! [`procedure`] chooses between these two, and [`text`] writes the plan for people.
-//! [`snapshot`] is the way on where no procedure fits.
+//! [`snapshot`] is the way on where no procedure fits. [`run`] carries a plan out.
 
 pub(crate) mod completion;
 pub(crate) mod exposure;
@@ -19,6 +19,7 @@ pub mod pods;
 mod procedure;
 pub mod refusal;
 pub mod rehearsal;
+pub(super) mod run;
 pub(crate) mod snapshot;
 pub mod steps;
 pub mod survivors;

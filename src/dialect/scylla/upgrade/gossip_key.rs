@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
-        plan::answers::with_returned_gossip_key as endangered,
+        observation::answers::with_returned_gossip_key as endangered,
         procedure::runner::{self, Step, Task, Wait},
     },
     model::{

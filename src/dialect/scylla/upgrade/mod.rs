@@ -29,7 +29,7 @@ mod trial;
 mod verify;
 mod views;
 
-use super::{node::PlanInput, plan::answers, readiness::verdict::Verdict};
+use super::{node::PlanInput, observation::answers, readiness::verdict::Verdict};
 use crate::model::plan::Plan;
 use step::Context;
 

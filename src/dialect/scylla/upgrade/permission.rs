@@ -7,7 +7,7 @@ use crate::{
         gate,
         heartbeats::MIN_READING_DISTANCE,
         node::{NodeView, PlanInput},
-        plan::answers::remote_answer,
+        observation::answers::remote_answer,
         procedure::runner::Wait,
         readiness::verdict::Verdict,
     },

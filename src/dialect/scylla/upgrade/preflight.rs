@@ -5,7 +5,7 @@ use crate::{
     dialect::scylla::{
         cluster::release::Release,
         gate::room::gigabytes,
-        plan::answers::with_returned_gossip_key,
+        observation::answers::with_returned_gossip_key,
         procedure::runner::Wait,
         roll::{self, Batch, diff, hazards::Change},
         settings::values::{self, Keys},

@@ -11,7 +11,7 @@ use crate::{
     dialect::scylla::{
         cluster::caveats,
         node::PlanInput,
-        plan::answers::nodes,
+        observation::answers::nodes,
         readiness::{judge, verdict::Verdict},
         roll::terms::RETURN_WITHIN,
     },

@@ -5,7 +5,7 @@ use crate::{
         cluster::{release::Release, route, view::View},
         findings::{STUCK_AFTER, releases},
         gate::advice,
-        plan::due,
+        observation,
         procedure::runner::Wait,
         upgrade::{
             list::Steps,
@@ -50,7 +50,7 @@ pub(super) fn check(
             || (code == Code::MixedReleases && only_installs)
             || (context.postpones_move() && ON_GOSSIP.contains(&code))
     };
-    let (commands, mut all) = (due::commands(context.input), Vec::new());
+    let (commands, mut all) = (observation::commands(context.input), Vec::new());
     for finding in advice::checked(view, STUCK_AFTER)
         .iter()
         .filter(|it| it.forbids_upgrade() && !is_own(it.code))

@@ -5,7 +5,7 @@ use crate::{
     dialect::scylla::{
         cluster::members::State,
         gate::answer::{Ground, Objection},
-        plan::addresses,
+        observation::addresses,
         procedure::runner::Wait,
         roll::{self, Batch, Next},
         upgrade::{permission, step::UpgradeStep as _},

@@ -1,8 +1,10 @@
 //! Finds the fields of a spec that mean nothing for ScyllaDB. Every field is named here, so that a new
 //! one does not compile until somebody has decided on it.
 
-use crate::dialect::scylla::roll::terms::RETURN_WITHIN;
-use crate::model::crd::{ClusterRef, Deadlines, Group0UpgradeSpec, Pacing, Recovery};
+use crate::{
+    dialect::scylla::roll::terms::RETURN_WITHIN,
+    model::crd::{ClusterRef, Deadlines, Group0UpgradeSpec, Pacing, Recovery},
+};
 
 /// Returns the paths of the fields that differ from their defaults, but have no effect.
 pub(in crate::dialect::scylla) fn without_effect(spec: &Group0UpgradeSpec) -> Vec<&'static str> {

@@ -1,11 +1,12 @@
 //! Gives the steps of an approved recovery their gates and tasks, and records each task that begins.
 
-use super::{answers, due};
+use super::due;
 use crate::{
     dialect::scylla::{
         cluster::view::View,
         gate::room::lack_of_space,
         node::PlanInput,
+        observation::answers,
         placement::Placement,
         procedure::runner::{self, Begun, Count, Step, Task, Wait},
         recovery::{
@@ -26,8 +27,7 @@ use crate::{
     },
 };
 use k8s_openapi::jiff::SignedDuration;
-use std::collections::BTreeSet;
-use std::net::IpAddr;
+use std::{collections::BTreeSet, net::IpAddr};
 
 /// If a task shows no effect, it is repeated after this time. Each task may be carried out twice.
 const REPEAT_AFTER: SignedDuration = SignedDuration::from_secs(30);

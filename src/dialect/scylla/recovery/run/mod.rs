@@ -5,19 +5,28 @@
 //! The operator carries a plan out only if `spec.recovery.carryOut` is set and a person has approved
 //! it. Otherwise it shows the plan, and people carry it out by hand. [`task`] chooses each task.
 
-use super::{absent, addresses, answers, completion, due, obstacles, rescue, task};
+mod absent;
+mod completion;
+pub(in crate::dialect::scylla) mod due;
+mod obstacles;
+mod rescue;
+mod seeds;
+mod task;
+
+use super::{
+    RecoveryInput, exposure,
+    refusal::Refusal,
+    steps::{RecoveryStep, StepKind},
+    text,
+};
 use crate::{
     dialect::scylla::{
         cluster::{facts::Migration, release::Behavior, states::Work, survey::Survey},
         node::{PlanInput, without_strangers},
+        observation::{self, addresses, answers},
         placement::{AUDIT, keyspace_of},
         procedure::{commands::Commands, runner},
-        recovery::{
-            self, RecoveryInput, exposure,
-            refusal::Refusal,
-            steps::{RecoveryStep, StepKind},
-            text,
-        },
+        recovery,
     },
     model::{
         blocker::{Approval, Blocker},
@@ -519,7 +528,7 @@ fn begin(
 
 /// Returns the writer of the plan's commands. It names only the claims that the approval covers.
 fn commands(input: &PlanInput<'_>, plan: &recovery::RecoveryPlan) -> Commands {
-    let mut commands = due::commands(input);
+    let mut commands = observation::commands(input);
     let fates = plan.led.iter().flat_map(|led| led.fates.values());
     commands.0.claims = fates
         .map(|it| (it.node.clone(), it.claims.iter().map(|it| it.name.clone()).collect()))

@@ -2,9 +2,8 @@
 
 use crate::{
     dialect::scylla::{
-        CONTAINER,
         node::PlanInput,
-        procedure::commands::Commands,
+        observation::commands,
         recovery::{
             pods,
             steps::{NodeRequest, Request},
@@ -20,13 +19,6 @@ use crate::{
     },
 };
 use std::collections::BTreeSet;
-
-/// Returns the writer of commands for this cluster.
-pub(in crate::dialect::scylla) fn commands(input: &PlanInput<'_>) -> Commands {
-    let by_spec =
-        || Commands::in_pods(&input.observed.object.namespace, CONTAINER, &input.spec.cluster_ref);
-    input.observed.reach.hosting.workplace.clone().map_or_else(by_spec, |it| Commands(*it))
-}
 
 pub(super) fn home<'a>(input: &'a PlanInput<'_>, pod: &str) -> Option<&'a Home> {
     input.observed.reach.hosting.homes.iter().find(|(name, _)| name.name == pod).map(|it| it.1)

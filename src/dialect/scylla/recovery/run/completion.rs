@@ -2,13 +2,14 @@
 //! [`crate::dialect::scylla::recovery::completion`] chooses them.
 
 use super::{
-    answers, due,
+    due,
     task::{self, by_a_person, running},
 };
 use crate::{
     dialect::scylla::{
         cluster::{facts::Migration, states::Standing},
         node::PlanInput,
+        observation::answers,
         procedure::runner::{self, Begun, Count, Step, Task, Wait},
         readiness::verdict::Verdict,
         recovery::{

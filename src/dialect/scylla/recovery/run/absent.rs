@@ -5,6 +5,7 @@ use crate::{
     dialect::scylla::{
         findings::finding::Remedy,
         node::PlanInput,
+        observation,
         recovery::{
             steps::{NodeRequest, Request, StepKind},
             writes::LEADER_KEY,
@@ -43,7 +44,7 @@ pub(super) fn await_start(input: &PlanInput<'_>, last: &LastTask) -> Plan {
             } else {
                 why
             };
-            let log = due::commands(input).remedy(&last.node.name, &Remedy::Log).concat();
+            let log = observation::commands(input).remedy(&last.node.name, &Remedy::Log).concat();
             let step = format!(
                 "{} does not run yet ({why}). If that lasts, read its log: {log}",
                 last.node

@@ -2,7 +2,7 @@
 
 use crate::{
     dialect::scylla::{
-        cluster::release::Behavior, gossip_key::GossipKey, node::PlanInput,
+        cluster::release::Behavior, gossip_key::GossipKey, node::PlanInput, observation::answers,
         recovery::steps::StepKind,
     },
     model::{
@@ -20,7 +20,7 @@ pub(in crate::dialect::scylla) fn report(
 ) {
     let (input, hosting) = (&input.with(journal), &input.observed.reach.hosting);
     let recovery = report.database_recovery.as_mut().filter(|it| it.step != StepKind::Done.name());
-    let key = super::answers::gossip_key(input);
+    let key = answers::gossip_key(input);
     let has_key =
         hosting.homes.keys().filter_map(|it| hosting.inspection(it)?.file()).any(|file| {
             input

@@ -1,4 +1,9 @@
-//! Describes a ScyllaDB cluster for people.
+//! Describes a ScyllaDB cluster for people: its nodes, a [`stall`], the other [`writers`] of its
+//! settings, and the [`ignored_fields`] of its spec.
+
+pub(super) mod ignored_fields;
+pub(super) mod stall;
+pub(super) mod writers;
 
 use super::{
     cluster::{

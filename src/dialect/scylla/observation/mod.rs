@@ -1,0 +1,17 @@
+//! Reads from the observation of a reconcile what both an upgrade and a recovery need: the
+//! [`answers`] of the nodes, their [`addresses`], and the [`hosts`] in the pods.
+
+pub(super) mod addresses;
+pub(super) mod answers;
+pub(super) mod hosts;
+
+use super::{node::PlanInput, procedure::commands::Commands, profile::CONTAINER};
+
+/// Returns the writer of commands for this cluster.
+pub(super) fn commands(input: &PlanInput<'_>) -> Commands {
+    if let Some(workplace) = input.observed.reach.hosting.workplace.clone() {
+        return Commands(*workplace);
+    }
+
+    Commands::in_pods(&input.observed.object.namespace, CONTAINER, &input.spec.cluster_ref)
+}
