@@ -773,9 +773,15 @@ pub mod quorum_loss {
                         Request::Exclude(hosts) => {
                             (Request::Post(super::today::writes::exclusion_path(&hosts)), None)
                         }
-                        Request::Repair { tablets } => {
-                            (Request::Nodetool(today::repair_arguments(tablets).into()), None)
-                        }
+                        Request::Repair { tablets } => (
+                            Request::Nodetool(
+                                crate::dialect::scylla::procedure::request::repair_arguments(
+                                    tablets,
+                                )
+                                .into(),
+                            ),
+                            None,
+                        ),
                         Request::Restart => (Request::Restart, Some(Task::EnterRecovery)),
                         Request::Rejoin => (Request::Restart, Some(Task::Join)),
                         other => (other, None),

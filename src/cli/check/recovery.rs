@@ -12,10 +12,10 @@ use super::{
 use crate::{
     cli::terminal::{self, Output, WIDTH},
     dialect::scylla::{
-        procedure::commands::Commands,
+        procedure::{commands::Commands, request::NodeRequest},
         recovery::{
             RecoveryInput, RecoveryPlan, is_over, plan, refusal::Refusal, remaining, snapshot,
-            steps::NodeRequest, text::lines,
+            text::lines,
         },
     },
     model::{

@@ -4,9 +4,9 @@
 use super::{files::unreadable, pods::Found, shell::Shell};
 use crate::{
     dialect::scylla::{
-        cluster::{survey::Survey, view::View},
+        cluster::{details::Details, survey::Survey, view::View},
         placement::Placement,
-        recovery::{refusal::Refusal, survivors::Details},
+        recovery::refusal::Refusal,
     },
     model::error::Error,
     platform::machines::record::copies::Copies,

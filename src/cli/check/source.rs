@@ -22,15 +22,13 @@ use crate::{
         },
         cluster::{
             answer::{Node, ReadFailure},
+            details::{Details, questions},
             facts::Table,
+            rehearsal,
         },
         findings::STUCK_AFTER,
         procedure::commands::Commands,
-        recovery::{
-            refusal::Refusal,
-            rehearsal,
-            survivors::{Details, questions},
-        },
+        recovery::refusal::Refusal,
     },
     model::{error::Error, finding::RefusalCode, text::printable},
     platform::kubernetes::kubeconfig::Choice,

@@ -4,7 +4,8 @@ use super::source::{Cluster, Source};
 use crate::{
     dialect::scylla::{
         gate::{answer::Ruling, room::vnode_space},
-        recovery::{RecoveryPlan, steps::Request},
+        procedure::request::Request,
+        recovery::RecoveryPlan,
     },
     model::outline::item,
 };

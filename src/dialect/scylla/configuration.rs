@@ -1,7 +1,7 @@
 //! Says whether a `scylla.yaml`, and the server that has read one, have the wanted values.
 
 use super::{
-    roll::terms::GOSSIP_KEY,
+    cluster::gossip_key::{GOSSIP_KEY, GossipKey},
     settings::{
         edited_bytes,
         values::{self, keys, parsed, unquoted},
@@ -17,7 +17,7 @@ use sha2::{Digest as _, Sha256};
 /// Moves and recoveries write these keys, and make the restarts that they need.
 const NOT_ROLLED_OUT: [&str; 6] = [
     GOSSIP_KEY,
-    super::gossip_key::GossipKey::Schema.name(),
+    GossipKey::Schema.name(),
     "recovery_leader",
     "replace_node_first_boot",
     "ignore_dead_nodes_for_replace",

@@ -3,12 +3,13 @@
 use super::{
     cluster::{
         answer::Api,
+        details::Details,
         facts::{Facts, Migration},
         identity::{belongs, main_cluster},
+        rehearsal::Rehearsal,
         survey::Samples,
     },
     heartbeats::HeartbeatPair,
-    recovery::{rehearsal::Rehearsal, survivors::Details},
 };
 use crate::model::{
     input,

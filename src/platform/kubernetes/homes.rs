@@ -11,8 +11,10 @@ use super::{
 use crate::{
     dialect::scylla::{
         CONTAINER,
-        procedure::commands::Commands,
-        recovery::pods::{NAME_LABEL, policy_of},
+        procedure::{
+            commands::Commands,
+            pods::{NAME_LABEL, policy_of},
+        },
     },
     model::{
         crd::{ATTENDED_UNTIL, ClusterRef, Group0Upgrade},

@@ -15,7 +15,8 @@ use crate::{
     dialect::{
         Observed,
         scylla::{
-            gossip_key::GossipKey, recovery::writes::REPLACE_KEY, roll::terms::GOSSIP_KEY,
+            cluster::gossip_key::{GOSSIP_KEY, GossipKey},
+            procedure::writes::REPLACE_KEY,
             settings::edited,
         },
     },

@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
-        recovery::{
+        procedure::{
             pods::NAME_LABEL,
             writes::{LEADER_KEY, REPLACE_KEY},
         },

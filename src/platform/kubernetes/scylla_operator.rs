@@ -5,7 +5,7 @@ use super::{
     writers,
 };
 use crate::{
-    dialect::scylla::recovery::pods::REPLACING_LABEL,
+    dialect::scylla::procedure::pods::REPLACING_LABEL,
     model::{act::Failure, error::api_error_text},
 };
 use k8s_openapi::{

@@ -3,7 +3,7 @@
 
 use crate::{
     cli::kubectl::place::Cluster,
-    dialect::scylla::{CONTAINER, recovery::pods::restart_script},
+    dialect::scylla::{CONTAINER, procedure::pods::restart_script},
     model::{
         blocker::BlockerKind,
         crd::{DueCommand, DueKind, Group0Upgrade},

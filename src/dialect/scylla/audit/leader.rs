@@ -3,7 +3,7 @@
 use crate::{
     dialect::scylla::{
         node::{Observation, ScyllaNode},
-        recovery::writes::{LEADER_KEY, REPLACE_KEY},
+        procedure::writes::{LEADER_KEY, REPLACE_KEY},
     },
     model::{
         crd::Group0UpgradeSpec,

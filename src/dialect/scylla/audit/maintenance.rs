@@ -6,9 +6,9 @@ use crate::{
     dialect::scylla::{
         cluster::{
             facts::Migration,
+            gossip_key::GossipKey,
             release::{Release, Rule},
         },
-        gossip_key::GossipKey,
         node::Observation,
     },
     model::{

@@ -6,7 +6,7 @@ use crate::{
     dialect::scylla::{
         cluster::facts::{Facts, Migration},
         node::{Observation, without_strangers},
-        recovery::writes::is_in_recovery_mode,
+        procedure::writes::is_in_recovery_mode,
     },
     model::{
         crd::{Dialect, Group0UpgradeSpec, RecoveryMode},

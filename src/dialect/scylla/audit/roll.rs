@@ -2,17 +2,27 @@
 //! of the members.
 
 use crate::{
-    dialect::scylla::{cluster::view::View, gate::answer::Consistency, roll::terms::Terms},
+    dialect::scylla::{cluster::view::View, gate::answer::Consistency},
     model::journal::{Roll, TurnStage},
 };
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
+/// The options of a roll that limit its stops.
+pub(in crate::dialect::scylla) struct Limits<'a> {
+    pub levels: &'a [Consistency],
+    /// The keyspaces that may become unavailable.
+    pub ignored: &'a [String],
+    pub is_parallel: bool,
+    /// The failed nodes that may restart although they are down.
+    pub stranded: &'a BTreeSet<Uuid>,
+}
+
 /// Returns the rule that a stop of these hosts would break.
 pub(in crate::dialect::scylla) fn stop(
     roll: &Roll,
     view: &View<'_>,
-    terms: &Terms,
+    limits: &Limits<'_>,
     hosts: &BTreeSet<Uuid>,
 ) -> Result<(), &'static str> {
     let those = |stage| roll.in_stage(stage).map(|it| it.host).collect::<BTreeSet<_>>();
@@ -24,7 +34,7 @@ pub(in crate::dialect::scylla) fn stop(
         .collect();
     let is_open = |host: &Uuid| {
         let process = view.survey.vitals.get(host).and_then(|it| it.started);
-        (process.is_some() || terms.stranded.contains(host))
+        (process.is_some() || limits.stranded.contains(host))
             && !done.contains(host)
             && roll.turns.iter().any(|it| it.host == *host && it.process.or(process) == process)
     };
@@ -47,7 +57,7 @@ pub(in crate::dialect::scylla) fn stop(
             any_serves
                 && away.is_empty()
                 && hosts.len() > 1
-                && (!terms.is_parallel || done.is_empty() || racks.len() > 1),
+                && (!limits.is_parallel || done.is_empty() || racks.len() > 1),
             "to stop these nodes together",
         ),
         (
@@ -58,7 +68,7 @@ pub(in crate::dialect::scylla) fn stop(
             "to take the majority of group 0 away",
         ),
         (
-            any_serves && !keeps_replicas(view, terms, hosts, &up),
+            any_serves && !keeps_replicas(view, limits, hosts, &up),
             "to take replicas away that clients need",
         ),
     ];
@@ -68,15 +78,15 @@ pub(in crate::dialect::scylla) fn stop(
 /// Counts the replicas of all data centres together.
 fn keeps_replicas(
     view: &View<'_>,
-    terms: &Terms,
+    limits: &Limits<'_>,
     hosts: &BTreeSet<Uuid>,
     up: &BTreeSet<Uuid>,
 ) -> bool {
     let Ok(placement) = view.placement else { return view.reference.is_group0_node() };
     let (locations, needs_majority) =
-        (view.locations(), terms.levels.contains(&Consistency::Quorum));
+        (view.locations(), limits.levels.contains(&Consistency::Quorum));
     let is_counted =
-        |name: &str| placement.is_of_users(name) && terms.ignored.iter().all(|it| it != name);
+        |name: &str| placement.is_of_users(name) && limits.ignored.iter().all(|it| it != name);
     placement.spreads(&locations, is_counted).all(|spread| {
         let mut touched = spread
             .ranges
@@ -93,7 +103,7 @@ fn keeps_replicas(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{dialect::scylla::roll, model::request::Goal};
+    use crate::model::journal::Turn;
     use serde::Deserialize as _;
 
     #[test]
@@ -107,17 +117,20 @@ mod tests {
         let placement =
             serde_json::from_value(file["clusters"][0]["placement"]["Ok"].clone()).unwrap();
         let view = View { placement: Ok(&placement), ..View::of(&survey).unwrap() };
+        let limits = Limits {
+            levels: &Consistency::USUAL,
+            ignored: &[],
+            is_parallel: false,
+            stranded: &BTreeSet::new(),
+        };
         for (node, words) in
             [("10.0.0.3", "is down"), ("10.0.0.2", "majority"), ("10.0.0.4", "replicas")]
         {
-            let (hosts, mut record) =
-                ([view.those(|it| it.node == node)[0].host_id].into(), Roll::default());
-            roll::include(&mut record, &view, &hosts);
-            assert!(
-                stop(&record, &view, &Terms::new(Goal::Restart), &hosts)
-                    .unwrap_err()
-                    .contains(words)
-            );
+            let host = view.those(|it| it.node == node)[0].host_id;
+            let hosts = [host].into();
+            let mut record = Roll::default();
+            record.turns.push(Turn { host, ..Turn::default() });
+            assert!(stop(&record, &view, &limits, &hosts).unwrap_err().contains(words));
         }
     }
 }

@@ -5,8 +5,10 @@
 
 use crate::{
     dialect::scylla::{
-        cluster::facts::{Facts, Migration},
-        gossip_key::GossipKey,
+        cluster::{
+            facts::{Facts, Migration},
+            gossip_key::GossipKey,
+        },
         node::{NodeView, Observation, ScyllaNode},
     },
     model::{

@@ -7,13 +7,13 @@ use super::{
 };
 use crate::{
     dialect::scylla::cluster::{
+        details::{Details, KEYSPACES},
         facts::Row,
         placement::Replication,
         rows::{HOSTS_MAX, kept},
         states::{Standing, Work},
         survey::{Activity, TabletMove, TopologyRequest, Vitals, time_of},
     },
-    dialect::scylla::recovery::survivors::{Details, KEYSPACES},
     model::text::shortened,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};

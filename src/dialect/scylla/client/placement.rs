@@ -7,11 +7,11 @@ use super::{
 use crate::dialect::scylla::{
     cluster::{
         answer::ReadFailure,
+        details::{Details, questions},
         disks::Disk,
         rows::{HOSTS_MAX, kept},
     },
     placement::{INTERNAL, Placement, Range, TabletTable},
-    recovery::survivors::{Details, questions},
 };
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;

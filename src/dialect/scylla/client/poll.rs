@@ -12,19 +12,17 @@ use crate::{
         scylla::{
             cluster::{
                 answer::{Api, ReadFailure},
+                details::{Details, questions, suggest_recovery},
                 fact::Fact,
                 facts::{Facts, Table},
                 identity::{belongs, main_cluster},
                 quorum,
+                rehearsal::{self, Rehearsal},
                 survey::Samples,
             },
             heartbeats::HeartbeatLog,
             node::ScyllaNode,
             placement::Placement,
-            recovery::{
-                rehearsal::{self, Rehearsal},
-                survivors::{Details, questions, suggest_recovery},
-            },
         },
     },
     model::{

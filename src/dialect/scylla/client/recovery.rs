@@ -7,7 +7,7 @@ use super::{
     route::Route,
 };
 use crate::{
-    dialect::scylla::recovery::writes::{exclusion_path, is_in_recovery_mode, removal_path},
+    dialect::scylla::procedure::writes::{exclusion_path, is_in_recovery_mode, removal_path},
     model::{
         act::Failure,
         journal::{DatabaseTask, Write},

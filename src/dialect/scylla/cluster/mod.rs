@@ -7,9 +7,11 @@
 pub(crate) mod addresses;
 pub(crate) mod answer;
 pub(crate) mod caveats;
+pub(crate) mod details;
 pub(crate) mod disks;
 pub(crate) mod fact;
 pub mod facts;
+pub(crate) mod gossip_key;
 mod hosts;
 pub(crate) mod identity;
 pub(crate) mod jump;
@@ -22,6 +24,7 @@ pub(crate) mod questions;
 pub(crate) mod quorum;
 #[cfg(test)]
 pub mod recorded;
+pub(crate) mod rehearsal;
 pub mod release;
 pub(crate) mod route;
 pub(crate) mod rows;

@@ -1,9 +1,7 @@
 //! The facts about a pod that its node cannot tell. `--save` writes them, so they have no secret of a file.
 
-use crate::{
-    dialect::scylla::gossip_key::GossipKey,
-    model::observe::{Configuration, Image},
-};
+use super::gossip_key::GossipKey;
+use crate::model::observe::{Configuration, Image};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

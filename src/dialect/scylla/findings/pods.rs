@@ -6,15 +6,13 @@ use super::{
     named,
 };
 use crate::{
-    dialect::scylla::{
-        cluster::{
-            jump::Target,
-            members::Member,
-            pod::{NextFile, PodFacts},
-            release::Release,
-            shortfall::USUAL_COPIES,
-        },
+    dialect::scylla::cluster::{
         gossip_key::{GossipKey, disables_raft},
+        jump::Target,
+        members::Member,
+        pod::{NextFile, PodFacts},
+        release::Release,
+        shortfall::USUAL_COPIES,
     },
     model::{
         finding::Code,

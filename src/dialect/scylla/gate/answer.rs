@@ -55,7 +55,7 @@ pub(crate) struct Objection {
 
 /// The parts of objections that name options of a command.
 pub(super) const ADD_WAIT: &str = " Add --wait.";
-pub(super) const LOWER_NEEDS: &str = "--consistency LEVEL or --ignore-keyspace NAME";
+pub(crate) const LOWER_NEEDS: &str = "--consistency LEVEL or --ignore-keyspace NAME";
 
 impl Objection {
     /// Returns the message for a reader whose program waits already.

@@ -3,12 +3,12 @@
 
 pub(crate) mod advice;
 pub(crate) mod answer;
-pub(crate) mod eviction;
 mod replicas;
 pub(crate) mod room;
 
 use super::{
     cluster::{
+        gossip_key::disables_raft,
         members::{Member, State},
         states::{Mode, Work},
         survey::Barrier,
@@ -18,7 +18,6 @@ use super::{
         finding::{Cure, ExplainedFinding},
         table::{Ban, Policy, policy},
     },
-    gossip_key::disables_raft,
 };
 use crate::model::{
     finding::Code,

@@ -4,6 +4,7 @@ use crate::{
     dialect::scylla::{
         cluster::{
             answer::{Api, Node, ReadFailure},
+            gossip_key::GossipKey,
             identity::{add_remote, keep_strangers_out, unlisted},
             members::START_MAX,
             pod::PodFacts,
@@ -11,7 +12,6 @@ use crate::{
             view::View,
         },
         findings::STUCK_AFTER,
-        gossip_key::GossipKey,
         health::{Health, assess},
         node::{NodeView, PlanInput, ScyllaNode},
     },

@@ -2,17 +2,15 @@
 //! advice of `health`. Each connects as this program did, and every name in it is one quoted word. A
 //! line that is no command is a comment.
 
-use super::{cqlsh, target::Target};
+use super::{
+    cqlsh,
+    pods::{self, REPLACING_LABEL},
+    request::{NodeRequest, Request, repair_arguments},
+    target::Target,
+    writes::{LEADER_KEY, REPLACE_KEY, exclusion_path, removal_path},
+};
 use crate::{
-    dialect::scylla::{
-        cluster::answer::Node,
-        findings::finding::Remedy,
-        recovery::{
-            pods::{self, REPLACING_LABEL},
-            steps::{NodeRequest, Request, repair_arguments},
-            writes::{LEADER_KEY, REPLACE_KEY, exclusion_path, removal_path},
-        },
-    },
+    dialect::scylla::{cluster::answer::Node, findings::finding::Remedy},
     model::{
         crd::ClusterRef,
         journal::DatabaseTask,

@@ -1,9 +1,7 @@
 //! Where a printed command runs: on a node's machine, or in its pod.
 
-use crate::{
-    dialect::scylla::recovery::pods,
-    model::{text::shell_word, workplace::Shell},
-};
+use super::pods;
+use crate::model::{text::shell_word, workplace::Shell};
 use std::net::Ipv6Addr;
 
 /// The port of the REST API that `nodetool` uses unless it is given another.

@@ -15,7 +15,6 @@ pub(crate) mod completion;
 pub(crate) mod exposure;
 pub(crate) mod leader;
 pub mod losses;
-pub mod pods;
 mod procedure;
 pub mod refusal;
 pub mod rehearsal;
@@ -24,10 +23,11 @@ pub(crate) mod snapshot;
 pub mod steps;
 pub mod survivors;
 pub(crate) mod text;
-pub mod writes;
 
 #[cfg(test)]
 mod tests;
+
+pub use super::procedure::{pods, writes};
 
 use super::cluster::{
     answer::{Node, ReadFailure},

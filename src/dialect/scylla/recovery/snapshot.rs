@@ -1,9 +1,11 @@
 //! The way on for a cluster with tablets before 2025.2, which no procedure recovers: its rows go into a
 //! new cluster. No step changes or deletes data of the survivors.
 
-use super::steps::{NodeRequest, Request};
 use crate::{
-    dialect::scylla::procedure::commands::Commands,
+    dialect::scylla::procedure::{
+        commands::Commands,
+        request::{NodeRequest, Request},
+    },
     model::outline::{command, item},
 };
 

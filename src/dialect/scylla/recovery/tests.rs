@@ -1,13 +1,13 @@
 //! Tests the plans on recorded states of real clusters that were recovered in this way.
 
-use super::{losses::Replication, steps::Request, *};
+use super::{losses::Replication, *};
 use crate::{
     dialect::scylla::{
         cluster::{
             facts::{Facts, Migration},
             recorded::recorded,
         },
-        procedure::commands::Commands,
+        procedure::{commands::Commands, request::Request},
     },
     model::crd::ClusterRef,
 };

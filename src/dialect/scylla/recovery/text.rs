@@ -4,10 +4,13 @@
 use super::{
     Procedure, RecoveryPlan, exposure,
     losses::{Level, ReplicaLoss},
-    steps::{NodeRequest, Request, StepKind},
+    steps::StepKind,
 };
 use crate::{
-    dialect::scylla::procedure::commands::Commands,
+    dialect::scylla::procedure::{
+        commands::Commands,
+        request::{NodeRequest, Request},
+    },
     model::{
         observe::HostId,
         outline::{command, item},

@@ -2,7 +2,9 @@
 
 use crate::{
     dialect::scylla::{
-        cluster::release::Behavior, gossip_key::GossipKey, node::PlanInput, observation::answers,
+        cluster::{gossip_key::GossipKey, release::Behavior},
+        node::PlanInput,
+        observation::answers,
         recovery::steps::StepKind,
     },
     model::{

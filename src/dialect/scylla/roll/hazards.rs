@@ -1,13 +1,10 @@
 //! Knows the changes of `scylla.yaml` that have no effect, cut this program off, or keep a node from starting.
 
-use super::{
-    diff::{applied, leaves},
-    terms::GOSSIP_KEY,
-};
+use super::diff::{applied, leaves};
 use crate::{
     dialect::scylla::{
+        cluster::gossip_key::{GOSSIP_KEY, GossipKey},
         configuration::fits,
-        gossip_key::GossipKey,
         settings::values::{self, Keys, top, unquoted},
     },
     model::{

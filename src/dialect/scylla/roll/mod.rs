@@ -99,7 +99,13 @@ pub(crate) fn begin(
     terms: &Terms,
     batch: &Batch,
 ) -> Result<(), &'static str> {
-    audit::roll::stop(roll, view, terms, batch)?;
+    let limits = audit::roll::Limits {
+        levels: &terms.levels,
+        ignored: &terms.ignored,
+        is_parallel: terms.is_parallel,
+        stranded: &terms.stranded,
+    };
+    audit::roll::stop(roll, view, &limits, batch)?;
     for turn in roll.turns.iter_mut().filter(|it| batch.contains(&it.host)) {
         if turn.alarm.take().is_some() {
             (turn.error, turn.watched_from) = (None, None);

@@ -2,10 +2,13 @@
 
 use crate::{
     dialect::scylla::{
-        cluster::{facts::Facts, view::View},
+        cluster::{
+            facts::Facts,
+            gossip_key::{GOSSIP_KEY, GossipKey},
+            view::View,
+        },
         findings::finding::ExplainedFinding,
         gate::{Gate, answer::Consistency},
-        gossip_key::GossipKey,
     },
     model::{
         finding::Code,
@@ -15,9 +18,6 @@ use crate::{
 use k8s_openapi::jiff::SignedDuration;
 use std::collections::BTreeSet;
 use uuid::Uuid;
-
-/// The key of `scylla.yaml` that keeps the topology on gossip.
-pub(crate) const GOSSIP_KEY: &str = GossipKey::Topology.name();
 
 /// ScyllaDB's upgrade guide checks each node again after this time.
 const RELEASE_PAUSE: SignedDuration = SignedDuration::from_mins(2);

@@ -1,13 +1,9 @@
 //! Words the plan of a roll.
 
-use super::{
-    Batch,
-    ending::STORE,
-    terms::{GOSSIP_KEY, Terms},
-};
+use super::{Batch, ending::STORE, terms::Terms};
 use crate::{
     dialect::scylla::{
-        cluster::{members::Member, view::View, voters::rack},
+        cluster::{gossip_key::GOSSIP_KEY, members::Member, view::View, voters::rack},
         gate::answer::{Caveat, Gap},
     },
     model::{

@@ -8,8 +8,7 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
-        cluster::{liveness::Liveness, view::View},
-        gossip_key::GossipKey,
+        cluster::{gossip_key::GossipKey, liveness::Liveness, view::View},
         roll::{self, Effect, Fault},
     },
     model::{

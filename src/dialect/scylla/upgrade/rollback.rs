@@ -3,8 +3,7 @@
 use super::step::Context;
 use crate::{
     dialect::scylla::{
-        cluster::{release::Release, states::Mode, view::View},
-        gossip_key::GossipKey,
+        cluster::{gossip_key::GossipKey, release::Release, states::Mode, view::View},
         roll::{self, Batch},
     },
     model::{

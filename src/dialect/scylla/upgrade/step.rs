@@ -4,12 +4,12 @@ use crate::{
     dialect::scylla::{
         cluster::{
             facts::{Facts, Migration},
+            gossip_key::GossipKey,
             identity::{belongs, main_cluster},
             release::{Release, Rule},
             view::View,
         },
         findings::releases,
-        gossip_key::GossipKey,
         node::{PlanInput, ScyllaNode},
         procedure::runner::{self, Step, Wait},
         readiness::verdict::Verdict,

@@ -2,7 +2,7 @@
 //! by which it was judged, so of two at once, one is judged again.
 
 use crate::{
-    dialect::scylla::gate::eviction::{Grant, RESERVED_FOR},
+    dialect::scylla::eviction::{Grant, RESERVED_FOR},
     model::error::api_error_text,
     platform::kubernetes::lease::acquired,
 };

@@ -18,8 +18,8 @@ use super::{metrics::Metrics, observed::container_of, pod};
 use crate::{
     dialect::scylla::{
         cluster::view::View,
+        eviction::{Eviction, Stops},
         findings,
-        gate::eviction::{Eviction, Stops},
     },
     model::text::{printable, shortened},
 };

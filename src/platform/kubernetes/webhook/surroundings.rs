@@ -2,7 +2,7 @@
 
 use super::reading::rack;
 use crate::{
-    dialect::scylla::gate::eviction::{Eviction, Successor},
+    dialect::scylla::eviction::{Eviction, Successor},
     model::{error::api_error_text, observe::Configuration},
     platform::kubernetes::{
         inspection, observed::REVISION, pod, scylla_operator, set, template, volume,

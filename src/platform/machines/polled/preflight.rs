@@ -8,7 +8,8 @@ use crate::{
     dialect::scylla::{
         client::{ask::Access, route::Route},
         cluster::{answer::Node, facts::Facts},
-        recovery::{RecoveryPlan, writes::LEADER_KEY},
+        procedure::writes::LEADER_KEY,
+        recovery::RecoveryPlan,
     },
     model::{
         observe::{GroupId, Service},

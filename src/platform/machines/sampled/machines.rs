@@ -2,7 +2,7 @@
 
 use super::{Sampled, reading::Reader};
 use crate::{
-    dialect::scylla::{roll::terms::GOSSIP_KEY, settings::values::top},
+    dialect::scylla::{cluster::gossip_key::GOSSIP_KEY, settings::values::top},
     model::{
         guidance::Needs,
         journal::TurnStage,

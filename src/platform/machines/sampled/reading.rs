@@ -5,9 +5,11 @@ use crate::{
     dialect::scylla::{
         Samples, ScyllaNode,
         client::route::Route,
-        cluster::survey::{Signs, Survey},
+        cluster::{
+            details::Details,
+            survey::{Signs, Survey},
+        },
         placement::Placement,
-        recovery::survivors::Details,
     },
     model::{
         error::Error,

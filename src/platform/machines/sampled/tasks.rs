@@ -2,7 +2,7 @@
 
 use super::{Channels, Sampled, reading::Reader};
 use crate::{
-    dialect::scylla::{client::route::Route, findings::ANY_CHANGE, gossip_key::GossipKey},
+    dialect::scylla::{client::route::Route, cluster::gossip_key::GossipKey, findings::ANY_CHANGE},
     model::{
         act::Failure,
         journal::{Action, MaintenanceTask as Task, Preparation},

@@ -11,17 +11,19 @@ use super::{
     names, names_of_the_lost,
     refusal::{Refusal, no_view},
     survivors::{self, RecoveryStage, Survivor},
-    writes::REPLACE_KEY,
 };
 use crate::{
-    dialect::scylla::cluster::{
-        answer::ReadFailure,
-        facts::{Member, Migration},
-        liveness::{Liveness, Views},
-        placement::{AUTH, INTERNAL, Replication, WHOLE_CLUSTER},
-        quorum::created,
-        release::Behavior,
-        states::Standing,
+    dialect::scylla::{
+        cluster::{
+            answer::ReadFailure,
+            facts::{Member, Migration},
+            liveness::{Liveness, Views},
+            placement::{AUTH, INTERNAL, Replication, WHOLE_CLUSTER},
+            quorum::created,
+            release::Behavior,
+            states::Standing,
+        },
+        procedure::writes::REPLACE_KEY,
     },
     model::{
         finding::RefusalCode,

@@ -10,11 +10,14 @@ use crate::{
             states::Standing,
         },
         placement::{Location, Placement},
-        recovery::{
+        procedure::{
             pods,
-            steps::{NodeRequest, RecoveryStep, Request, StepKind},
-            survivors::{self, Survivor},
+            request::{NodeRequest, Request},
             writes::REPLACE_KEY,
+        },
+        recovery::{
+            steps::{RecoveryStep, StepKind},
+            survivors::{self, Survivor},
         },
     },
     model::{journal::LeaderPlan, observe::HostId, setback::Setback, text::listed},

@@ -13,10 +13,13 @@ use super::LeaderRecovery;
 use crate::{
     dialect::scylla::{
         cluster::release::Behavior,
-        recovery::{
-            steps::{NodeRequest, RecoveryStep, Request, StepKind, isolate},
-            survivors::Survivor,
+        procedure::{
+            request::{NodeRequest, Request},
             writes::LEADER_KEY,
+        },
+        recovery::{
+            steps::{RecoveryStep, StepKind, isolate},
+            survivors::Survivor,
         },
     },
     model::{

@@ -6,10 +6,11 @@ use crate::{
         findings::finding::Remedy,
         node::PlanInput,
         observation,
-        recovery::{
-            steps::{NodeRequest, Request, StepKind},
+        procedure::{
+            request::{NodeRequest, Request},
             writes::LEADER_KEY,
         },
+        recovery::steps::StepKind,
     },
     model::{
         blocker::Blocker,

@@ -4,9 +4,9 @@ use crate::{
     dialect::scylla::{
         node::PlanInput,
         observation::commands,
-        recovery::{
+        procedure::{
             pods,
-            steps::{NodeRequest, Request},
+            request::{NodeRequest, Request},
         },
     },
     model::{

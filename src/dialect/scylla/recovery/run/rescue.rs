@@ -5,8 +5,10 @@ use super::{absent, task};
 use crate::{
     dialect::scylla::{
         node::PlanInput,
-        procedure::runner,
-        recovery::writes::{LEADER_KEY, REPLACE_KEY},
+        procedure::{
+            runner,
+            writes::{LEADER_KEY, REPLACE_KEY},
+        },
     },
     model::{
         blocker::Blocker,

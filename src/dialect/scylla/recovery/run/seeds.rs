@@ -4,7 +4,8 @@ use super::due;
 use crate::{
     dialect::scylla::{
         node::PlanInput,
-        recovery::{RecoveryInput, pods::NAME_LABEL, refusal::Refusal},
+        procedure::pods::NAME_LABEL,
+        recovery::{RecoveryInput, refusal::Refusal},
     },
     model::{
         finding::RefusalCode,

@@ -8,11 +8,14 @@ use crate::{
         node::PlanInput,
         observation::answers,
         placement::Placement,
-        procedure::runner::{self, Begun, Count, Step, Task, Wait},
+        procedure::{
+            request::{NodeRequest, Request},
+            runner::{self, Begun, Count, Step, Task, Wait},
+            writes::{LEADER_KEY, REPLACE_KEY},
+        },
         recovery::{
             self,
-            steps::{NodeRequest, RecoveryStep, Request, StepKind},
-            writes::{LEADER_KEY, REPLACE_KEY},
+            steps::{RecoveryStep, StepKind},
         },
     },
     model::{

@@ -4,7 +4,7 @@ use super::{checks, drift::Drift};
 use crate::{
     dialect::scylla::{
         cluster::view::View,
-        gate::eviction::RESERVED_FOR,
+        eviction::RESERVED_FOR,
         procedure::runner::Wait,
         roll::{self, Batch},
         upgrade::{rollback, step::Context},

@@ -19,7 +19,7 @@ const PARTITIONS: [(&str, &str); 3] =
 const DISCOVERY: (&str, &str) = ("discovery", "peers");
 
 /// With its next start, the node begins the move of the schema anew.
-pub(super) const DELETE_STATE: &str = "DELETE value FROM system.scylla_local WHERE key = \
+pub(crate) const DELETE_STATE: &str = "DELETE value FROM system.scylla_local WHERE key = \
                                        'group0_upgrade_state' IF value = 'recovery'";
 
 /// The setting that names the survivor which founds the new group 0.

@@ -1,23 +1,21 @@
 //! Decides whether a pod may be evicted. Beside the facts of the nodes, it counts the stops that they cannot show
 //! yet: deleted pods, and evictions that were granted a moment ago.
 
-use super::answer::{LOWER_NEEDS, Objection};
-use crate::{
-    dialect::scylla::{
-        cluster::{
-            members::{Member, State},
-            states::Work,
-            view::View,
-        },
-        findings::{self, STUCK_AFTER},
-        roll::{self, terms::Terms},
+use super::{
+    cluster::{
+        members::{Member, State},
+        states::Work,
+        view::View,
     },
-    model::{
-        crd::Group0Upgrade,
-        journal::{Action, Journal, TurnStage},
-        request::Goal,
-        text::listed,
-    },
+    findings::{self, STUCK_AFTER},
+    gate::answer::{LOWER_NEEDS, Objection},
+    roll::{self, terms::Terms},
+};
+use crate::model::{
+    crd::Group0Upgrade,
+    journal::{Action, Journal, TurnStage},
+    request::Goal,
+    text::listed,
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};

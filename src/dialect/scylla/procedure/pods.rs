@@ -64,7 +64,7 @@ pub(crate) fn isolation_by(kubectl: &str, namespace: &str, pod: &str, claims: &[
 }
 
 /// Returns the command after which a change of this pod's template restarts no pod.
-pub(super) fn without_rollout(kubectl: &str, namespace: &str, pod: &str) -> String {
+pub(crate) fn without_rollout(kubectl: &str, namespace: &str, pod: &str) -> String {
     const PATCH: &str = r#"{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}"#;
     let set = pod.rsplit_once('-').map_or(pod, |(set, _)| set);
     format!("{kubectl} patch -n {namespace} statefulset/{set} -p '{PATCH}'")
@@ -82,7 +82,7 @@ pub(crate) fn parallel_start(kubectl: &str, set: &str) -> String {
 
 /// Returns the commands that start a new node in this pod. The NetworkPolicy that isolates the pod
 /// is deleted last, because the lost node can return as long as its volume claim exists.
-pub(super) fn replacement(kubectl: &str, namespace: &str, pod: &str) -> Vec<String> {
+pub(crate) fn replacement(kubectl: &str, namespace: &str, pod: &str) -> Vec<String> {
     emptying(kubectl, namespace, pod, [format!("data-{pod}").as_str()])
 }
 

@@ -1,7 +1,7 @@
 //! The two keys of `scylla.yaml` that keep metadata on gossip. A release obeys at most one of them. Once every
 //! node has run without its effect, no node starts with it again.
 
-use super::cluster::{
+use super::{
     facts::Facts,
     release::{Behavior, Release},
 };
@@ -10,6 +10,9 @@ use crate::model::{
     observe::{Configuration, PodName},
     request::{Goal, Settings},
 };
+
+/// The key of `scylla.yaml` that keeps the topology on gossip.
+pub(crate) const GOSSIP_KEY: &str = GossipKey::Topology.name();
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum GossipKey {
