@@ -6,9 +6,11 @@ use super::{
     help,
     kubectl::args::{ExplainArguments, Plugin},
     local::args::LocalCommand,
-    machines::args::{MoveArguments, RecoverArguments},
-    roll::args::{RollArguments, UpgradeArguments},
+    move_topology::args::MoveArguments,
+    recover::args::RecoverArguments,
+    roll::args::RollArguments,
     terminal::{WIDTH, text_width, wrapped},
+    upgrade::args::UpgradeArguments,
 };
 use crate::{model::manual, platform::kubernetes::RunArguments};
 use clap::{Args, Parser, Subcommand};

@@ -11,8 +11,11 @@ pub mod kubectl;
 pub mod line;
 pub mod local;
 pub mod machines;
+mod move_topology;
+mod recover;
 pub mod roll;
 #[cfg(feature = "simulation")]
 pub mod simulation;
 pub mod terminal;
+mod upgrade;
 mod words;

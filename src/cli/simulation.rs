@@ -4,8 +4,9 @@
 use super::{
     check::{args::Lost, ssh::Warnings},
     driver::{console::Console, drive, recovery::Recovery, roll::Rolling},
-    machines::{args::RecoverArguments, recovery_object, valid},
-    roll::args::{RollArguments, UpgradeArguments},
+    recover::{args::RecoverArguments, recovery_object, valid},
+    roll::args::RollArguments,
+    upgrade::args::UpgradeArguments,
 };
 use crate::{
     dialect::{

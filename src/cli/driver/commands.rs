@@ -2,10 +2,8 @@
 
 use crate::{
     cli::{
-        check::args::CheckArguments,
-        machines::args::RecoverArguments,
-        roll::args::{RollArguments, UpgradeArguments},
-        words,
+        check::args::CheckArguments, recover::args::RecoverArguments, roll::args::RollArguments,
+        upgrade::args::UpgradeArguments, words,
     },
     model::{
         open_run::{OpenRun, RunCommand},

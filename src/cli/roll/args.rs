@@ -1,16 +1,16 @@
-//! The arguments of `roll` and `upgrade`.
+//! The arguments of `roll`. `upgrade` has the same [`Options`].
 
 use super::values::{command, key, moment, risks, script, setting};
 use crate::{
     cli::{
         check::args::{CheckArguments, seconds},
         health::args::{GateOptions, code, time},
-        machines::args::on_machines,
+        machines::on_machines,
     },
     model::{
         error::Error,
         finding::Code,
-        request::{BeforeLast, Changes, Origin, Request, Risk, Settings, Target},
+        request::{BeforeLast, Changes, Origin, Request, Risk, Settings},
     },
     platform::machines::host::hooks::Hooks,
 };
@@ -18,13 +18,16 @@ use clap::{Arg, Args};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::{io::IsTerminal as _, num::NonZeroUsize, path::PathBuf, time::Duration};
 
-const AFTER_HELP: &str = "After a kill, run the same command again.\n\nExit code: 0 if all that \
+// The public path of the arguments of `upgrade`.
+pub use crate::cli::upgrade::args::UpgradeArguments;
+
+pub(in crate::cli) const AFTER_HELP: &str = "After a kill, run the same command again.\n\nExit code: 0 if all that \
                           you asked for is done, or with --dry-run could be done; 1 if something \
                           forbids the plan; 2 if it has failed or stopped; 3 if it was not \
                           confirmed.";
 
 /// These options take the change from the journal.
-const OF_THE_JOURNAL: [&str; 3] = ["rollback", "resume", "abandon"];
+pub(in crate::cli) const OF_THE_JOURNAL: [&str; 3] = ["rollback", "resume", "abandon"];
 
 /// Arguments of `roll`.
 #[derive(Args, Debug)]
@@ -53,34 +56,9 @@ pub struct RollArguments {
     pub(super) options: Options,
 }
 
-/// Arguments of `upgrade`.
-#[derive(Args, Debug)]
-#[command(override_usage = "group0-operator upgrade [OPTIONS] --hosts <HOST> --ssh")]
-#[command(about = None, long_about = None, mut_args = adapted, after_help = AFTER_HELP)]
-pub struct UpgradeArguments {
-    /// Go on to this release, such as 2026.2 or 2026.2.5.
-    #[arg(long, value_name = "RELEASE", group = "direction", conflicts_with_all = OF_THE_JOURNAL)]
-    pub(super) to: Option<Target>,
-    /// Installs $RELEASE: apt, dnf, a command, or a local script as @FILE. It runs as root on each machine, while
-    /// its node is stopped. With --stop, it runs here, and gets $NODE.
-    #[arg(long, value_name = "COMMAND", requires = "direction", value_parser = command)]
-    pub(super) install: Option<String>,
-    /// Only install the release, and leave the topology on gossip. 2026.1 is the last release that allows this.
-    #[arg(long, requires = "to", conflicts_with_all = OF_THE_JOURNAL)]
-    postpone_move: bool,
-    /// Restart only nodes of this data centre, and end the run before any other.
-    #[arg(long, alias = "datacenter", value_name = "NAME", conflicts_with = "rollback")]
-    data_center: Option<String>,
-    /// The tables of the snapshot that each node gets before the install.
-    #[arg(long, value_name = "TABLES", default_value = "all", value_parser = ["all", "system"])]
-    snapshot: String,
-    #[command(flatten)]
-    pub(super) options: Options,
-}
-
 /// The options of both commands.
 #[derive(Args, Debug)]
-pub(super) struct Options {
+pub(in crate::cli) struct Options {
     /// Only show the plan, or what forbids it. Needs no ssh.
     #[arg(long)]
     pub dry_run: bool,
@@ -92,7 +70,7 @@ pub(super) struct Options {
     pub yes: bool,
     /// Undo an unfinished upgrade, or the settings of the last roll. A failed node goes first, also if it is down.
     #[arg(long, group = "direction", conflicts_with_all = ["stop_after", "stop_before_last", "check", "from"])]
-    rollback: bool,
+    pub rollback: bool,
     /// Continue the unfinished run, even if another person began it.
     #[arg(long, conflicts_with_all = ["rollback", "prepare", "from"])]
     resume: bool,
@@ -102,7 +80,7 @@ pub(super) struct Options {
     /// Runs as root on each machine, while its node still serves. It must not stop the node, needs no drain, and may run
     /// again after a kill. With --restart or --stop, it runs here, and gets $NODE. @FILE sends a local script.
     #[arg(long, value_name = "COMMAND", value_parser = command)]
-    prepare: Option<String>,
+    pub prepare: Option<String>,
     /// The node that goes first. The default is one with clients.
     #[arg(long, value_name = "NODE")]
     pub first: Option<String>,
@@ -149,7 +127,7 @@ pub(super) struct Options {
 }
 
 impl Options {
-    fn request(&self, origin: Origin, mut changes: Changes) -> Result<Request, Error> {
+    pub fn request(&self, origin: Origin, mut changes: Changes) -> Result<Request, Error> {
         changes.prepare.clone_from(&self.prepare);
         for name in changes.prepare.iter().chain(&changes.install) {
             if let Some(path) = name.strip_prefix('@') {
@@ -234,32 +212,7 @@ impl RollArguments {
     }
 }
 
-impl UpgradeArguments {
-    pub(in crate::cli) fn request(&self) -> Result<Request, Error> {
-        if self.to.is_some() && self.install.is_none() && !self.options.dry_run {
-            return Err(Error::mistake(
-                "--to needs --install: apt, dnf, or your command that installs the release",
-            ));
-        } else if self.to.is_none() && !self.options.rollback && self.options.prepare.is_some() {
-            return Err(Error::mistake("--prepare runs before an install, so it needs --to"));
-        } else if let Some(to) = self.to.filter(|it| self.postpone_move && !it.starts_on_gossip()) {
-            return Err(Error::mistake(format!(
-                "a node of {to} starts only after the move to Raft; leave --postpone-move out"
-            )));
-        }
-        let changes = Changes { install: self.install.clone(), ..Changes::default() };
-        Ok(Request {
-            is_upgrade: !self.options.rollback,
-            target: self.to,
-            data_center: self.data_center.clone(),
-            postpones_move: self.postpone_move,
-            snapshots_only_system: self.snapshot == "system",
-            ..self.options.request(Origin::Upgrade, changes)?
-        })
-    }
-}
-
-fn adapted(option: Arg) -> Arg {
+pub(in crate::cli) fn adapted(option: Arg) -> Arg {
     match option.get_id().as_str() {
         "wait" => option.help(
             "How long to wait while something forbids the next step. The default is 10m once the \

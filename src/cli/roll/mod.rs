@@ -1,8 +1,9 @@
-//! `roll` and `upgrade`: turns their options into a request for the engine.
+//! `roll` restarts the nodes of a ScyllaDB cluster on machines. It turns its options into a request
+//! for the engine.
 
 pub mod args;
 mod reader;
-mod values;
+pub(super) mod values;
 
 use super::{
     check::{
@@ -35,10 +36,13 @@ use crate::{
         sampled::{Channels, Sampled, journal::RollJournal},
     },
 };
-use args::{Options, RollArguments, UpgradeArguments};
+use args::{Options, RollArguments};
 use reader::MemberReader;
 use std::collections::BTreeSet;
 use uuid::Uuid;
+
+// The public path of the command `upgrade`.
+pub use super::upgrade::upgrade;
 
 /// Restarts nodes. Returns the exit code.
 pub async fn run(arguments: &RollArguments) -> Result<u8, Error> {
@@ -48,15 +52,8 @@ pub async fn run(arguments: &RollArguments) -> Result<u8, Error> {
     .await
 }
 
-/// Does all that is left before the next release, and installs that. Returns the exit code.
-pub async fn upgrade(arguments: &UpgradeArguments) -> Result<u8, Error> {
-    with_result(arguments.options.cluster.output, async |events| {
-        Box::pin(start(&arguments.options, arguments.request()?, None, events)).await
-    })
-    .await
-}
-
-async fn start(
+/// Runs a request. `roll` is `None` for an upgrade.
+pub(super) async fn start(
     options: &Options,
     mut request: Request,
     roll: Option<&RollArguments>,

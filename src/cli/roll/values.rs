@@ -8,7 +8,7 @@ use std::{fs::File, io::Read as _};
 /// A script travels as one argument of `sh`, which Linux limits to 128 KiB.
 const SCRIPT_MAX: u64 = 64 << 10;
 
-pub(super) fn key(text: &str) -> Result<String, &'static str> {
+pub(in crate::cli) fn key(text: &str) -> Result<String, &'static str> {
     let is_name = |it: &str| {
         !it.is_empty() && it.bytes().all(|it| it.is_ascii_alphanumeric() || b"_-".contains(&it))
     };
@@ -18,7 +18,7 @@ pub(super) fn key(text: &str) -> Result<String, &'static str> {
         .ok_or("give KEY or MAP.KEY, with letters, digits, _ and -")
 }
 
-pub(super) fn setting(text: &str) -> Result<(String, String), &'static str> {
+pub(in crate::cli) fn setting(text: &str) -> Result<(String, String), &'static str> {
     let (name, value) = text.split_once('=').ok_or("give KEY=VALUE")?;
     let parsed = serde_saphyr::from_str::<serde_json::Value>(&format!("key: {value}"));
     if value.contains(char::is_control) || !parsed.is_ok_and(|it| !it["key"].is_null()) {
@@ -28,23 +28,23 @@ pub(super) fn setting(text: &str) -> Result<(String, String), &'static str> {
     Ok((key(name.trim())?, value.trim().into()))
 }
 
-pub(super) fn command(text: &str) -> Result<String, &'static str> {
+pub(in crate::cli) fn command(text: &str) -> Result<String, &'static str> {
     (!text.trim().is_empty()).then(|| text.into()).ok_or("the command is empty")
 }
 
 /// A time of day alone would mean tomorrow to a retry that comes a minute late.
-pub(super) fn moment(text: &str) -> Result<Timestamp, &'static str> {
+pub(in crate::cli) fn moment(text: &str) -> Result<Timestamp, &'static str> {
     let from_now = || Timestamp::now().checked_add(text.parse::<SignedDuration>().ok()?).ok();
     text.parse().ok().or_else(from_now).ok_or("give a time with its date and its offset, such as 2027-03-01T05:30+01:00, or a duration such as 4h")
 }
 
-pub(super) fn risks() -> impl TypedValueParser<Value = Risk> {
+pub(in crate::cli) fn risks() -> impl TypedValueParser<Value = Risk> {
     PossibleValuesParser::new(Risk::ALL.map(Risk::name))
         .try_map(|name| Risk::ALL.into_iter().find(|it| it.name() == name).ok_or("no such risk"))
 }
 
 /// Returns the text of a local script, as a shell needs it.
-pub(super) fn script(path: &str) -> Result<String, Error> {
+pub(in crate::cli) fn script(path: &str) -> Result<String, Error> {
     let wrong = |why: &str| Error::mistake(printable(&format!("the script {path} {why}")));
     let mut bytes = Vec::new();
     let read = File::open(path).and_then(|it| it.take(SCRIPT_MAX + 1).read_to_end(&mut bytes));

@@ -1,23 +1,23 @@
-//! `recover` and `move-topology`: the operator's engine on a ScyllaDB cluster on machines, with a
-//! person at the terminal in place of the `Group0Upgrade`.
+//! `recover` runs the operator's recovery on a ScyllaDB cluster on machines, with a person at the
+//! terminal in place of the `Group0Upgrade`.
 
-pub mod args;
+pub(super) mod args;
 mod routes;
 
 use super::{
     check::{
-        args::{CheckArguments, Lost},
+        args::Lost,
         recovery::{among_lost, refused, situation},
-        source::{Cluster, Purpose, Source},
+        source::{Cluster, Source},
     },
     driver::{
         abandon::abandon,
         console::Console,
         drive,
-        end::{FORBIDDEN, NOT_CONFIRMED, NOT_NEEDED, RECOVERY_REFUSED, with_result},
+        end::{NOT_CONFIRMED, NOT_NEEDED, RECOVERY_REFUSED, with_result},
         recovery::{ARE_OFF, Recovery},
-        topology::Move,
     },
+    machines::{demand_hosts, machines, read},
     terminal::Output,
 };
 use crate::{
@@ -29,27 +29,21 @@ use crate::{
         observe::HostId,
         outline::Section,
         progress::{End, Event, Events},
-        text::printable,
     },
     platform::machines::{
         file::{JournalFile, beside},
         host::hooks::Hooks,
-        polled::Machines,
         record::{
             Recorded as _,
-            copies::Copies,
             keeper::{Keeper, Media},
             store::{Opening, Store},
         },
         standin::new_object,
     },
 };
-use args::{MoveArguments, RecoverArguments};
+use args::RecoverArguments;
 use k8s_openapi::jiff::Timestamp;
-use std::{
-    collections::BTreeSet,
-    path::{Path, PathBuf},
-};
+use std::{collections::BTreeSet, path::PathBuf};
 use uuid::Uuid;
 
 const WITHOUT_JOURNAL: &str = "The survivors have left the group 0 of the lost hosts, and this run has no journal of that. So the loss is not known here, nor whether the data was repaired. Give the journal of that recovery with --journal. Otherwise repair all data at the end, and restore from a backup the tables whose replicas were all lost.";
@@ -270,104 +264,4 @@ fn to_replace(
         .difference(&removed)
         .filter(|it| approved(**it).unwrap_or(arguments.add_nodes || arguments.replace.is_some()));
     Ok(by_default.copied().chain(replaced).collect())
-}
-
-/// Moves the topology of a cluster to Raft. Returns the exit code.
-pub async fn move_topology(arguments: &MoveArguments) -> Result<u8, Error> {
-    with_result(arguments.cluster.output, |events| start_move(arguments, events)).await
-}
-
-async fn start_move(arguments: &MoveArguments, events: Events) -> Result<End, Error> {
-    demand_hosts(&arguments.cluster)?;
-    let (file, stored) = JournalFile::open(&arguments.journal)?;
-    let (source, cluster) = read(&arguments.cluster, stored.as_ref(), None).await?;
-    let is_open = |it: &Group0Upgrade| {
-        it.status
-            .as_ref()
-            .is_some_and(|it| it.point_of_no_return_at.is_some() && it.completed_at.is_none())
-    };
-    let (stored, console) =
-        (stored.filter(is_open), Console::new(events, arguments.yes, cluster.title()));
-    if let Some(why) =
-        routes::against_move(&cluster, source.ssh.is_some()).filter(|_| stored.is_none())
-    {
-        console.events.say(why);
-        return Ok(FORBIDDEN);
-    }
-    // The nodes show all of a move, so it has no record.
-    let opening = Opening {
-        command: "move-topology",
-        file: Some(file),
-        is_dry_run: false,
-        copies: Copies::default(),
-        events: console.events.clone(),
-    };
-    let (keeper, _) = Keeper::open(opening).await?;
-    let hooks = Hooks { unit: arguments.unit.clone(), only_reads: true, ..Hooks::default() };
-    let mut site = machines(
-        (keeper, stored.unwrap_or_else(new_object)),
-        &source,
-        cluster,
-        hooks,
-        console.events.clone(),
-    );
-    drive(&mut site, Move::default(), console, source.warnings).await
-}
-
-/// Begins to poll the members of this cluster.
-fn machines(
-    mut journal: (Keeper<Store>, Group0Upgrade),
-    source: &Source,
-    cluster: Cluster,
-    hooks: Hooks,
-    events: Events,
-) -> Machines {
-    let mut commands = source.commands(&cluster);
-    commands.0.unit.clone_from(&hooks.unit);
-    let (access, routes) = (source.settings.access.clone(), cluster.found.routes);
-    journal.1.spec.deadlines.rpc = access.limit.into();
-    let members = cluster.survey.nodes.into_iter().filter(|node| node.host_id.is_some());
-    let nodes =
-        members.filter_map(|it| Some((it.name.clone(), routes.get(&it.name)?.clone(), it.host_id)));
-    let mut site = Machines::new(journal, access, nodes.collect(), hooks, events);
-    (site.ssh, site.commands) = (source.ssh.clone(), commands);
-    site
-}
-
-fn demand_hosts(arguments: &CheckArguments) -> Result<(), Error> {
-    if arguments.hosts.is_empty() {
-        return Err(Error::mistake(
-            "give the address of a node with --hosts or --context; in Kubernetes, a Group0Upgrade \
-             does this",
-        ));
-    }
-    Ok(())
-}
-
-/// Finds the cluster, and makes sure that a stored journal is its own.
-async fn read(
-    arguments: &CheckArguments,
-    stored: Option<&Group0Upgrade>,
-    save: Option<&Path>,
-) -> Result<(Source, Cluster), Error> {
-    let mut source = Source::of(arguments).await?.saving(arguments.save.as_deref().or(save))?;
-    let cluster = source.read(Purpose::Recovery).await?.swap_remove(0);
-    let nodes = &cluster.survey.nodes;
-    if let Some(Err(why)) = nodes.first().map(|it| &it.answer).filter(|_| cluster.name().is_none())
-    {
-        return Err(Error::mistake(printable(&format!(
-            "no node can be read: {why}. If it is starting, try again"
-        ))));
-    }
-    let journal = stored.and_then(|it| it.status.as_ref()?.journal.as_deref());
-    let known: BTreeSet<_> =
-        journal.iter().flat_map(|it| it.nodes.values()).filter_map(|it| it.host).collect();
-    if !known.is_empty()
-        && !nodes.iter().any(|node| known.iter().any(|host| node.host_id == Some(host.0)))
-    {
-        return Err(Error::mistake(
-            "the journal belongs to another cluster; give another file with --journal",
-        ));
-    }
-    Ok((source, cluster))
 }

@@ -5,15 +5,8 @@ use crate::{
         source::{Cluster, Source},
         space,
     },
-    dialect::scylla::{
-        client::ask::Access,
-        cluster::{answer::Node, facts::Migration},
-        recovery::RecoveryPlan,
-    },
-    model::{
-        outline::item,
-        text::{listed, printable},
-    },
+    dialect::scylla::{client::ask::Access, cluster::answer::Node, recovery::RecoveryPlan},
+    model::{outline::item, text::printable},
     platform::machines::{
         host::hooks::Hooks,
         polled::{preflight, views},
@@ -57,24 +50,4 @@ pub(super) async fn of_recovery(
         .await
         .map(|ways| ways.into_iter().chain(space.iter().map(item)).collect())
         .map_err(|lines| [vec![heading.into()], lines].concat())
-}
-
-/// Returns why the move cannot be requested from here. Only a node's own REST API shows its repairs.
-pub(super) fn against_move(cluster: &Cluster, has_ssh: bool) -> Option<String> {
-    let answering = || cluster.survey.nodes.iter().filter(|node| node.answer.is_ok());
-    let is_left = answering().flat_map(|it| &it.answer).all(|it| it.topology == Migration::NotYet);
-    let without: Vec<_> =
-        answering().filter(|it| it.api.mode.is_none()).map(|it| &it.name).collect();
-    let remedy = if has_ssh {
-        "Make --ssh work for these machines, and check --api-port"
-    } else {
-        "ScyllaDB offers it only on 127.0.0.1 by default. Add --ssh"
-    };
-    (is_left && !without.is_empty()).then(|| {
-        format!(
-            "Nothing was changed. The move needs the REST API of {}, which cannot be reached. \
-             {remedy}.",
-            listed(&without)
-        )
-    })
 }

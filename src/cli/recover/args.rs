@@ -1,10 +1,13 @@
-//! The arguments of `recover` and `move-topology`.
+//! The arguments of `recover`.
 
 use crate::{
-    cli::check::args::{CheckArguments, Lost},
-    platform::machines::host::hooks::{Hooks, unit},
+    cli::{
+        check::args::{CheckArguments, Lost},
+        machines::on_machines,
+    },
+    platform::machines::host::hooks::Hooks,
 };
-use clap::{Arg, Args};
+use clap::Args;
 use std::path::PathBuf;
 use uuid::Uuid;
 
@@ -75,30 +78,4 @@ pub struct RecoverArguments {
     /// the REST API cannot be reached from here.
     #[arg(long, value_name = "COMMAND")]
     pub(super) nodetool: Option<String>,
-}
-
-/// Arguments of `move-topology`.
-#[derive(Args, Debug)]
-#[command(override_usage = "group0-operator move-topology [OPTIONS] --hosts <HOST>")]
-#[command(about = None, long_about = None, mut_args = on_machines, after_help = "After a kill, run the same command again.\n\n\
-    Exit code: 0 if the topology is on Raft, 1 if something must be done first, 2 if the command has \
-    failed, 3 if the move was not confirmed.")]
-pub struct MoveArguments {
-    /// The file that keeps the progress.
-    #[arg(long, value_name = "FILE", default_value = "group0-move.json")]
-    pub(super) journal: PathBuf,
-    /// Do not ask. With this you confirm that nobody changes the schema, repairs, or adds nodes.
-    #[arg(short, long)]
-    pub(super) yes: bool,
-    /// The systemd unit by which --ssh finds scylla.yaml. The default is scylla-server.
-    #[arg(long, value_name = "NAME", value_parser = unit)]
-    pub(super) unit: Option<String>,
-    #[command(flatten)]
-    pub(super) cluster: CheckArguments,
-}
-
-/// Hides the options of `check` that mean nothing for a live cluster on machines.
-pub(crate) fn on_machines(option: Arg) -> Arg {
-    let others = ["namespace", "kubeconfig", "as_user", "as_groups", "credentials_secret", "from"];
-    if others.contains(&option.get_id().as_str()) { option.hide(true) } else { option }
 }

@@ -1,0 +1,88 @@
+//! Connects a command to a ScyllaDB cluster on machines.
+
+use super::check::{
+    args::CheckArguments,
+    source::{Cluster, Purpose, Source},
+};
+use crate::{
+    model::{crd::Group0Upgrade, error::Error, progress::Events, text::printable},
+    platform::machines::{
+        host::hooks::Hooks,
+        polled::Machines,
+        record::{keeper::Keeper, store::Store},
+    },
+};
+use clap::Arg;
+use std::{collections::BTreeSet, path::Path};
+
+// The public paths of two commands.
+pub use super::{move_topology::move_topology, recover::recover};
+
+/// The arguments of `recover` and `move-topology`.
+pub mod args {
+    pub use crate::cli::{move_topology::args::MoveArguments, recover::args::RecoverArguments};
+}
+
+/// Begins to poll the members of this cluster.
+pub(super) fn machines(
+    mut journal: (Keeper<Store>, Group0Upgrade),
+    source: &Source,
+    cluster: Cluster,
+    hooks: Hooks,
+    events: Events,
+) -> Machines {
+    let mut commands = source.commands(&cluster);
+    commands.0.unit.clone_from(&hooks.unit);
+    let (access, routes) = (source.settings.access.clone(), cluster.found.routes);
+    journal.1.spec.deadlines.rpc = access.limit.into();
+    let members = cluster.survey.nodes.into_iter().filter(|node| node.host_id.is_some());
+    let nodes =
+        members.filter_map(|it| Some((it.name.clone(), routes.get(&it.name)?.clone(), it.host_id)));
+    let mut site = Machines::new(journal, access, nodes.collect(), hooks, events);
+    (site.ssh, site.commands) = (source.ssh.clone(), commands);
+    site
+}
+
+pub(super) fn demand_hosts(arguments: &CheckArguments) -> Result<(), Error> {
+    if arguments.hosts.is_empty() {
+        return Err(Error::mistake(
+            "give the address of a node with --hosts or --context; in Kubernetes, a Group0Upgrade \
+             does this",
+        ));
+    }
+    Ok(())
+}
+
+/// Finds the cluster, and makes sure that a stored journal is its own.
+pub(super) async fn read(
+    arguments: &CheckArguments,
+    stored: Option<&Group0Upgrade>,
+    save: Option<&Path>,
+) -> Result<(Source, Cluster), Error> {
+    let mut source = Source::of(arguments).await?.saving(arguments.save.as_deref().or(save))?;
+    let cluster = source.read(Purpose::Recovery).await?.swap_remove(0);
+    let nodes = &cluster.survey.nodes;
+    if let Some(Err(why)) = nodes.first().map(|it| &it.answer).filter(|_| cluster.name().is_none())
+    {
+        return Err(Error::mistake(printable(&format!(
+            "no node can be read: {why}. If it is starting, try again"
+        ))));
+    }
+    let journal = stored.and_then(|it| it.status.as_ref()?.journal.as_deref());
+    let known: BTreeSet<_> =
+        journal.iter().flat_map(|it| it.nodes.values()).filter_map(|it| it.host).collect();
+    if !known.is_empty()
+        && !nodes.iter().any(|node| known.iter().any(|host| node.host_id == Some(host.0)))
+    {
+        return Err(Error::mistake(
+            "the journal belongs to another cluster; give another file with --journal",
+        ));
+    }
+    Ok((source, cluster))
+}
+
+/// Hides the options of `check` that mean nothing for a live cluster on machines.
+pub(crate) fn on_machines(option: Arg) -> Arg {
+    let others = ["namespace", "kubeconfig", "as_user", "as_groups", "credentials_secret", "from"];
+    if others.contains(&option.get_id().as_str()) { option.hide(true) } else { option }
+}

@@ -1,0 +1,16 @@
+//! `upgrade` takes a ScyllaDB cluster on machines to Raft and to its next release. It starts as a
+//! [`roll`] does, with another request.
+
+pub(super) mod args;
+
+use super::{driver::end::with_result, roll};
+use crate::model::error::Error;
+use args::UpgradeArguments;
+
+/// Does all that is left before the next release, and installs that. Returns the exit code.
+pub async fn upgrade(arguments: &UpgradeArguments) -> Result<u8, Error> {
+    with_result(arguments.options.cluster.output, async |events| {
+        Box::pin(roll::start(&arguments.options, arguments.request()?, None, events)).await
+    })
+    .await
+}
