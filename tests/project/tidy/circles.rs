@@ -2,6 +2,7 @@
 //! understand a module without reading the modules that import it.
 //!
 //! An import of a re-exported name counts as an import from the module that defines the name.
+//! A path inside a function or a type counts as an import, too. A module may use its parents.
 
 use crate::tidy::code::Code;
 use std::collections::{BTreeMap, BTreeSet};
@@ -42,8 +43,8 @@ pub fn is_test(path: &str) -> bool {
     path.ends_with("/tests.rs") || path.contains("/recorded/") || path.contains("/simulator/")
 }
 
-/// Returns the module of a file: `plan::recovery::steps` for `plan/recovery/steps.rs`, and `plan`
-/// for `plan/mod.rs`.
+/// Returns the module of a file: `model::crd::spec` for `model/crd/spec.rs`, and `model` for
+/// `model/mod.rs`.
 pub fn module(path: &str) -> Vec<String> {
     let path = path.trim_end_matches('/').trim_end_matches(".rs").trim_end_matches("/mod");
     path.split('/').map(str::to_owned).collect()
@@ -77,25 +78,59 @@ pub fn absolute(module: &[String], path: &str) -> Vec<String> {
 type Exports = BTreeMap<Vec<String>, BTreeMap<String, Vec<String>>>;
 
 /// Returns the modules from which this module imports names. Ignores the modules that contain it.
-fn imported(module: &Vec<String>, code: &Code, exports: &Exports) -> BTreeSet<Vec<String>> {
-    let paths =
-        code.imports.iter().map(|(path, _)| path).filter(|path| {
-            ["super", "crate"].contains(&path.split("::").next().unwrap_or_default())
-        });
-    let found = paths.filter_map(|path| defining(absolute(module, path), exports));
-    found.filter(|other| other != module && !module.starts_with(other)).collect()
+fn imported(module: &[String], code: &Code, exports: &Exports) -> BTreeSet<Vec<String>> {
+    let mut modules = BTreeSet::new();
+    for path in &code.paths {
+        // A re-export counts only where its name is used.
+        if code.imports.contains(&(path.clone(), true)) {
+            continue;
+        }
+
+        let path = expanded(path, code);
+        if is_ours(&path) {
+            modules.insert(defining(&absolute(module, &path), exports));
+        }
+    }
+
+    modules.retain(|other| !module.starts_with(other));
+    modules
 }
 
-/// Returns the module that defines the last name of this path.
-fn defining(path: Vec<String>, exports: &Exports) -> Option<Vec<String>> {
-    if exports.contains_key(&path) {
-        return Some(path);
+/// Whether a path leads into this crate, from its root or from a parent module.
+pub fn is_ours(path: &str) -> bool {
+    path.starts_with("crate::") || path.starts_with("super::")
+}
+
+/// Replaces the first name of a path by its import: `super::a::b` for `a::b` after `use super::a`.
+fn expanded(path: &str, code: &Code) -> String {
+    let first = path.split_once("::").map_or(path, |(first, _)| first);
+    for (import, _) in &code.imports {
+        if let Some((parent, name)) = import.trim_end_matches("::self").rsplit_once("::")
+            && name == first
+        {
+            return format!("{parent}::{path}");
+        }
     }
-    let (name, owner) = path.split_last()?;
-    match exports.get(owner)?.get(name) {
-        Some(from) => exports.contains_key(from).then(|| from.clone()),
-        None => Some(owner.to_vec()),
+    path.to_owned()
+}
+
+/// Returns the module that defines the item of this path. The path may go on to a method or a
+/// variant.
+fn defining(path: &[String], exports: &Exports) -> Vec<String> {
+    let mut module = Vec::new();
+    for (at, name) in path.iter().enumerate() {
+        let child = [&module, &path[at..=at]].concat();
+        if exports.contains_key(&child) {
+            module = child;
+        } else if let Some(source) = exports.get(&module).and_then(|names| names.get(name))
+            && *source != module
+        {
+            return defining(&[source, &path[at..]].concat(), exports);
+        } else {
+            break;
+        }
     }
+    module
 }
 
 /// Returns the shortest chain of imports from a module back to itself, if there is one.
@@ -155,4 +190,26 @@ fn a_circle_is_found_also_behind_a_re_export() {
         .len(),
         0
     );
+}
+
+#[test]
+fn a_circle_is_found_also_by_an_inline_path() {
+    for (code, circles) in [
+        ("fn f() { super::stall::class::of() }", 1),
+        ("fn f(_: crate::plan::stall::class::Class) {}", 1),
+        ("fn f() { assert!(super::stall::Class::Stuck.is_final()) }", 1),
+        ("use super::stall; fn f() { stall::class::of() }", 1),
+        ("pub use super::stall::Class; fn f(_: Class) {}", 1),
+        ("pub use super::stall::Class;", 0),
+        ("/// See [`super::stall::Class`].\npub(in crate::plan) fn f() {}", 0),
+    ] {
+        let files = [
+            ("src/plan/mod.rs", ""),
+            ("src/plan/stall/mod.rs", "pub use class::Class;"),
+            ("src/plan/stall/class.rs", "use crate::plan::removal;"),
+            ("src/plan/removal.rs", code),
+        ];
+        let files = files.map(|(path, text)| (path.to_owned(), text.to_owned())).into();
+        assert_eq!(imports("src/", &files).len(), circles, "{code}");
+    }
 }

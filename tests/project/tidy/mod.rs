@@ -101,6 +101,11 @@ fn imports_point_one_way() {
 }
 
 #[test]
+fn the_scylla_dialect_has_layers() {
+    tidy(&layers::wrong_way_in_scylla(&Sources::read().rust_map()));
+}
+
+#[test]
 fn dependencies_point_one_way() {
     tidy(&dependencies::wrong_way(&dependencies::Workspace::read().edges));
 }
