@@ -28,11 +28,11 @@ use crate::{
         text::shell_word,
     },
     platform::kubernetes::{
-        client_of, credentials,
-        homes::{self, Network},
-        image, inspection,
+        client_of, crashes, credentials, image, inspection,
         kubeconfig::{self, Choice},
+        network::Network,
         scylla_operator::{self, CLUSTER_LABEL},
+        seeds,
     },
 };
 use futures::{StreamExt as _, future::join_all, stream};
@@ -253,7 +253,7 @@ impl Namespace {
                 let is_ordered = *ordered && *ordinal > 0 && !scylla_operator::manages(set);
                 let found = running.iter().find(|it| it.name_any() == *pod);
                 let machine = found.and_then(|it| it.spec.as_ref()?.node_name.clone());
-                let is_own_seed = homes::is_own_seed(set, &cluster, pod, file.as_ref());
+                let is_own_seed = seeds::is_own_seed(set, &cluster, pod, file.as_ref());
                 all.insert(
                     pod.clone(),
                     PodFacts {
@@ -283,7 +283,7 @@ impl Namespace {
             {
                 reads.push(async move {
                     facts.crash =
-                        inspection::crash(pods, pod, container.into()).await.map(|it| it.text);
+                        crashes::crash(pods, pod, container.into()).await.map(|it| it.text);
                 });
             }
         }

@@ -2,9 +2,9 @@
 
 use super::{
     certificate::Certificate,
+    container::container,
     followed::Followed,
     observed::{Cached, Member, Reader},
-    settings::container,
     writers,
 };
 use crate::{

@@ -1,11 +1,15 @@
 //! Describes the place of each ScyllaDB pod for a recovery: its claims, its Service and its machine.
 
 use super::{
+    container::container,
     image,
+    machine::{lacks_address, machine},
+    network::Network,
     observed::{Cached, REVISION, Reader},
-    pod::{OUT_OF_SERVICE, is_admitted},
+    pod::{address, is_admitted},
     scylla_operator,
-    settings::{command_text, container, place, values},
+    seeds::seeding,
+    settings::place,
     template,
 };
 use crate::{
@@ -18,92 +22,27 @@ use crate::{
     },
     model::{
         crd::{ATTENDED_UNTIL, ClusterRef, Group0Upgrade},
-        error::api_error_text,
-        observe::{Claim, Configuration, Fence, Home, HostId, Hosting, PodName, Seeding, Traces},
+        observe::{Claim, Home, Hosting, PodName},
         text::shell_word,
     },
 };
 use k8s_openapi::{
     api::{
         apps::v1::StatefulSet,
-        core::v1::{Container, Node, Pod, Probe, Service},
-        networking::v1::NetworkPolicy,
+        core::v1::{Pod, Probe},
     },
     apimachinery::pkg::util::intstr::IntOrString,
     jiff::Timestamp,
 };
-use kube::{Api, Client, ResourceExt as _, api::ListParams};
+use kube::ResourceExt as _;
 use serde_json::json;
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    net::IpAddr,
-};
+use std::net::IpAddr;
 
 /// The annotation of a StatefulSet with which a person vouches that the network plugin gives a new pod its former IP.
 const STABLE_POD_IPS: &str = "group0.dev/stable-pod-ips";
 
 /// The annotation of a pod template that `status.completedRevision` repeats.
 const USERS_REVISION: &str = "group0.dev/revision";
-
-/// The objects of a namespace that are not watched, because they matter only while a pod is silent.
-#[derive(Default)]
-pub(crate) struct Network {
-    services: BTreeMap<String, Service>,
-    policies: BTreeSet<String>,
-    /// Why the Services cannot be read, if they cannot.
-    failure: Option<String>,
-}
-
-impl Network {
-    /// A NetworkPolicy that cannot be read counts as missing.
-    pub async fn read(client: &Client, namespace: &str) -> Self {
-        let all = ListParams::default();
-        let services = Api::<Service>::namespaced(client.clone(), namespace).list(&all).await;
-        let policies =
-            Api::<NetworkPolicy>::namespaced(client.clone(), namespace).list_metadata(&all).await;
-        Self {
-            failure: services.as_ref().err().map(api_error_text),
-            services: services.into_iter().flatten().map(|it| (it.name_any(), it)).collect(),
-            policies: policies.into_iter().flatten().map(|it| it.name_any()).collect(),
-        }
-    }
-
-    /// Says why the Services cannot be read, if they cannot.
-    pub fn take_failure(&mut self) -> Option<String> {
-        self.failure.take()
-    }
-
-    /// Returns the traces in a pod, and in the Service of its name.
-    pub fn traces(&self, name: &str, pod: Option<&Pod>) -> Traces {
-        let service = self.services.get(name);
-        let noted = service
-            .and_then(|it| it.annotations().get(scylla_operator::HOST_ANNOTATION)?.parse().ok());
-        let addresses =
-            [service.and_then(|it| it.spec.as_ref()?.cluster_ip.as_ref()), pod.and_then(address)];
-        Traces {
-            noted: noted.map(HostId),
-            addresses: addresses.into_iter().filter_map(|it| it?.parse().ok()).collect(),
-        }
-    }
-
-    /// Returns what a person must do so that no label lets scylla-operator delete claims of this StatefulSet.
-    pub fn replacement(&self, set: &StatefulSet) -> Option<String> {
-        if !scylla_operator::manages(set) {
-            return None;
-        }
-        let unread = self.failure.as_ref().map(|why| {
-            format!(
-                "the Services cannot be read: {why}. The operator gets that right from its chart, \
-                 with scylla.portForward=true"
-            )
-        });
-        unread.or_else(|| scylla_operator::leftover_label(set, self.services.values()))
-    }
-}
-
-fn address(pod: &Pod) -> Option<&String> {
-    pod.status.as_ref()?.pod_ip.as_ref()
-}
 
 /// Returns the IP of a pod, unless its successor will have the same.
 fn changing_address(set: &StatefulSet, pod: &Pod) -> Option<IpAddr> {
@@ -220,86 +159,6 @@ fn creation(set: &StatefulSet, pod: &PodName) -> Option<String> {
     ))
 }
 
-/// The Kubernetes node of a pod.
-enum Machine {
-    /// The pod is not scheduled.
-    None,
-    /// A person has deleted the Node, or has marked it as out of service, and so has vouched that it is
-    /// off. Kubernetes deletes the pod within a minute.
-    Off,
-    Silent(String),
-    /// It works, or cannot be read.
-    Other,
-}
-
-impl Machine {
-    fn of(node: Option<&Node>) -> Self {
-        let is_in_service = |node: &&Node| {
-            node.spec.iter().flat_map(|it| &it.taints).flatten().all(|it| it.key != OUT_OF_SERVICE)
-        };
-        let Some(node) = node.filter(is_in_service) else { return Self::Off };
-        let mut conditions = node.status.iter().flat_map(|it| &it.conditions).flatten();
-        if conditions.any(|it| it.type_ == "Ready" && it.status == "Unknown") {
-            Self::Silent(node.name_any())
-        } else {
-            Self::Other
-        }
-    }
-
-    fn fence(self, needs_policy: bool) -> Option<Fence> {
-        match self {
-            Self::None | Self::Off => None,
-            Self::Silent(name) => Some(Fence::Machine(name)),
-            Self::Other => needs_policy.then_some(Fence::Policy),
-        }
-    }
-}
-
-fn machine(reader: &Reader, pod: &Pod) -> Machine {
-    let Some(name) = pod.spec.as_ref().and_then(|it| it.node_name.as_ref()) else {
-        return Machine::None;
-    };
-    let node = reader.cluster_caches.kubernetes_nodes.get(None, name);
-    node.map_or(Machine::Other, |it| Machine::of(it.as_deref()))
-}
-
-/// The address of a pod on a machine that is off would vanish in the middle of a recovery.
-fn lacks_address((pod, machine): (&Pod, &Machine)) -> bool {
-    address(pod).is_none() || matches!(machine, Machine::Off)
-}
-
-/// `names` are those that can resolve to the pod's own address: its own, and that of its headless Service.
-fn seeding(container: &Container, names: [&str; 2], lacks_address: bool) -> Option<Seeding> {
-    let text = command_text(container);
-    if text.contains("--nodes-broadcast-address-type=podip") {
-        return lacks_address.then_some(Seeding::NoAddress);
-    }
-    names_seed(values(&text, "seeds"), names).then_some(Seeding::InTemplate)
-}
-
-fn names_seed<'a>(lists: impl Iterator<Item = &'a str>, names: [&str; 2]) -> bool {
-    let mut seeds = lists.flat_map(|it| it.split(','));
-    seeds.any(|seed| seed.trim().split('.').next().is_some_and(|it| names.contains(&it)))
-}
-
-/// Whether a pod would be its own seed, as far as names show that. Arguments win over the file.
-/// scylla-operator chooses the seeds at each start.
-pub(crate) fn is_own_seed(
-    set: &StatefulSet,
-    cluster: &ClusterRef,
-    pod: &str,
-    file: Option<&Configuration>,
-) -> bool {
-    let text = container(set, cluster).map(command_text).unwrap_or_default();
-    let mut lists: Vec<_> = values(&text, "seeds").collect();
-    if lists.is_empty() {
-        let provider = file.and_then(|file| file.keys.get("seed_provider"));
-        lists.extend(provider.and_then(|it| it.pointer("/0/parameters/0/seeds")?.as_str()));
-    }
-    let service = set.spec.as_ref().and_then(|it| it.service_name.as_deref()).unwrap_or(pod);
-    !scylla_operator::manages(set) && names_seed(lists.into_iter(), [pod, service])
-}
-
 /// Whether a probe may fail while the CQL port is closed. A command or a named port could be anything.
 fn needs_cql(probe: &Probe, cluster: &ClusterRef) -> bool {
     let api_port = IntOrString::Int(cluster.scylla.clone().unwrap_or_default().api_port.into());
@@ -309,49 +168,6 @@ fn needs_cql(probe: &Probe, cluster: &ClusterRef) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::Value;
-
-    #[test]
-    fn the_arguments_or_else_the_file_name_a_pod_as_its_own_seed() {
-        let file = b"seed_provider:\n- parameters:\n  - seeds: 'db-10.db, db-1.db'\n";
-        let file = Configuration::new("scylla.yaml".into(), file.into());
-        let cluster = ClusterRef { container: "scylla".into(), ..ClusterRef::new(Vec::new()) };
-        for (arguments, seeds) in [
-            (json!(["--seeds", "db-0.db.prod.svc"]), [true, false]),
-            (json!(["--seeds=db-2.db"]), [false, false]),
-            (json!(["--seeds=db"]), [true, true]),
-            (json!([]), [false, true]),
-        ] {
-            let pod = json!({"spec": {"containers": [{"name": "scylla", "args": arguments}]}});
-            let set = json!({"spec": {"serviceName": "db", "selector": {}, "template": pod}});
-            let set = serde_json::from_str(&set.to_string()).unwrap();
-            assert_eq!(
-                ["db-0", "db-1"].map(|pod| is_own_seed(&set, &cluster, pod, Some(&file))),
-                seeds
-            );
-        }
-    }
-
-    #[test]
-    fn the_fence_takes_the_address_of_a_pod_that_still_shows_one() {
-        let pod = serde_json::from_value(json!({"status": {"podIP": "10.0.0.1"}})).unwrap();
-        let silent = json!({"conditions": [{"type": "Ready", "status": "Unknown"}]});
-        let out = json!({"taints": [{"key": OUT_OF_SERVICE, "effect": "NoExecute"}]});
-        for (node, is_lacking, fence) in [
-            (json!({}), false, Some(Fence::Policy)),
-            (
-                json!({"metadata": {"name": "m"}, "status": silent}),
-                false,
-                Some(Fence::Machine("m".into())),
-            ),
-            (json!({"spec": out, "status": silent}), true, None),
-            (Value::Null, true, None),
-        ] {
-            let node: Option<Node> = serde_json::from_value(node).unwrap();
-            let machine = Machine::of(node.as_ref());
-            assert_eq!((lacks_address((&pod, &machine)), machine.fence(true)), (is_lacking, fence));
-        }
-    }
 
     #[test]
     fn an_address_stays_on_the_hosts_network_or_if_a_person_vouches_for_it() {
@@ -365,23 +181,5 @@ mod tests {
                 (serde_json::from_value(set).unwrap(), serde_json::from_value(pod).unwrap());
             assert_eq!(changing_address(&set, &pod).is_some(), changes);
         }
-    }
-
-    #[test]
-    fn the_template_shows_which_pod_is_needed_as_a_seed() {
-        let of = |container: Value| {
-            seeding(&serde_json::from_value(container).unwrap(), ["db-1", "db"], true)
-        };
-        assert_eq!(of(json!({"args": ["--seeds", "db-0.db,db-1.db"]})), Some(Seeding::InTemplate));
-        assert_eq!(
-            of(json!({"env": [{"name": "SEEDS", "value": "db-1"}]})),
-            Some(Seeding::InTemplate)
-        );
-        assert_eq!(of(json!({"args": ["--seeds=db.shop.svc"]})), Some(Seeding::InTemplate));
-        assert_eq!(of(json!({"args": ["--seeds=db-10.db,db-seed", "db-1"]})), None);
-        assert_eq!(
-            of(json!({"command": ["sidecar --nodes-broadcast-address-type=PodIP"]})),
-            Some(Seeding::NoAddress)
-        );
     }
 }

@@ -1,8 +1,8 @@
 //! Reads which release a pod has, and which one its successor would get.
 
 use super::{
+    container::{command_text, container},
     observed::container_of,
-    settings::{command_text, container},
 };
 use crate::{
     dialect::scylla::cluster::{pod::PodFacts, release::Release},

@@ -13,27 +13,31 @@
 mod backup;
 mod caches;
 mod certificate;
+mod container;
+pub(crate) mod crashes;
 pub mod credentials;
 mod event;
 mod followed;
 mod group0;
+mod homes;
+pub(crate) mod image;
+pub(crate) mod inspection;
 pub(crate) mod kubeconfig;
 mod lead;
 mod lease;
+mod machine;
+mod measurements;
 mod metrics;
+pub(crate) mod network;
 pub(crate) mod observed;
 mod platform;
 mod pod;
-
-pub(crate) mod homes;
-pub(crate) mod image;
-pub(crate) mod inspection;
-mod measurements;
 #[doc(hidden)]
 pub mod replacement;
 pub mod requests;
 mod scylla;
 pub(crate) mod scylla_operator;
+pub(crate) mod seeds;
 mod serve;
 pub(crate) mod set;
 mod settings;

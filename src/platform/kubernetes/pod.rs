@@ -67,6 +67,10 @@ pub fn version(text: Option<&String>) -> u64 {
     text.and_then(|text| text.parse().ok()).unwrap_or_default()
 }
 
+pub(super) fn address(pod: &ApiPod) -> Option<&String> {
+    pod.status.as_ref()?.pod_ip.as_ref()
+}
+
 fn container_status<'a>(pod: &'a ApiPod, container: &str) -> Option<&'a ContainerStatus> {
     let statuses = pod.status.as_ref()?.container_statuses.as_ref()?;
     statuses.iter().find(|status| status.name == container)

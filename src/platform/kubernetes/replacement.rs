@@ -6,9 +6,10 @@
 //! pod, which matters because a new node keeps its first seeds on its disk.
 
 use super::{
+    container::{command_text, container, values},
     requests::{failure, patching},
     scylla_operator,
-    settings::{SharedFile, command_text, container, values},
+    settings::SharedFile,
 };
 use crate::{
     dialect::scylla::{

@@ -4,8 +4,8 @@
 use super::{
     credentials::Stored,
     followed::Followed,
-    homes::Network,
     measurements::Measurements,
+    network::Network,
     observed::{Cached, Member, Reader},
     replacement::rehearse,
     scylla_operator::replacement,

@@ -2,17 +2,12 @@
 //! next start.
 
 use super::{
+    container::container,
     requests::{failure, patching},
     scylla_operator, writers,
 };
-use crate::{
-    dialect::scylla::CONTAINER,
-    model::{act::Failure, crd::ClusterRef, observe::Configuration},
-};
-use k8s_openapi::api::{
-    apps::v1::StatefulSet,
-    core::v1::{ConfigMap, Container},
-};
+use crate::model::{act::Failure, crd::ClusterRef, observe::Configuration};
+use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::ConfigMap};
 use kube::{
     Api, Client, ResourceExt as _,
     api::{ObjectMeta, Patch, PostParams},
@@ -24,12 +19,6 @@ const FOLDER: &str = "/etc/scylla";
 
 const NO_MAP: &str = "the operator cannot change scylla.yaml, because the pods take it from no \
                       ConfigMap that is mounted at /etc/scylla or at a file of that name";
-
-pub(super) fn container<'a>(set: &'a StatefulSet, cluster: &ClusterRef) -> Option<&'a Container> {
-    let all = &set.spec.as_ref()?.template.spec.as_ref()?.containers;
-    let named = |name: &str| all.iter().find(|container| container.name == name);
-    named(&cluster.container).or_else(|| named(CONTAINER))
-}
 
 /// Returns the ConfigMap and the key from which the pods of a StatefulSet take `scylla.yaml`.
 pub(super) fn place(
@@ -58,21 +47,6 @@ pub(super) fn place(
         Some((map.name.clone(), key?.to_owned()))
     });
     of_mount.ok_or(NO_MAP)
-}
-
-/// Returns the command, the arguments and the literal variables of a container, in lower case.
-pub(super) fn command_text(container: &Container) -> String {
-    let variables = container.env.iter().flatten();
-    let variables = variables.filter_map(|it| Some(format!("{}={}", it.name, it.value.as_ref()?)));
-    let words = container.command.iter().chain(&container.args).flatten().cloned();
-    words.chain(variables).collect::<Vec<_>>().join(" ").to_lowercase()
-}
-
-/// Returns the word after each `name` in a [`command_text`].
-pub(super) fn values<'a>(text: &'a str, name: &'a str) -> impl Iterator<Item = &'a str> {
-    text.split(name).skip(1).filter_map(|rest| {
-        rest.trim_start_matches(['=', ' ', '"', '\'']).split([' ', '\n', '"', '\'']).next()
-    })
 }
 
 /// The `scylla.yaml` that the pods of one StatefulSet share.

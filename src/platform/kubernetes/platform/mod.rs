@@ -1,24 +1,20 @@
 //! Implements [`Platform`] for one `Group0Upgrade` in Kubernetes: reads and writes the object,
 //! observes its cluster, and carries out actions.
 
+mod database;
+
 use super::{
     backup,
     caches::{Caches, ClusterCaches},
-    event, group0, homes, inspection,
+    crashes, event, group0, homes, inspection,
+    network::Network,
     observed::{Cached, Reader},
-    pod,
-    replacement::{Replacement, announce},
-    requests, scylla, set,
-    settings::SharedFile,
+    pod, requests, scylla, set,
 };
 use crate::{
     dialect::{
         Observed,
-        scylla::{
-            cluster::gossip_key::{GOSSIP_KEY, GossipKey},
-            procedure::writes::REPLACE_KEY,
-            settings::edited,
-        },
+        scylla::cluster::gossip_key::{GOSSIP_KEY, GossipKey},
     },
     engine::act::Platform,
     model::{
@@ -27,7 +23,7 @@ use crate::{
         error::api_error_text,
         guidance::Needs,
         journal::{Action, DatabaseTask, MaintenanceTask},
-        observe::{Claim, Object, Observation, Part, PodName, PodState, Reach},
+        observe::{Object, Observation, Part, PodName, PodState, Reach},
     },
 };
 use k8s_openapi::{
@@ -207,62 +203,6 @@ impl KubernetesPlatform {
         Ok(())
     }
 
-    async fn configure(
-        &self,
-        node: &PodName,
-        key: &str,
-        value: Option<&str>,
-    ) -> Result<(), Failure> {
-        let cluster = self.spec().map(|spec| &spec.cluster_ref);
-        let cluster =
-            cluster.ok_or_else(|| Failure::Refused("the object has not been read".into()))?;
-        let set = self.reader.set(cluster.stateful_sets.get(node.rack).map_or("", String::as_str));
-        let set = set.map_err(Failure::Refused)?;
-        if key == REPLACE_KEY {
-            let begun = match value {
-                Some(host) => Some(Replacement { host, survivor: self.recovery_leader()? }),
-                None => None,
-            };
-            return announce(&self.client, (&set, cluster), &node.name, begun).await;
-        }
-        let file = SharedFile::of(&self.client, (&set, cluster), false)?;
-        file.change(|text| edited(text, key, value)).await
-    }
-
-    /// Returns the pod of the leader that the approved plan names.
-    fn recovery_leader(&self) -> Result<&str, Failure> {
-        let journal = self.object.as_ref().and_then(|it| it.status.as_ref()?.journal.as_ref());
-        let pod =
-            journal.and_then(|it| it.pod_of(it.database_recovery.as_ref()?.led.as_ref()?.leader));
-        pod.map(|it| it.name.as_str())
-            .ok_or_else(|| Failure::Refused("the journal has no pod for the leader".into()))
-    }
-
-    /// Gives the pod of a lost ScyllaDB node an empty disk. Once the pod has other claims than these, it
-    /// may run the replacement, and is left alone. It is not evicted, because the lost pods have used
-    /// up the disruption budget.
-    async fn replace_database(&self, node: &PodName, claims: &[Claim]) -> Result<(), Failure> {
-        // The pod is read first: one that uses new claims is younger than these, and has another UID.
-        let namespace = &self.reader.namespace;
-        let pod =
-            self.reader.caches.pods.get(Some(namespace), &node.name).map_err(Failure::Refused)?;
-        let api = Api::<PersistentVolumeClaim>::namespaced(self.client.clone(), namespace);
-        let present =
-            api.list_metadata(&ListParams::default()).await.map_err(|it| requests::failure(&it))?;
-        let exists =
-            |claim: &&Claim| present.iter().any(|it| it.uid().as_ref() == Some(&claim.uid));
-        let old: Vec<_> = claims.iter().filter(exists).collect();
-        for Claim { name, uid } in &old {
-            requests::delete(&api, name, Some(uid)).await?;
-        }
-        match pod.filter(|_| !old.is_empty()) {
-            Some(pod) => {
-                requests::delete(&self.pods(), &node.name, pod.metadata.uid.as_deref()).await
-            }
-            None => Ok(()),
-        }
-    }
-
     /// Deletes the volume claims of a lost node, and then its pod. Kubernetes keeps the claims
     /// until the pod is gone, because the pod uses them. The controller of the StatefulSet then
     /// creates new claims and a new pod.
@@ -380,7 +320,7 @@ impl Platform for KubernetesPlatform {
                 let mut hosting = homes::hosting(
                     &self.reader,
                     &cached,
-                    self.scylla.network.as_ref().unwrap_or(&homes::Network::default()),
+                    self.scylla.network.as_ref().unwrap_or(&Network::default()),
                     upgrade,
                 );
                 hosting.refused_write =
@@ -396,7 +336,7 @@ impl Platform for KubernetesPlatform {
                         })
                 });
                 let silent: Vec<_> = silent.map(|it| it.0).collect();
-                inspection::add_crashes(
+                crashes::add_crashes(
                     &self.client,
                     &self.reader,
                     &spec.cluster_ref,
