@@ -1,53 +1,65 @@
 //! Reads from the status and the log of a pod why its server has ended.
 
-use super::observed::{Reader, container_of};
+use super::{
+    observed::{Reader, container_of},
+    pod::last_failure,
+};
 use crate::{
-    dialect::scylla::log,
+    dialect::scylla::{NodeView, log},
     model::{
         crd::ClusterRef,
-        observe::{Fence, Hosting, Mishap, PodName},
+        observe::{Fence, Hosting, Mishap, PodName, PodState},
     },
 };
 use futures::future::join_all;
 use k8s_openapi::{api::core::v1::Pod, jiff::Timestamp};
 use kube::{Api, Client, api::LogParams};
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 use tokio::time::timeout;
 
 /// A start of the server logs about a thousand lines.
 const LOG_LINES: i64 = 5000;
-/// A node that is still silent this long after a crash counts as down anyway.
+/// A node that is still unresponsive this long after a crash counts as down anyway.
 const CRASH_SECONDS: i64 = 300;
-/// The kubelet of a silent pod may not answer either.
+/// The kubelet of an unresponsive pod may not answer either.
 const LOG_MAX: Duration = Duration::from_secs(2);
 
-/// Adds the crashes of these pods, whose nodes are silent.
-pub(super) async fn add_crashes(
+/// Adds the last crash of each unresponsive node whose container has run.
+pub(super) async fn add(
     client: &Client,
     reader: &Reader,
     cluster: &ClusterRef,
-    silent: &[&PodName],
+    nodes: &BTreeMap<PodName, NodeView>,
     hosting: &mut Hosting,
 ) {
     let pods = &Api::namespaced(client.clone(), &reader.namespace);
+
     let mut reads = Vec::new();
     for (name, home) in &mut hosting.homes {
-        if silent.contains(&name)
-            && !matches!(home.fence, Some(Fence::Machine(_)))
-            && let Some(seen) = &mut home.inspection
-            && let Ok(Some(pod)) = reader.caches.pods.get(Some(&reader.namespace), &name.name)
+        // An unresponsive Kubernetes node serves no logs.
+        let has_logs = !matches!(home.fence, Some(Fence::Machine(_)));
+        if has_logs
+            && nodes.get(name).is_some_and(may_have_crashed)
+            && let Some(inspection) = &mut home.inspection
+            && let Ok(Some(pod)) = reader.pod(&name.name)
         {
             reads.push(async move {
-                seen.mishap = crash(pods, &pod, container_of(&pod, cluster)).await;
+                inspection.mishap = crash(pods, &pod, container_of(&pod, cluster)).await;
             });
         }
     }
+
     join_all(reads).await;
+}
+
+fn may_have_crashed(view: &NodeView) -> bool {
+    let Some(pod) = view.pod.known() else { return false };
+    view.node.known().is_none() && (pod.state == PodState::Running || pod.state.has_crashed())
 }
 
 /// Returns the last recent crash. No status of the pod shows one under supervisord.
 pub(crate) async fn crash(pods: &Api<Pod>, pod: &Pod, container: String) -> Option<Mishap> {
-    if let Some((at, code)) = super::pod::last_failure(pod, &container)
+    if let Some((at, code)) = last_failure(pod, &container)
         && Timestamp::now().duration_since(at).as_secs() <= CRASH_SECONDS
     {
         return Some(Mishap {
@@ -56,34 +68,43 @@ pub(crate) async fn crash(pods: &Api<Pod>, pod: &Pod, container: String) -> Opti
             text: format!("its container has crashed with code {code}"),
         });
     }
+
     let name = pod.metadata.name.as_deref()?;
-    let wanted = LogParams {
+    let parameters = LogParams {
         container: Some(container),
         since_seconds: Some(CRASH_SECONDS),
         tail_lines: Some(LOG_LINES),
         timestamps: true,
         ..LogParams::default()
     };
-    log::supervised_crash(&timeout(LOG_MAX, pods.logs(name, &wanted)).await.ok()?.ok()?)
+
+    // Without the log no crash is proven. The node then only counts as unresponsive.
+    let Ok(Ok(text)) = timeout(LOG_MAX, pods.logs(name, &parameters)).await else { return None };
+    log::supervised_crash(&text)
 }
 
-/// The official image starts a crashed server again in the same container. Another image ends with its server.
+/// The official image starts a crashed server again in the same container. Another image ends with
+/// its server.
 pub(super) async fn last_error(
     client: &Client,
     reader: &Reader,
     cluster: &ClusterRef,
     name: &str,
 ) -> Option<String> {
-    let pod = reader.caches.pods.get(Some(&reader.namespace), name).ok()??;
+    let pod = reader.pod(name).ok()??;
     let pods = Api::<Pod>::namespaced(client.clone(), &reader.namespace);
+
     for previous in [false, true] {
-        let wanted = LogParams {
+        let parameters = LogParams {
             container: Some(container_of(&pod, cluster)),
             previous,
             tail_lines: Some(LOG_LINES),
             ..LogParams::default()
         };
-        let lines = log::lines(&pods.logs(name, &wanted).await.unwrap_or_default());
+
+        // The error only explains a failure that is known already, so a log may be missing.
+        let Ok(text) = pods.logs(name, &parameters).await else { continue };
+        let lines = log::lines(&text);
         if let Some((error, _)) = log::last_end(&lines) {
             return Some(error.clone());
         }

@@ -1,44 +1,44 @@
-//! Describes the place of each ScyllaDB pod for a recovery: its claims, its Service and its machine.
+//! Describes the place of each ScyllaDB pod for a rollout or a recovery: its image, its PVCs, its
+//! Service and its machine.
 
 use super::{
     container::container,
     image,
-    machine::{lacks_address, machine},
+    machine::{Machine, lacks_address},
     network::Network,
     observed::{Cached, REVISION, Reader},
-    pod::{address, is_admitted},
+    pod::{address, is_admitted, node_name},
     scylla_operator,
-    seeds::seeding,
-    settings::place,
+    seeds::{dns_names, seeding},
+    settings::source,
     template,
 };
 use crate::{
     dialect::scylla::{
         CONTAINER,
-        procedure::{
-            commands::Commands,
-            pods::{NAME_LABEL, policy_of},
-        },
+        procedure::{commands::Commands, pods::NAME_LABEL},
     },
     model::{
         crd::{ATTENDED_UNTIL, ClusterRef, Group0Upgrade},
         observe::{Claim, Home, Hosting, PodName},
         text::shell_word,
+        workplace::Workplace,
     },
 };
 use k8s_openapi::{
     api::{
         apps::v1::StatefulSet,
-        core::v1::{Pod, Probe},
+        core::v1::{PersistentVolumeClaim, Pod, Probe},
     },
     apimachinery::pkg::util::intstr::IntOrString,
     jiff::Timestamp,
 };
 use kube::ResourceExt as _;
 use serde_json::json;
-use std::net::IpAddr;
+use std::{net::IpAddr, sync::Arc};
 
-/// The annotation of a StatefulSet with which a person vouches that the network plugin gives a new pod its former IP.
+/// The annotation of a StatefulSet with which a person vouches that the network plugin gives a new
+/// pod its former IP.
 const STABLE_POD_IPS: &str = "group0.dev/stable-pod-ips";
 
 /// The annotation of a pod template that `status.completedRevision` repeats.
@@ -46,9 +46,13 @@ const USERS_REVISION: &str = "group0.dev/revision";
 
 /// Returns the IP of a pod, unless its successor will have the same.
 fn changing_address(set: &StatefulSet, pod: &Pod) -> Option<IpAddr> {
-    let stays = pod.spec.as_ref().and_then(|it| it.host_network) == Some(true)
-        || set.annotations().get(STABLE_POD_IPS).is_some_and(|it| it == "true");
-    address(pod).filter(|_| !stays)?.parse().ok()
+    let has_host_network = pod.spec.as_ref().and_then(|spec| spec.host_network) == Some(true);
+    let has_stable_ips = set.annotations().get(STABLE_POD_IPS).is_some_and(|value| value == "true");
+    if has_host_network || has_stable_ips {
+        return None;
+    }
+
+    address(pod)
 }
 
 /// Returns the place of each pod. A pod whose objects cannot be read has none.
@@ -58,111 +62,176 @@ pub(super) fn hosting(
     network: &Network,
     object: &Group0Upgrade,
 ) -> Hosting {
-    let (cluster, namespace) = (&object.spec.cluster_ref, Some(reader.namespace.as_str()));
-    let set_of = |rack: usize| reader.set(cluster.stateful_sets.get(rack)?).ok();
-    let home = |name: &PodName| {
-        let (set, pod) = (set_of(name.rack)?, reader.caches.pods.get(namespace, &name.name).ok()?);
-        let mut claims = Vec::new();
-        for template in set.spec.iter().flat_map(|spec| &spec.volume_claim_templates).flatten() {
-            claims.extend(
-                reader
-                    .caches
-                    .claims
-                    .get(namespace, &format!("{}-{name}", template.name_any()))
-                    .ok()?,
-            );
-        }
-        claims.retain(|it| it.metadata.deletion_timestamp.is_none());
-        let container = container(&set, cluster)?;
-        let probes = [&container.liveness_probe, &container.startup_probe];
-        let needs_policy = !claims.is_empty() && !network.policies.contains(&policy_of(&name.name));
-        let service =
-            set.spec.as_ref().and_then(|it| it.service_name.as_deref()).unwrap_or(&name.name);
-        let machine = pod.as_deref().map(|it| machine(reader, it));
-        let lacks_address = pod.as_deref().zip(machine.as_ref()).is_some_and(lacks_address);
-        let revision = pod.as_ref().and_then(|it| {
-            reader.caches.revisions.get(namespace, it.labels().get(REVISION)?).ok()?
-        });
-        let home = Home {
-            image: image::of(&set, pod.as_deref(), cluster),
-            reads_name: image::reads_name(&set, cluster),
-            is_admitted: pod.as_deref().and_then(is_admitted),
-            revision: pod.as_ref().and_then(|it| it.annotations().get(USERS_REVISION).cloned()),
-            seed_argument: template::seed_argument(&set),
-            differs_only_in_seeds: revision
-                .is_some_and(|it| template::differs_only_in_seeds(&set, &it)),
-            claims: claims
-                .iter()
-                .filter_map(|it| Some(Claim { name: it.name_any(), uid: it.uid()? }))
-                .collect(),
-            emptied_at: claims.iter().filter_map(|it| Some(it.creation_timestamp()?.0)).max(),
-            machine: pod.as_ref().and_then(|it| it.spec.as_ref()?.node_name.clone()),
-            pod_ip: pod.as_deref().and_then(|it| changing_address(&set, it)),
-            is_managed: scylla_operator::manages(&set),
-            fixed_settings: place(&set, cluster).err(),
-            has_impatient_probe: probes.into_iter().flatten().any(|it| needs_cql(it, cluster)),
-            traces: network.traces(&name.name, pod.as_deref()),
-            fence: machine.and_then(|it| it.fence(needs_policy)),
-            seeding: seeding(container, [&name.name, service], lacks_address),
-            creation: (pod.is_none() && !claims.is_empty()).then(|| creation(&set, name)).flatten(),
-            ..Home::default()
-        };
-        Some((name.clone(), home))
-    };
-    let server = set_of(0).and_then(|set| Some(container(&set, cluster)?.name.clone()));
-    let Commands(mut place) =
-        Commands::in_pods(&reader.namespace, server.as_deref().unwrap_or(CONTAINER), cluster);
-    place.upgrade = Some(object.name_any());
-    place.config_maps.extend(cached.members.keys().filter_map(|pod| {
-        let set = set_of(pod.rack).filter(|set| scylla_operator::manages(set))?;
-        Some((pod.name.clone(), scylla_operator::config_map(&set)?))
-    }));
-    Hosting {
-        job_pods: set_of(0)
-            .map(|set| {
-                scylla_operator::job_pods(&set, &reader.caches.pods.all().unwrap_or_default())
-            })
-            .unwrap_or_default(),
-        is_attended: object.annotations().get(ATTENDED_UNTIL).and_then(|it| it.parse().ok())
-            > Some(Timestamp::now()),
-        workplace: Some(place.into()),
-        homes: cached.members.keys().filter_map(home).collect(),
+    let cluster = &object.spec.cluster_ref;
+    let mut hosting = Hosting {
+        is_attended: is_attended(object),
+        workplace: Some(command_settings(reader, cached, object).into()),
         ..Hosting::default()
+    };
+
+    for name in cached.members.keys() {
+        if let Some(home) = home(reader, network, cluster, name) {
+            hosting.homes.insert(name.clone(), home);
+        }
     }
+
+    // The pods of jobs only lead to a command for a person, which can wait for the caches.
+    if let Ok(set) = reader.rack(cluster, 0)
+        && let Ok(pods) = reader.caches.pods.all()
+    {
+        hosting.job_pods = scylla_operator::job_pods(&set, &pods);
+    }
+
+    hosting
+}
+
+/// Whether `kubectl group0 recover` runs the commands that are due. In doubt, a person is asked.
+fn is_attended(object: &Group0Upgrade) -> bool {
+    let Some(deadline) = object.annotations().get(ATTENDED_UNTIL) else { return false };
+    deadline.parse::<Timestamp>().is_ok_and(|deadline| deadline > Timestamp::now())
+}
+
+/// Returns the names that printed commands need.
+fn command_settings(reader: &Reader, cached: &Cached, object: &Group0Upgrade) -> Workplace {
+    let cluster = &object.spec.cluster_ref;
+
+    // If the usual name is wrong, kubectl refuses the command.
+    let first_set = reader.rack(cluster, 0).ok();
+    let server = first_set.as_ref().and_then(|set| container(set, cluster));
+    let container_name = server.map_or(CONTAINER, |server| &server.name);
+
+    let Commands(mut settings) = Commands::in_pods(&reader.namespace, container_name, cluster);
+    settings.upgrade = Some(object.name_any());
+    for pod in cached.members.keys() {
+        if let Ok(set) = reader.rack(cluster, pod.rack)
+            && scylla_operator::manages(&set)
+            && let Some(config_map) = scylla_operator::config_map(&set)
+        {
+            settings.config_maps.insert(pod.name.clone(), config_map);
+        }
+    }
+
+    settings
+}
+
+/// Returns `None` if a part is unknown, because a home without it would look harmless.
+fn home(reader: &Reader, network: &Network, cluster: &ClusterRef, name: &PodName) -> Option<Home> {
+    let set = reader.rack(cluster, name.rack).ok()?;
+    let pod = reader.pod(&name.name).ok()?;
+    let claims = live_claims(reader, &set, name).ok()?;
+    let server = container(&set, cluster)?;
+
+    let mut probes = server.liveness_probe.iter().chain(&server.startup_probe);
+    let newest_claim = claims.iter().filter_map(|claim| claim.creation_timestamp()).max();
+    let mut home = Home {
+        image: image::of(&set, pod.as_deref(), cluster),
+        reads_name: image::reads_name(&set, cluster),
+        seed_argument: template::seed_argument(&set),
+        claims: claims
+            .iter()
+            .filter_map(|claim| Some(Claim { name: claim.name_any(), uid: claim.uid()? }))
+            .collect(),
+        emptied_at: newest_claim.map(|time| time.0),
+        is_managed: scylla_operator::manages(&set),
+        fixed_settings: source(&set, cluster).err(),
+        has_impatient_probe: probes.any(|probe| needs_cql(probe, cluster)),
+        traces: network.traces(&name.name, pod.as_deref()),
+        ..Home::default()
+    };
+
+    // A missing pod needs no fence, and no other node waits for its address.
+    let dns_names = dns_names(&set, &name.name);
+    let Some(pod) = pod else {
+        home.seeding = seeding(server, dns_names, false);
+        if !claims.is_empty() {
+            home.creation = creation(&set, name);
+        }
+        return Some(home);
+    };
+
+    home.is_admitted = is_admitted(&pod);
+    home.revision = pod.annotations().get(USERS_REVISION).cloned();
+    home.pod_ip = changing_address(&set, &pod);
+
+    // Without its revision, a pod may differ from the template in anything.
+    if let Ok(revision) = reader.revision_of(&pod) {
+        home.differs_only_in_seeds = template::differs_only_in_seeds(&set, &revision);
+    }
+
+    // A lost node can return only with its PVCs.
+    let needs_policy = !claims.is_empty() && !network.isolates(&name.name);
+    let machine = Machine::of_pod(reader, &pod);
+    home.machine = node_name(&pod).map(str::to_owned);
+    home.seeding = seeding(server, dns_names, lacks_address(&pod, &machine));
+    home.fence = machine.fence(needs_policy);
+
+    Some(home)
+}
+
+/// Returns the PVCs of a pod that exist, and are not being deleted.
+fn live_claims(
+    reader: &Reader,
+    set: &StatefulSet,
+    pod: &PodName,
+) -> Result<Vec<Arc<PersistentVolumeClaim>>, String> {
+    let mut claims = Vec::new();
+    for template in set.spec.iter().flat_map(|spec| &spec.volume_claim_templates).flatten() {
+        let name = format!("{}-{pod}", template.name_any());
+        if let Some(claim) = reader.claim(&name)?
+            && claim.metadata.deletion_timestamp.is_none()
+        {
+            claims.push(claim);
+        }
+    }
+    Ok(claims)
 }
 
 /// Returns the command that creates a pod as its StatefulSet would, which then adopts it.
 fn creation(set: &StatefulSet, pod: &PodName) -> Option<String> {
-    const TEMPLATE: &str = r#"jsonpath=apiVersion: v1{"\n"}kind: Pod{"\n"}metadata: {.spec.template.metadata}{"\n"}spec: {.spec.template.spec}"#;
-    let spec =
-        set.spec.as_ref().filter(|it| it.pod_management_policy.as_deref() != Some("Parallel"))?;
+    const TEMPLATE: &str = concat!(
+        r#"jsonpath=apiVersion: v1{"\n"}kind: Pod{"\n"}"#,
+        r#"metadata: {.spec.template.metadata}{"\n"}spec: {.spec.template.spec}"#
+    );
+
+    // With this policy, the StatefulSet creates the pod without waiting for the others.
+    let spec = set.spec.as_ref()?;
+    if spec.pod_management_policy.as_deref() == Some("Parallel") {
+        return None;
+    }
+
     // A changed template could change the release.
-    let revision = set
-        .status
-        .as_ref()
-        .filter(|it| it.current_revision == it.update_revision)?
-        .current_revision
-        .as_ref()?;
-    let volume = |name: String| json!({"name": name, "persistentVolumeClaim": {"claimName": format!("{name}-{pod}")}});
-    let volumes: Vec<_> =
-        spec.volume_claim_templates.iter().flatten().map(|it| volume(it.name_any())).collect();
+    let status = set.status.as_ref()?;
+    if status.current_revision != status.update_revision {
+        return None;
+    }
+    let revision = status.current_revision.as_ref()?;
+
+    let mut volumes = Vec::new();
+    for template in spec.volume_claim_templates.iter().flatten() {
+        let name = template.name_any();
+        let claim = format!("{name}-{pod}");
+        volumes.push(json!({"name": name, "persistentVolumeClaim": {"claimName": claim}}));
+    }
     let patch = json!({
         "metadata": {"name": pod.name, "labels": {REVISION: revision, NAME_LABEL: pod.name}},
         "spec": {"hostname": pod.name, "subdomain": spec.service_name, "volumes": volumes},
     });
-    let [namespace, set, template, patch] =
-        [set.namespace()?, set.name_any(), TEMPLATE.into(), patch.to_string()]
-            .map(|it| shell_word(&it));
+
+    let namespace = shell_word(&set.namespace()?);
+    let set = shell_word(&set.name_any());
+    let template = shell_word(TEMPLATE);
+    let patch = shell_word(&patch.to_string());
     Some(format!(
         "kubectl get -n {namespace} statefulset/{set} -o {template} | kubectl patch --local -f - \
          -o json -p {patch} | kubectl create -n {namespace} -f -"
     ))
 }
 
-/// Whether a probe may fail while the CQL port is closed. A command or a named port could be anything.
+/// Whether a probe may fail while the CQL port is closed. A command or a named port could be
+/// anything.
 fn needs_cql(probe: &Probe, cluster: &ClusterRef) -> bool {
     let api_port = IntOrString::Int(cluster.scylla.clone().unwrap_or_default().api_port.into());
-    probe.exec.is_some() || probe.tcp_socket.as_ref().is_some_and(|it| it.port != api_port)
+    probe.exec.is_some() || probe.tcp_socket.as_ref().is_some_and(|socket| socket.port != api_port)
 }
 
 #[cfg(test)]
@@ -177,8 +246,8 @@ mod tests {
             let set = json!({"metadata": {"annotations": {STABLE_POD_IPS: vouched}}});
             let spec = json!({"containers": [], "hostNetwork": host_network});
             let pod = json!({"spec": spec, "status": {"podIP": "10.0.0.1"}});
-            let (set, pod) =
-                (serde_json::from_value(set).unwrap(), serde_json::from_value(pod).unwrap());
+            let set = serde_json::from_value(set).unwrap();
+            let pod = serde_json::from_value(pod).unwrap();
             assert_eq!(changing_address(&set, &pod).is_some(), changes);
         }
     }

@@ -3,6 +3,8 @@
 use super::{
     container::{command_text, container},
     observed::container_of,
+    pod::containers,
+    scylla_operator,
 };
 use crate::{
     dialect::scylla::cluster::{pod::PodFacts, release::Release},
@@ -20,37 +22,60 @@ use kube::api::ObjectMeta;
 /// The annotation of a pod template whose image has no tag with the release.
 const RELEASE: &str = "group0.dev/release";
 
-/// Returns the tag and the digest. An admission webhook may give a pod another registry than its template has.
+/// Returns the tag and the digest. An admission webhook may give a pod another registry than its
+/// template has.
 fn version(container: Option<&Container>) -> Option<&str> {
     container?.image.as_ref()?.rsplit('/').next()
 }
 
+/// Returns the release that the tag names, or else the annotation. `None` means that it is unknown.
 fn release(version: Option<&str>, metadata: Option<&ObjectMeta>) -> Option<String> {
-    let known = |text: &str| {
-        let number = text.trim_start_matches('v').split(['-', '_']).next()?;
-        number.parse::<Release>().ok()?.rule().map(|_| number.to_owned())
-    };
-    let tag = || known(version?.split('@').next()?.split_once(':')?.1);
-    tag().or_else(|| known(metadata?.annotations.as_ref()?.get(RELEASE)?))
+    if let Some(release) = version.and_then(tag).and_then(known_release) {
+        return Some(release);
+    }
+
+    known_release(metadata?.annotations.as_ref()?.get(RELEASE)?)
+}
+
+fn tag(version: &str) -> Option<&str> {
+    let without_digest = version.split('@').next()?;
+    let (_name, tag) = without_digest.split_once(':')?;
+    Some(tag)
+}
+
+/// A number for which we have no rule may be the version of the user's own image.
+fn known_release(text: &str) -> Option<String> {
+    let number = text.trim_start_matches('v').split(['-', '_']).next()?;
+    let release: Release = number.parse().ok()?;
+    release.rule().is_some().then(|| number.to_owned())
 }
 
 pub(super) fn of(set: &StatefulSet, pod: Option<&Pod>, cluster: &ClusterRef) -> Image {
-    let own = version(pod.and_then(|pod| {
-        pod.spec.as_ref()?.containers.iter().find(|it| it.name == container_of(pod, cluster))
-    }));
-    let next = version(container(set, cluster));
+    let server = pod.and_then(|pod| {
+        let name = container_of(pod, cluster);
+        containers(pod).iter().find(|container| container.name == name)
+    });
+    let present_version = version(server);
+    let next_version = version(container(set, cluster));
+    let next_metadata = set.spec.as_ref().and_then(|spec| spec.template.metadata.as_ref());
+
     Image {
-        changes: own.is_some() && own != next,
-        release: release(own, pod.map(|it| &it.metadata)),
-        next_release: release(next, set.spec.as_ref().and_then(|it| it.template.metadata.as_ref())),
+        // A missing pod has no image to compare, and no server that we could stop.
+        changes: present_version.is_some() && present_version != next_version,
+        release: release(present_version, pod.map(|pod| &pod.metadata)),
+        next_release: release(next_version, next_metadata),
     }
 }
 
 /// Whether `scylla.yaml` decides the name of the cluster.
 pub(super) fn reads_name(set: &StatefulSet, cluster: &ClusterRef) -> bool {
-    !super::scylla_operator::manages(set)
-        && container(set, cluster)
-            .is_some_and(|it| !command_text(it).replace('_', "-").contains("cluster-name"))
+    if scylla_operator::manages(set) {
+        return false;
+    }
+
+    // The arguments of an unknown container may override the file.
+    let Some(server) = container(set, cluster) else { return false };
+    !command_text(server).replace('_', "-").contains("cluster-name")
 }
 
 /// Returns how the successor of this pod would start.

@@ -2,7 +2,7 @@
 
 use super::{
     observed::Reader,
-    pod::{OUT_OF_SERVICE, address},
+    pod::{OUT_OF_SERVICE, address, has_taint, node_name},
 };
 use crate::model::observe::Fence;
 use k8s_openapi::api::core::v1::{Node, Pod};
@@ -10,49 +10,55 @@ use kube::ResourceExt as _;
 
 /// The Kubernetes node of a pod.
 pub(super) enum Machine {
-    /// The pod is not scheduled.
-    None,
-    /// A person has deleted the Node, or has marked it as out of service, and so has vouched that it is
-    /// off. Kubernetes deletes the pod within a minute.
+    /// The pod has none yet.
+    Unscheduled,
+    /// A person has deleted the Node, or has marked it as out of service, and so has vouched that
+    /// it is off. Kubernetes deletes the pod within a minute.
     Off,
-    Silent(String),
-    /// It works, or cannot be read.
-    Other,
+    /// The kubelet of the Node with this name does not report.
+    Unresponsive(String),
+    Running,
+    /// The Nodes cannot be read.
+    Unknown,
 }
 
 impl Machine {
+    pub fn of_pod(reader: &Reader, pod: &Pod) -> Self {
+        let Some(name) = node_name(pod) else { return Self::Unscheduled };
+
+        match reader.cluster_caches.kubernetes_nodes.get(None, name) {
+            Ok(node) => Self::of(node.as_deref()),
+            Err(_) => Self::Unknown,
+        }
+    }
+
     fn of(node: Option<&Node>) -> Self {
-        let is_in_service = |node: &&Node| {
-            node.spec.iter().flat_map(|it| &it.taints).flatten().all(|it| it.key != OUT_OF_SERVICE)
-        };
-        let Some(node) = node.filter(is_in_service) else { return Self::Off };
-        let mut conditions = node.status.iter().flat_map(|it| &it.conditions).flatten();
-        if conditions.any(|it| it.type_ == "Ready" && it.status == "Unknown") {
-            Self::Silent(node.name_any())
-        } else {
-            Self::Other
+        let Some(node) = node else { return Self::Off };
+        if has_taint(node, OUT_OF_SERVICE) {
+            return Self::Off;
         }
+
+        let mut conditions = node.status.iter().flat_map(|status| &status.conditions).flatten();
+        if conditions.any(|condition| condition.type_ == "Ready" && condition.status == "Unknown") {
+            return Self::Unresponsive(node.name_any());
+        }
+
+        Self::Running
     }
 
-    pub(super) fn fence(self, needs_policy: bool) -> Option<Fence> {
+    /// Returns what is left to do so that a lost node on this machine cannot return.
+    pub fn fence(self, needs_policy: bool) -> Option<Fence> {
         match self {
-            Self::None | Self::Off => None,
-            Self::Silent(name) => Some(Fence::Machine(name)),
-            Self::Other => needs_policy.then_some(Fence::Policy),
+            Self::Unscheduled | Self::Off => None,
+            Self::Unresponsive(name) => Some(Fence::Machine(name)),
+            // A machine that we cannot see may still run the pod.
+            Self::Running | Self::Unknown => needs_policy.then_some(Fence::Policy),
         }
     }
-}
-
-pub(super) fn machine(reader: &Reader, pod: &Pod) -> Machine {
-    let Some(name) = pod.spec.as_ref().and_then(|it| it.node_name.as_ref()) else {
-        return Machine::None;
-    };
-    let node = reader.cluster_caches.kubernetes_nodes.get(None, name);
-    node.map_or(Machine::Other, |it| Machine::of(it.as_deref()))
 }
 
 /// The address of a pod on a machine that is off would vanish in the middle of a recovery.
-pub(super) fn lacks_address((pod, machine): (&Pod, &Machine)) -> bool {
+pub(super) fn lacks_address(pod: &Pod, machine: &Machine) -> bool {
     address(pod).is_none() || matches!(machine, Machine::Off)
 }
 
@@ -78,7 +84,7 @@ mod tests {
         ] {
             let node: Option<Node> = serde_json::from_value(node).unwrap();
             let machine = Machine::of(node.as_ref());
-            assert_eq!((lacks_address((&pod, &machine)), machine.fence(true)), (is_lacking, fence));
+            assert_eq!((lacks_address(&pod, &machine), machine.fence(true)), (is_lacking, fence));
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Reads between two reconciles what only a rollout needs: the requests of clients, and the settings of a server.
+//! Reads between two reconciles what only a rollout needs: the requests of clients, and the
+//! settings of a server.
 
 use crate::{
     dialect::{
@@ -26,8 +27,16 @@ use tokio::{
 
 const ASK_EVERY: Duration = Duration::from_millis(100);
 
+/// A node that can be measured.
+pub(super) struct Target<'a> {
+    pub name: &'a PodName,
+    pub route: &'a Route,
+    pub follow: &'a Follow<ScyllaNode>,
+}
+
 #[derive(Default)]
 pub(super) struct Measurements {
+    /// Holds the polls back, whose requests would count as those of clients.
     pub quiet: Arc<RwLock<()>>,
     sessions: Sessions,
     traffic: BTreeMap<PodName, Result<Traffic, String>>,
@@ -35,44 +44,51 @@ pub(super) struct Measurements {
 }
 
 impl Measurements {
-    pub async fn take(
-        &mut self,
-        access: &Access,
-        nodes: &[(&PodName, &Route, &Follow<ScyllaNode>)],
-        needs: &Needs,
-    ) {
+    /// Takes the measurements that a plan needs.
+    pub async fn take(&mut self, access: &Access, nodes: &[Target<'_>], needs: &Needs) {
         if needs.machines.is_empty() {
             self.sessions = Sessions::default();
         }
-        for &(name, route, _) in nodes.iter().filter(|it| needs.machines.contains(it.0)) {
-            self.settings.insert(
-                name.clone(),
-                self.sessions.in_effect(access, route, &BTreeSet::new()).await,
-            );
+
+        for node in nodes {
+            if needs.machines.contains(node.name) {
+                let settings = self.sessions.in_effect(access, node.route, &BTreeSet::new()).await;
+                self.settings.insert(node.name.clone(), settings);
+            }
         }
-        let Some(time) = needs.traffic else { return };
-        let (quiet, began) = (self.quiet.write().await, Instant::now());
-        let counts = nodes.iter().map(|&(name, route, _)| async move {
-            (
-                name.clone(),
-                access.traffic(route, METRICS_PORT, time, false).await.map_err(|it| it.to_string()),
-            )
+
+        if let Some(window) = needs.traffic {
+            self.count_requests(access, nodes, window).await;
+        }
+    }
+
+    async fn count_requests(&mut self, access: &Access, nodes: &[Target<'_>], window: Duration) {
+        let pause = self.quiet.write().await;
+        let start = Instant::now();
+        let counts = nodes.iter().map(|node| async move {
+            let traffic = access.traffic(node.route, METRICS_PORT, window, false).await;
+            (node.name.clone(), traffic.map_err(|error| error.to_string()))
         });
         self.traffic = join_all(counts).await.into_iter().collect();
-        drop(quiet);
-        sleep_until(began + time).await;
+        drop(pause);
+        sleep_until(start + window).await;
+
         // The answers have grown old meanwhile, and an old answer counts as none.
-        let ended = Instant::now();
-        let is_old = |it: &Follow<_>| matches!(it.last(), Part::Known { age, .. } if age.unsigned_abs() >= began.elapsed());
-        while ended.elapsed() < access.limit && nodes.iter().any(|it| is_old(it.2)) {
+        let is_stale = |node: &Target<'_>| match node.follow.last() {
+            Part::Known { age, .. } => age.unsigned_abs() >= start.elapsed(),
+            Part::Unknown(_) => false,
+        };
+        let end = Instant::now();
+        while end.elapsed() < access.limit && nodes.iter().any(is_stale) {
             sleep(ASK_EVERY).await;
         }
     }
 
     /// Each measurement counts for one observation.
     pub fn hand_over(&mut self, hosting: &mut Hosting) {
-        let (mut traffic, mut settings) =
-            (std::mem::take(&mut self.traffic), std::mem::take(&mut self.settings));
+        let mut traffic = std::mem::take(&mut self.traffic);
+        let mut settings = std::mem::take(&mut self.settings);
+
         for (name, home) in &mut hosting.homes {
             home.traffic = traffic.remove(name);
             home.inspection.get_or_insert_default().in_effect = settings.remove(name).flatten();

@@ -5,10 +5,11 @@
 //! A process that loses the lease stops all of this at once.
 //!
 //! The [`platform`] of a task connects the planner to one cluster. It reads pods ([`pod`]),
-//! StatefulSets ([`set`]) and templates ([`template`]) from the caches ([`observed`]). It
-//! follows the nodes of each dialect ([`group0`], [`scylla`]), with a client [`certificate`]. It
-//! changes Kubernetes objects with the requests in [`requests`], and stores copies of the schema
-//! ([`backup`]). It names the other [`writers`] of these objects. Every process serves the [`webhook`] for drains.
+//! StatefulSets ([`set`]) and templates ([`template`]) from the caches ([`observed`]). It follows
+//! the nodes of each dialect ([`group0`], [`scylla`]), with a client [`certificate`]. It changes
+//! Kubernetes objects with the requests in [`requests`], and stores copies of the schema
+//! ([`backup`]). It names the other [`writers`] of these objects. Every process serves the
+//! [`webhook`] for drains.
 
 mod backup;
 mod caches;
@@ -32,6 +33,7 @@ pub(crate) mod network;
 pub(crate) mod observed;
 mod platform;
 mod pod;
+mod preconditions;
 #[doc(hidden)]
 pub mod replacement;
 pub mod requests;

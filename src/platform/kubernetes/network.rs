@@ -1,9 +1,12 @@
 //! Reads the Services and the NetworkPolicies of a namespace.
 
 use super::{pod::address, scylla_operator};
-use crate::model::{
-    error::api_error_text,
-    observe::{HostId, Traces},
+use crate::{
+    dialect::scylla::procedure::pods::policy_of,
+    model::{
+        error::api_error_text,
+        observe::{HostId, Traces},
+    },
 };
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
@@ -11,29 +14,57 @@ use k8s_openapi::api::{
     networking::v1::NetworkPolicy,
 };
 use kube::{Api, Client, ResourceExt as _, api::ListParams};
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::IpAddr,
+};
 
-/// The objects of a namespace that are not watched, because they matter only while a pod is silent.
+/// The objects of a namespace that are not watched, because they matter only while a pod is
+/// unresponsive.
 #[derive(Default)]
 pub(crate) struct Network {
     services: BTreeMap<String, Service>,
-    pub(super) policies: BTreeSet<String>,
+    policies: BTreeSet<String>,
     /// Why the Services cannot be read, if they cannot.
     failure: Option<String>,
 }
 
+/// Returns `None` for a headless Service.
+pub(super) fn cluster_ip(service: &Service) -> Option<IpAddr> {
+    service.spec.as_ref()?.cluster_ip.as_ref()?.parse().ok()
+}
+
+/// Returns the host that scylla-operator has last seen behind this Service.
+fn last_host(service: &Service) -> Option<HostId> {
+    service.annotations().get(scylla_operator::HOST_ANNOTATION)?.parse().ok().map(HostId)
+}
+
 impl Network {
-    /// A NetworkPolicy that cannot be read counts as missing.
+    /// Lists both kinds of object.
     pub async fn read(client: &Client, namespace: &str) -> Self {
-        let all = ListParams::default();
-        let services = Api::<Service>::namespaced(client.clone(), namespace).list(&all).await;
-        let policies =
-            Api::<NetworkPolicy>::namespaced(client.clone(), namespace).list_metadata(&all).await;
-        Self {
-            failure: services.as_ref().err().map(api_error_text),
-            services: services.into_iter().flatten().map(|it| (it.name_any(), it)).collect(),
-            policies: policies.into_iter().flatten().map(|it| it.name_any()).collect(),
+        let mut network = Self::default();
+        let parameters = ListParams::default();
+
+        let services = Api::<Service>::namespaced(client.clone(), namespace);
+        match services.list(&parameters).await {
+            Ok(list) => network
+                .services
+                .extend(list.into_iter().map(|service| (service.name_any(), service))),
+            Err(error) => network.failure = Some(api_error_text(&error)),
         }
+
+        // A policy that cannot be read counts as missing, so its pod does not count as isolated.
+        let policies = Api::<NetworkPolicy>::namespaced(client.clone(), namespace);
+        if let Ok(list) = policies.list_metadata(&parameters).await {
+            network.policies.extend(list.into_iter().map(|policy| policy.name_any()));
+        }
+
+        network
+    }
+
+    /// Whether the NetworkPolicy that isolates this pod is known to exist.
+    pub fn isolates(&self, pod: &str) -> bool {
+        self.policies.contains(&policy_of(pod))
     }
 
     /// Says why the Services cannot be read, if they cannot.
@@ -44,27 +75,30 @@ impl Network {
     /// Returns the traces in a pod, and in the Service of its name.
     pub fn traces(&self, name: &str, pod: Option<&Pod>) -> Traces {
         let service = self.services.get(name);
-        let noted = service
-            .and_then(|it| it.annotations().get(scylla_operator::HOST_ANNOTATION)?.parse().ok());
-        let addresses =
-            [service.and_then(|it| it.spec.as_ref()?.cluster_ip.as_ref()), pod.and_then(address)];
+        let service_ip = service.and_then(cluster_ip);
+        let pod_ip = pod.and_then(address);
+
         Traces {
-            noted: noted.map(HostId),
-            addresses: addresses.into_iter().filter_map(|it| it?.parse().ok()).collect(),
+            noted: service.and_then(last_host),
+            addresses: service_ip.into_iter().chain(pod_ip).collect(),
         }
     }
 
-    /// Returns what a person must do so that no label lets scylla-operator delete claims of this StatefulSet.
+    /// Returns what a person must do so that no label lets scylla-operator delete claims of this
+    /// StatefulSet.
     pub fn replacement(&self, set: &StatefulSet) -> Option<String> {
         if !scylla_operator::manages(set) {
             return None;
         }
-        let unread = self.failure.as_ref().map(|why| {
-            format!(
-                "the Services cannot be read: {why}. The operator gets that right from its chart, \
-                 with scylla.portForward=true"
-            )
-        });
-        unread.or_else(|| scylla_operator::leftover_label(set, self.services.values()))
+
+        // A Service that we cannot see may have the label.
+        if let Some(reason) = &self.failure {
+            return Some(format!(
+                "the Services cannot be read: {reason}. The operator gets that right from its \
+                 chart, with scylla.portForward=true"
+            ));
+        }
+
+        scylla_operator::leftover_label(set, self.services.values())
     }
 }

@@ -14,18 +14,23 @@ use crate::{
     },
 };
 use k8s_openapi::{
-    api::{apps::v1::StatefulSet, core::v1::Pod as ApiPod},
+    api::{
+        apps::v1::{ControllerRevision, StatefulSet},
+        core::v1::{PersistentVolume, PersistentVolumeClaim, Pod as ApiPod},
+    },
     jiff::{SignedDuration, Timestamp},
 };
-use kube::ResourceExt as _;
+use kube::{Resource, ResourceExt as _};
 use std::{
     collections::{BTreeMap, BTreeSet},
-    net::{IpAddr, SocketAddr},
+    net::SocketAddr,
     sync::Arc,
 };
 
 /// The label by which a pod names the revision that it was made from.
 pub(super) const REVISION: &str = "controller-revision-hash";
+
+const NO_SET: &str = "there is no such StatefulSet";
 
 /// The cached Kubernetes objects of one cluster.
 #[derive(Debug, PartialEq)]
@@ -64,10 +69,27 @@ pub struct Reader {
 impl Reader {
     /// The StatefulSet with this name.
     pub fn set(&self, name: &str) -> Result<Arc<StatefulSet>, String> {
-        self.caches
-            .sets
-            .get(Some(&self.namespace), name)?
-            .ok_or_else(|| "there is no such StatefulSet".into())
+        let set = self.caches.sets.get(Some(&self.namespace), name)?;
+        set.ok_or_else(|| NO_SET.into())
+    }
+
+    /// The StatefulSet at this position of the spec.
+    pub(super) fn rack(
+        &self,
+        cluster: &ClusterRef,
+        rack: usize,
+    ) -> Result<Arc<StatefulSet>, String> {
+        self.set(cluster.stateful_sets.get(rack).ok_or(NO_SET)?)
+    }
+
+    /// Returns `None` if the pod does not exist, and an error if that is unknown.
+    pub(super) fn pod(&self, name: &str) -> Result<Option<Arc<ApiPod>>, String> {
+        self.caches.pods.get(Some(&self.namespace), name)
+    }
+
+    /// Returns `None` if the PVC does not exist, and an error if that is unknown.
+    pub(super) fn claim(&self, name: &str) -> Result<Option<Arc<PersistentVolumeClaim>>, String> {
+        self.caches.claims.get(Some(&self.namespace), name)
     }
 
     /// Returns the names of all pods that this StatefulSet should have or still has. If the
@@ -75,29 +97,17 @@ impl Reader {
     /// one. That is enough to detect that there are too many.
     fn members(&self, rack: usize, set: &StatefulSet) -> BTreeSet<PodName> {
         let name = set.name_any();
-        let spec = set.spec.as_ref();
-        let count = spec
-            .and_then(|spec| spec.replicas)
-            .and_then(|count| u32::try_from(count).ok())
-            .unwrap_or(1);
-        let first = spec
-            .and_then(|spec| spec.ordinals.as_ref()?.start)
-            .and_then(|start| u32::try_from(start).ok())
-            .unwrap_or_default();
-        let ordinals = (first..first.saturating_add(count)).take(MAX_NODES + 1);
-        let mut members: BTreeSet<_> =
-            ordinals.map(|ordinal| PodName::new(rack, &name, ordinal)).collect();
-        for pod in self.caches.pods.all().unwrap_or_default() {
-            let is_its = pod.owner_references().iter().any(|owner| {
-                owner.controller == Some(true) && Some(&owner.uid) == set.metadata.uid.as_ref()
-            });
-            let ordinal =
-                pod.name_any().strip_prefix(&format!("{name}-")).and_then(|text| text.parse().ok());
-            if let Some(ordinal) = ordinal.filter(|_| is_its) {
-                members.insert(PodName::new(rack, &name, ordinal));
+        let mut ordinals: BTreeSet<_> = set::ordinals(set).take(MAX_NODES + 1).collect();
+
+        // While the pods cannot be read, a surplus one is missed. But every other member is then
+        // unknown, too.
+        if let Ok(pods) = self.caches.pods.all() {
+            for pod in pods.iter().filter(|pod| controls(set, pod)) {
+                ordinals.extend(ordinal(&name, &pod.name_any()));
             }
         }
-        members
+
+        ordinals.into_iter().map(|ordinal| PodName::new(rack, &name, ordinal)).collect()
     }
 
     /// Returns the pods of a StatefulSet as recorded in the last status of the `Group0Upgrade`.
@@ -108,59 +118,62 @@ impl Reader {
         set: &str,
         status: Option<&Group0UpgradeStatus>,
     ) -> BTreeSet<PodName> {
-        let names =
-            status.iter().flat_map(|status| &status.nodes).map(|node| node.pod_name.as_str());
-        let ordinal = |name: &str| name.strip_prefix(set)?.strip_prefix('-')?.parse().ok();
-        names.filter_map(ordinal).map(|ordinal| PodName::new(rack, set, ordinal)).collect()
+        let nodes = status.iter().flat_map(|status| &status.nodes);
+        let ordinals = nodes.filter_map(|node| ordinal(set, &node.pod_name));
+        ordinals.map(|ordinal| PodName::new(rack, set, ordinal)).collect()
     }
 
     /// Everything that the caches have for this spec. `status` names the pods of StatefulSets that
     /// cannot be read.
     pub fn read(&self, spec: &Group0UpgradeSpec, status: Option<&Group0UpgradeStatus>) -> Cached {
-        let names = &spec.cluster_ref.stateful_sets;
-        let mut sets: Vec<_> = names.iter().map(|name| self.set(name)).collect();
-        let members = |(rack, set): (usize, &Result<Arc<StatefulSet>, String>)| match set {
-            Ok(set) => self.members(rack, set),
-            Err(_) => Self::former_members(rack, &names[rack], status),
-        };
-        let mut members: BTreeSet<_> = sets.iter().enumerate().flat_map(members).collect();
-        if members.len() > MAX_NODES {
-            let why = format!(
+        let cluster = &spec.cluster_ref;
+        let upgrade_exists = |uid: &str| self.upgrades.contains(uid);
+
+        let mut sets = Vec::new();
+        let mut pods = BTreeSet::new();
+        for (rack, name) in cluster.stateful_sets.iter().enumerate() {
+            match self.set(name) {
+                Ok(set) => {
+                    pods.extend(self.members(rack, &set));
+                    sets.push(known(set::observed(&set, &cluster.container, upgrade_exists)));
+                }
+                Err(reason) => {
+                    pods.extend(Self::former_members(rack, name, status));
+                    sets.push(Part::Unknown(reason));
+                }
+            }
+        }
+
+        if pods.len() > MAX_NODES {
+            sets.fill(Part::Unknown(format!(
                 "all StatefulSets together have more than {MAX_NODES} pods, which is the limit for \
                  one upgrade"
-            );
-            sets.fill(Err(why));
-            members = members.into_iter().take(MAX_NODES).collect();
+            )));
+            pods = pods.into_iter().take(MAX_NODES).collect();
         }
-        let observed_set = |set: Result<Arc<StatefulSet>, String>| match set {
-            Ok(set) => known(set::observed(&set, &spec.cluster_ref.container, |uid| {
-                self.upgrades.contains(uid)
-            })),
-            Err(why) => Part::Unknown(why),
-        };
+
         Cached {
-            budgets: self.budgets(&members),
-            members: members
-                .into_iter()
-                .map(|name| (name.clone(), self.member(&name, spec)))
-                .collect(),
-            sets: sets.into_iter().map(observed_set).collect(),
+            sets,
+            budgets: self.budgets(&pods).map_or_else(Part::Unknown, known),
+            members: pods.iter().map(|name| (name.clone(), self.member(name, spec))).collect(),
         }
     }
 
     fn member(&self, name: &PodName, spec: &Group0UpgradeSpec) -> Member {
-        let unknown = |why| Member { pod: Part::Unknown(why), admin: None, is_missing: false };
-        let pod = match self.caches.pods.get(Some(&self.namespace), &name.name) {
+        let unknown =
+            |reason| Member { pod: Part::Unknown(reason), admin: None, is_missing: false };
+        let pod = match self.pod(&name.name) {
             Ok(Some(pod)) => pod,
             Ok(None) => {
                 return Member { is_missing: true, ..unknown("there is no such pod".into()) };
             }
-            Err(why) => return unknown(why),
+            Err(reason) => return unknown(reason),
         };
         let template_hash = match self.template_of(&pod) {
             Ok(hash) => hash,
-            Err(why) => return unknown(why),
+            Err(reason) => return unknown(reason),
         };
+
         let context = PodContext {
             template_hash,
             kubernetes_node: self.kubernetes_node_of(&pod),
@@ -169,7 +182,7 @@ impl Reader {
             now: Timestamp::now(),
         };
         Member {
-            admin: address(&pod, spec.cluster_ref.admin_port),
+            admin: pod::address(&pod).map(|ip| SocketAddr::new(ip, spec.cluster_ref.admin_port)),
             pod: known(pod::observed(&pod, context)),
             is_missing: false,
         }
@@ -179,79 +192,100 @@ impl Reader {
     /// the pod's ControllerRevision. Returns an error if that ControllerRevision is not in the
     /// cache, which can lag behind the pod.
     fn template_of(&self, pod: &ApiPod) -> Result<String, String> {
-        let name =
-            pod.labels().get(REVISION).ok_or_else(|| format!("its pod has no label {REVISION}"))?;
+        let revision = self.revision_of(pod)?;
+        template::of_revision(&revision).ok_or_else(|| no_revision(&revision.name_any()))
+    }
+
+    pub(super) fn revision_of(&self, pod: &ApiPod) -> Result<Arc<ControllerRevision>, String> {
+        let Some(name) = pod.labels().get(REVISION) else {
+            return Err(format!("its pod has no label {REVISION}"));
+        };
+
         let revision = self.caches.revisions.get(Some(&self.namespace), name)?;
-        revision
-            .and_then(|revision| template::of_revision(&revision))
-            .ok_or_else(|| format!("there is no ControllerRevision {name}"))
+        revision.ok_or_else(|| no_revision(name))
     }
 
     fn kubernetes_node_of(&self, pod: &ApiPod) -> KubernetesNode {
         if self.has_no_kubernetes_node_for_its_volumes(pod) {
             return KubernetesNode::VolumeOutOfService;
         }
-        let name = pod.spec.as_ref().and_then(|spec| spec.node_name.as_deref());
-        match name.map(|name| self.cluster_caches.kubernetes_nodes.get(None, name)) {
-            Some(Ok(node)) => {
-                pod::kubernetes_node(name, node.as_deref(), pod::own_claims(pod).next().is_some())
-            }
+
+        let Some(name) = pod::node_name(pod) else { return KubernetesNode::Exists };
+        let has_claims = pod::own_claims(pod).next().is_some();
+        match self.cluster_caches.kubernetes_nodes.get(None, name) {
+            Ok(node) => pod::kubernetes_node(Some(name), node.as_deref(), has_claims),
             // While the Kubernetes nodes cannot be watched, none is known to be gone.
-            Some(Err(_)) | None => KubernetesNode::Exists,
+            Err(_) => KubernetesNode::Exists,
         }
     }
 
     fn has_no_kubernetes_node_for_its_volumes(&self, pod: &ApiPod) -> bool {
+        // A loss permits a removal, so an object that cannot be read must not prove one.
         let Ok(nodes) = self.cluster_caches.kubernetes_nodes.all() else { return false };
-        let volume_of = |claim: &str| {
-            let claim = self.caches.claims.get(Some(&self.namespace), claim).ok()??;
-            self.cluster_caches
-                .volumes
-                .get(None, claim.spec.as_ref()?.volume_name.as_deref()?)
-                .ok()?
-        };
-        pod::own_claims(pod)
-            .filter_map(volume_of)
-            .any(|volume| volume::is_out_of_service(&volume, &nodes))
+        let mut volumes = pod::own_claims(pod).filter_map(|claim| self.volume_of(claim));
+        volumes.any(|volume| volume::is_out_of_service(&volume, &nodes))
+    }
+
+    fn volume_of(&self, claim: &str) -> Option<Arc<PersistentVolume>> {
+        let claim = self.claim(claim).ok()??;
+        let name = claim.spec.as_ref()?.volume_name.as_deref()?;
+        self.cluster_caches.volumes.get(None, name).ok()?
     }
 
     fn has_lost_its_volume(&self, pod: &ApiPod) -> bool {
-        pod::own_claims(pod).any(|name| match self.caches.claims.get(Some(&self.namespace), name) {
+        pod::own_claims(pod).any(|name| match self.claim(name) {
             Ok(Some(claim)) => {
                 claim.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Lost")
             }
             Ok(None) => true,
+            // A PVC that cannot be read proves no loss.
             Err(_) => false,
         })
     }
 
     /// The budgets that select any of these pods.
-    fn budgets(&self, members: &BTreeSet<PodName>) -> Part<Vec<String>> {
-        let labels: Result<Vec<_>, String> = members
-            .iter()
-            .filter_map(|name| self.caches.pods.get(Some(&self.namespace), &name.name).transpose())
-            .map(|pod| pod.map(|pod| pod.labels().clone()))
-            .collect();
-        match labels.and_then(|labels| Ok((labels, self.caches.budgets.all()?))) {
-            Ok((labels, budgets)) => {
-                known(set::budgets(budgets.iter().map(AsRef::as_ref), &labels))
+    fn budgets(&self, members: &BTreeSet<PodName>) -> Result<Vec<String>, String> {
+        let mut labels = Vec::new();
+        for member in members {
+            if let Some(pod) = self.pod(&member.name)? {
+                labels.push(pod.labels().clone());
             }
-            Err(why) => Part::Unknown(why),
         }
+
+        let budgets = self.caches.budgets.all()?;
+        Ok(set::budgets(budgets.iter().map(AsRef::as_ref), &labels))
     }
 }
 
-/// Returns the container in which the node runs: that of `spec`, or else the usual one of its dialect.
+/// Returns the container in which the node runs: that of `spec`, or else the usual one of its
+/// dialect.
 pub fn container_of(pod: &ApiPod, cluster: &ClusterRef) -> String {
-    let mut containers = pod.spec.iter().flat_map(|spec| &spec.containers);
-    let is_missing = !containers.any(|it| it.name == cluster.container);
-    let fallback = profile(cluster.dialect).fallback_container.filter(|_| is_missing);
-    fallback.unwrap_or(&cluster.container).to_owned()
+    let exists = pod::containers(pod).iter().any(|container| container.name == cluster.container);
+    match profile(cluster.dialect).fallback_container {
+        Some(fallback) if !exists => fallback.to_owned(),
+        _ => cluster.container.clone(),
+    }
 }
 
-fn address(pod: &ApiPod, port: u16) -> Option<SocketAddr> {
-    let ip: IpAddr = pod.status.as_ref()?.pod_ip.as_ref()?.parse().ok()?;
-    Some(SocketAddr::new(ip, port))
+/// Returns the namespace of a namespaced object. The API server sets it in every answer.
+pub(super) fn namespace_of(object: &impl Resource) -> &str {
+    object.meta().namespace.as_deref().unwrap_or_default()
+}
+
+/// Returns the ordinal of a pod, if its name fits this StatefulSet.
+pub(super) fn ordinal(set: &str, pod: &str) -> Option<u32> {
+    pod.strip_prefix(set)?.strip_prefix('-')?.parse().ok()
+}
+
+fn controls(set: &StatefulSet, pod: &ApiPod) -> bool {
+    let mut owners = pod.owner_references().iter();
+    owners.any(|owner| {
+        owner.controller == Some(true) && Some(&owner.uid) == set.metadata.uid.as_ref()
+    })
+}
+
+fn no_revision(name: &str) -> String {
+    format!("there is no ControllerRevision {name}")
 }
 
 /// Wraps a cached value as an observation of age zero. A cached value is always current: a watch

@@ -3,10 +3,13 @@
 use super::template;
 use crate::model::observe::{KubernetesNode, Pod, PodState};
 use k8s_openapi::{
-    api::core::v1::{ContainerStateWaiting, ContainerStatus, Node, Pod as ApiPod},
+    api::core::v1::{
+        Container, ContainerState, ContainerStatus, Node, Pod as ApiPod, PodCondition,
+    },
     apimachinery::pkg::apis::meta::v1::Time,
     jiff::{SignedDuration, Timestamp},
 };
+use std::net::IpAddr;
 
 /// The taint that marks a Kubernetes node as shut down. A person or the cloud's controller sets
 /// this taint. Kubernetes then deletes the pods of that node, and their volumes can be used on
@@ -47,9 +50,10 @@ pub struct PodContext {
 
 /// Converts the pod into the planner's type.
 pub fn observed(pod: &ApiPod, context: PodContext) -> Pod {
-    let containers = pod.spec.as_ref().map(|spec| spec.containers.as_slice()).unwrap_or_default();
-    let (flag, hold) = template::flag_and_hold(containers, &context.container);
+    let (flag, hold) = template::flag_and_hold(containers(pod), &context.container);
+
     Pod {
+        // The API server gives every object a UID. An empty one would meet no precondition.
         uid: pod.metadata.uid.clone().unwrap_or_default(),
         version: version(pod.metadata.resource_version.as_ref()),
         state: state(pod, &context),
@@ -62,13 +66,24 @@ pub fn observed(pod: &ApiPod, context: PodContext) -> Pod {
     }
 }
 
+pub(super) fn containers(pod: &ApiPod) -> &[Container] {
+    pod.spec.as_ref().map_or(&[], |spec| &spec.containers)
+}
+
+/// Returns the name of the pod's Kubernetes node, once the pod is scheduled.
+pub(super) fn node_name(pod: &ApiPod) -> Option<&str> {
+    pod.spec.as_ref()?.node_name.as_deref()
+}
+
 /// Returns the resource version as a number, which grows with every change of the object.
+/// A version that is no number becomes 0, which no stored object has.
 pub fn version(text: Option<&String>) -> u64 {
     text.and_then(|text| text.parse().ok()).unwrap_or_default()
 }
 
-pub(super) fn address(pod: &ApiPod) -> Option<&String> {
-    pod.status.as_ref()?.pod_ip.as_ref()
+/// Returns the IP of the pod. A new pod has none at first.
+pub(super) fn address(pod: &ApiPod) -> Option<IpAddr> {
+    pod.status.as_ref()?.pod_ip.as_ref()?.parse().ok()
 }
 
 fn container_status<'a>(pod: &'a ApiPod, container: &str) -> Option<&'a ContainerStatus> {
@@ -79,108 +94,137 @@ fn container_status<'a>(pod: &'a ApiPod, container: &str) -> Option<&'a Containe
 /// The readiness gate by which the operator holds a rollout of scylla-operator.
 pub(super) const GATE: &str = "group0.dev/rollout";
 
+/// Whether this condition is `True`. A missing one is not, as for Kubernetes itself.
 pub(super) fn has_condition(pod: &ApiPod, kind: &str) -> bool {
-    pod.status
-        .iter()
-        .flat_map(|it| &it.conditions)
-        .flatten()
-        .any(|it| it.type_ == kind && it.status == "True")
+    condition(pod, kind).is_some_and(|condition| condition.status == "True")
+}
+
+fn condition<'a>(pod: &'a ApiPod, kind: &str) -> Option<&'a PodCondition> {
+    let conditions = pod.status.as_ref()?.conditions.as_ref()?;
+    conditions.iter().find(|condition| condition.type_ == kind)
 }
 
 /// Returns `None` for a pod without our gate.
 pub(super) fn is_admitted(pod: &ApiPod) -> Option<bool> {
     let gates = pod.spec.as_ref()?.readiness_gates.as_ref()?;
-    gates.iter().any(|it| it.condition_type == GATE).then(|| has_condition(pod, GATE))
+    if !gates.iter().any(|gate| gate.condition_type == GATE) {
+        return None;
+    }
+
+    Some(has_condition(pod, GATE))
 }
 
 /// Returns the time and the exit code of the container's last failure.
 pub(super) fn last_failure(pod: &ApiPod, container: &str) -> Option<(Timestamp, i32)> {
+    // The kubelet may kill the container of a deleted pod, which is no failure of the server.
+    if pod.metadata.deletion_timestamp.is_some() {
+        return None;
+    }
+
     let status = container_status(pod, container)?;
-    let ended = [&status.state, &status.last_state]
-        .into_iter()
-        .find_map(|it| it.as_ref()?.terminated.as_ref())?;
-    let has_failed = ended.exit_code != 0 && pod.metadata.deletion_timestamp.is_none();
-    has_failed.then_some((ended.finished_at.as_ref()?.0, ended.exit_code))
+    let mut history = status.state.iter().chain(&status.last_state);
+    let termination = history.find_map(|state| state.terminated.as_ref())?;
+    if termination.exit_code == 0 {
+        return None;
+    }
+
+    Some((termination.finished_at.as_ref()?.0, termination.exit_code))
 }
 
+/// Whether the server may be running in this pod.
 pub fn is_running(pod: &ApiPod, container: &str) -> bool {
-    // Without that container, its name is wrong, and nothing is known.
-    let exists = pod.spec.iter().flat_map(|it| &it.containers).any(|it| it.name == container);
-    !exists
-        || container_status(pod, container)
-            .and_then(|it| it.state.as_ref())
-            .is_some_and(|it| it.running.is_some())
+    // Without that container, its name is wrong, and the server may run in any other.
+    if !containers(pod).iter().any(|other| other.name == container) {
+        return true;
+    }
+
+    // The kubelet reports no state before it has taken the pod.
+    container_state(pod, container).is_some_and(|state| state.running.is_some())
+}
+
+fn container_state<'a>(pod: &'a ApiPod, container: &str) -> Option<&'a ContainerState> {
+    container_status(pod, container)?.state.as_ref()
 }
 
 fn state(pod: &ApiPod, context: &PodContext) -> PodState {
-    if let Some(Time(ends)) = pod.metadata.deletion_timestamp {
-        let kubernetes_node = pod.spec.as_ref().and_then(|spec| spec.node_name.clone());
-        let is_late = context.now.duration_since(ends) > DELETED_WITHIN;
-        return match kubernetes_node.filter(|_| is_late) {
-            Some(kubernetes_node) => PodState::Hanging(kubernetes_node),
-            None => PodState::Ending,
+    if let Some(Time(deadline)) = pod.metadata.deletion_timestamp {
+        let is_late = context.now.duration_since(deadline) > DELETED_WITHIN;
+        return match node_name(pod) {
+            Some(name) if is_late => PodState::Hanging(name.to_owned()),
+            _ => PodState::Ending,
         };
     }
-    let phase = pod.status.as_ref().and_then(|status| status.phase.as_deref()).unwrap_or_default();
-    match phase {
-        "Failed" | "Succeeded" => {
-            return PodState::Down(format!("its pod has {}", phase.to_lowercase()));
-        }
-        "Unknown" => return PodState::Down("its Kubernetes node does not answer".into()),
+
+    match pod.status.as_ref().and_then(|status| status.phase.as_deref()) {
+        Some("Failed") => return PodState::Down("its pod has failed".into()),
+        Some("Succeeded") => return PodState::Down("its pod has succeeded".into()),
+        Some("Unknown") => return PodState::Down("its Kubernetes node does not answer".into()),
         _ => {}
     }
-    let state = container_status(pod, &context.container).and_then(|status| status.state.as_ref());
-    if state.is_some_and(|state| state.running.is_some()) {
-        return PodState::Running;
-    }
-    if let Some(ended) = state.and_then(|state| state.terminated.as_ref()) {
-        return PodState::Down(format!("{} with code {}", PodState::ENDED, ended.exit_code));
-    }
-    let waits = || state?.waiting.as_ref().and_then(broken);
-    let finds_none = || unschedulable(pod, context.now).filter(|_| state.is_none());
-    waits()
-        .or_else(|| broken_before(pod))
-        .or_else(finds_none)
-        .map_or(PodState::Changing, PodState::Broken)
+
+    let fault = match container_state(pod, &context.container) {
+        Some(ContainerState { running: Some(_), .. }) => return PodState::Running,
+        Some(ContainerState { terminated: Some(end), .. }) => {
+            return PodState::Down(format!("{} with code {}", PodState::ENDED, end.exit_code));
+        }
+        Some(state) => start_failure(state).or_else(|| init_failure(pod)),
+        None => init_failure(pod).or_else(|| unschedulable(pod, context.now)),
+    };
+
+    // Without a known fault, the container is still on its way.
+    fault.map_or(PodState::Changing, PodState::Broken)
 }
 
 /// Returns why a container cannot start, if waiting does not help.
-fn broken(waiting: &ContainerStateWaiting) -> Option<String> {
-    let reason = waiting.reason.clone().filter(|reason| BROKEN.contains(&reason.as_str()))?;
-    Some(
-        waiting
-            .message
-            .as_ref()
-            .map_or_else(|| reason.clone(), |message| format!("{reason}: {message}")),
-    )
+fn start_failure(state: &ContainerState) -> Option<String> {
+    let waiting = state.waiting.as_ref()?;
+    let reason = waiting.reason.as_deref()?;
+    if !BROKEN.contains(&reason) {
+        return None;
+    }
+
+    match &waiting.message {
+        Some(message) => Some(format!("{reason}: {message}")),
+        None => Some(reason.to_owned()),
+    }
 }
 
 /// Returns the reason if an init container of this pod cannot run. The main container then waits
 /// for the init container, but its own status does not show the reason.
-fn broken_before(pod: &ApiPod) -> Option<String> {
+fn init_failure(pod: &ApiPod) -> Option<String> {
     let statuses = pod.status.as_ref()?.init_container_statuses.as_ref()?;
-    let waits = |status: &ContainerStatus| broken(status.state.as_ref()?.waiting.as_ref()?);
-    statuses
-        .iter()
-        .find_map(|status| Some(format!("init container {}: {}", status.name, waits(status)?)))
+    statuses.iter().find_map(|status| {
+        let reason = start_failure(status.state.as_ref()?)?;
+        Some(format!("init container {}: {reason}", status.name))
+    })
 }
 
 fn unschedulable(pod: &ApiPod, now: Timestamp) -> Option<String> {
-    let conditions = pod.status.as_ref()?.conditions.as_ref()?;
-    let scheduled =
-        conditions.iter().find(|it| it.type_ == "PodScheduled" && it.status == "False")?;
-    let since = scheduled.last_transition_time.as_ref().map_or(now, |time| time.0);
-    let message = scheduled.message.clone().unwrap_or_default();
-    (now.duration_since(since).as_secs() >= SCHEDULING_SECONDS)
-        .then(|| format!("no Kubernetes node can take it: {message}"))
+    let scheduling = condition(pod, "PodScheduled")?;
+    if scheduling.status != "False" {
+        return None;
+    }
+
+    // A refusal without a time may be new, so the scheduler gets more time.
+    let Time(since) = scheduling.last_transition_time.as_ref()?;
+    if now.duration_since(*since).as_secs() < SCHEDULING_SECONDS {
+        return None;
+    }
+
+    let message = scheduling.message.as_deref().unwrap_or_default();
+    Some(format!("no Kubernetes node can take it: {message}"))
 }
 
 /// When its container last started, or else when the pod was created.
 fn since(pod: &ApiPod, container: &str) -> Timestamp {
-    let started = container_status(pod, container)
-        .and_then(|status| status.state.as_ref()?.running.as_ref()?.started_at.clone());
-    let made = pod.metadata.creation_timestamp.clone();
-    started.or(made).map_or(Timestamp::UNIX_EPOCH, |time| time.0)
+    let running = container_state(pod, container).and_then(|state| state.running.as_ref());
+    let start = running.and_then(|running| running.started_at.as_ref());
+
+    match start.or(pod.metadata.creation_timestamp.as_ref()) {
+        Some(Time(time)) => *time,
+        // A pod of unknown age gets none of the patience that a starting one has.
+        None => Timestamp::UNIX_EPOCH,
+    }
 }
 
 /// Returns the volume claims that the StatefulSet has created for this pod alone, from its
@@ -208,20 +252,22 @@ pub fn kubernetes_node(
     node: Option<&Node>,
     has_claims: bool,
 ) -> KubernetesNode {
-    match (node_name, node) {
-        (None, _) => KubernetesNode::Exists,
-        (Some(_), None) => KubernetesNode::Deleted,
-        (Some(_), Some(node)) => {
-            let taints = node.spec.as_ref().and_then(|spec| spec.taints.as_ref());
-            let is_out =
-                taints.is_some_and(|taints| taints.iter().any(|taint| taint.key == OUT_OF_SERVICE));
-            if is_out && !has_claims {
-                KubernetesNode::OutOfService
-            } else {
-                KubernetesNode::Exists
-            }
-        }
+    if node_name.is_none() {
+        return KubernetesNode::Exists;
     }
+
+    match node {
+        None => KubernetesNode::Deleted,
+        Some(node) if has_taint(node, OUT_OF_SERVICE) && !has_claims => {
+            KubernetesNode::OutOfService
+        }
+        Some(_) => KubernetesNode::Exists,
+    }
+}
+
+pub(super) fn has_taint(node: &Node, key: &str) -> bool {
+    let mut taints = node.spec.iter().flat_map(|spec| &spec.taints).flatten();
+    taints.any(|taint| taint.key == key)
 }
 
 #[cfg(test)]
@@ -240,18 +286,35 @@ mod tests {
     }
 
     fn state_of(status: &Value) -> PodState {
-        let pod = json!({"metadata": {"name": "db-0", "uid": "u", "resourceVersion": "17"}, "status": status});
+        let pod = json!({
+            "metadata": {"name": "db-0", "uid": "u", "resourceVersion": "17"},
+            "status": status,
+        });
         observed(&serde_json::from_value(pod).unwrap(), context()).state
     }
 
     fn waiting(reason: &str) -> Value {
-        json!({"phase": "Pending", "containerStatuses": [{"name": "node", "image": "", "imageID": "", "ready": false,
-            "restartCount": 0, "state": {"waiting": {"reason": reason}}}]})
+        json!({
+            "phase": "Pending",
+            "containerStatuses": [
+                {
+                    "name": "node",
+                    "image": "",
+                    "imageID": "",
+                    "ready": false,
+                    "restartCount": 0,
+                    "state": {"waiting": {"reason": reason}},
+                },
+            ],
+        })
     }
 
     #[test]
     fn shared_volume_claims_are_not_the_pods_own() {
-        let claim = |volume: &str, claim: &str| json!({"name": volume, "persistentVolumeClaim": {"claimName": claim}});
+        let claim = |volume: &str, claim: &str| {
+            let source = json!({"claimName": claim});
+            json!({"name": volume, "persistentVolumeClaim": source})
+        };
         let volumes = [
             claim("data", "data-db-0"),
             claim("backups", "backups"),
@@ -304,7 +367,10 @@ mod tests {
 
     #[test]
     fn a_deleted_pod_is_ending_while_its_container_runs() {
-        let pod = json!({"metadata": {"name": "db-0", "deletionTimestamp": "2026-01-01T00:00:00Z"}, "status": {"phase": "Running"}});
+        let pod = json!({
+            "metadata": {"name": "db-0", "deletionTimestamp": "2026-01-01T00:00:00Z"},
+            "status": {"phase": "Running"},
+        });
         assert_eq!(
             observed(&serde_json::from_value(pod).unwrap(), context()).state,
             PodState::Ending
@@ -316,8 +382,14 @@ mod tests {
     #[test]
     fn a_pod_whose_init_container_cannot_start_is_broken() {
         let mut status = waiting("PodInitializing");
-        let init = json!([{"name": "seeds", "image": "", "imageID": "", "ready": false, "restartCount": 0,
-            "state": {"waiting": {"reason": "ImagePullBackOff", "message": "no such image"}}}]);
+        let init = json!([{
+            "name": "seeds",
+            "image": "",
+            "imageID": "",
+            "ready": false,
+            "restartCount": 0,
+            "state": {"waiting": {"reason": "ImagePullBackOff", "message": "no such image"}},
+        }]);
         status["initContainerStatuses"] = init;
         let why = "init container seeds: ImagePullBackOff: no such image";
         assert_eq!(state_of(&status), PodState::Broken(why.into()));

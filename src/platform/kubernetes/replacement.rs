@@ -1,12 +1,14 @@
 //! Tells the next node in a pod which lost host it replaces.
 //!
-//! scylla-operator takes that from a label of the pod's Service. The pods of a plain StatefulSet share
-//! their `scylla.yaml`, and with the key in it, no node starts whose own address is a seed. So the only
-//! seed is then the address of a Service, which leads to a survivor. It also outlasts that survivor's
-//! pod, which matters because a new node keeps its first seeds on its disk.
+//! scylla-operator takes that from a label of the pod's Service. The pods of a plain StatefulSet
+//! share their `scylla.yaml`, and with the key in it, no node starts whose own address is a seed.
+//! So the only seed is then the address of a Service, which leads to a survivor. It also outlasts
+//! that survivor's pod, which matters because a new node keeps its first seeds on its disk.
 
 use super::{
     container::{command_text, container, values},
+    network::cluster_ip,
+    observed::namespace_of,
     requests::{failure, patching},
     scylla_operator,
     settings::SharedFile,
@@ -30,8 +32,9 @@ use serde_json::json;
 use std::{collections::BTreeSet, net::IpAddr};
 use uuid::Uuid;
 
-const FIXED_SEEDS: &str = "the operator cannot change its seeds, and a seed does not start during a \
-                           replacement. Write them on a line of their own, as - seeds: \"A,B\"";
+const FIXED_SEEDS: &str = "the operator cannot change its seeds, and a seed does not start during \
+                           a replacement. Write them on a line of their own, as \
+                           - seeds: \"A,B\"";
 
 /// The start of a replacement.
 #[derive(Clone, Copy, Debug)]
@@ -45,25 +48,29 @@ pub struct Replacement<'a> {
 /// Prepares this pod of this StatefulSet for a replacement. `None` takes all of that back.
 pub async fn announce(
     client: &Client,
-    rack: (&StatefulSet, &ClusterRef),
+    (set, cluster): (&StatefulSet, &ClusterRef),
     pod: &str,
     replacement: Option<Replacement<'_>>,
 ) -> Result<(), Failure> {
-    Rack::of(client, rack, false)?.announce(pod, replacement).await
+    Rack::of(client, set, cluster, false)?.announce(pod, replacement).await
 }
 
-/// Sends the requests of a recovery for this StatefulSet as dry runs. The replacements come after the point
-/// of no return, which is too late to find a missing right, a full quota or an immutable ConfigMap.
+/// Sends the requests of a recovery for this StatefulSet as dry runs. The replacements come after
+/// the point of no return, which is too late to find a missing right, a full quota or an immutable
+/// ConfigMap.
 pub async fn rehearse(
     client: &Client,
     (set, cluster): (&StatefulSet, &ClusterRef),
 ) -> Result<(), Failure> {
-    let rack = Rack::of(client, (set, cluster), true)?;
-    let (host, pod) = (Uuid::nil().to_string(), format!("{}-0", set.name_any()));
+    let rack = Rack::of(client, set, cluster, true)?;
+    let host = Uuid::nil().to_string();
+    let pod = format!("{}-0", set.name_any());
+
     rack.file.change(|text| edited(text, LEADER_KEY, Some(&host))).await?;
     if !scylla_operator::manages(set) && has_fixed_seeds(&rack.file.read().await?) {
         return Err(rack.file.refusal(FIXED_SEEDS));
     }
+
     rack.announce(&pod, Some(Replacement { host: &host, survivor: &pod })).await?;
     rack.announce(&pod, None).await
 }
@@ -80,28 +87,42 @@ struct Rack<'a> {
 impl<'a> Rack<'a> {
     fn of(
         client: &Client,
-        (set, cluster): (&'a StatefulSet, &'a ClusterRef),
+        set: &'a StatefulSet,
+        cluster: &'a ClusterRef,
         dry_run: bool,
     ) -> Result<Self, Failure> {
-        let services = Api::namespaced(client.clone(), &set.namespace().unwrap_or_default());
-        let file = SharedFile::of(client, (set, cluster), dry_run)?;
+        let services = Api::namespaced(client.clone(), namespace_of(set));
+        let file = SharedFile::of(client, set, cluster, dry_run)?;
         Ok(Self { set, cluster, file, services, dry_run })
     }
 
-    async fn announce(&self, pod: &str, begun: Option<Replacement<'_>>) -> Result<(), Failure> {
-        let host = begun.map(|it| it.host);
+    async fn announce(
+        &self,
+        pod: &str,
+        replacement: Option<Replacement<'_>>,
+    ) -> Result<(), Failure> {
+        let host = replacement.map(|replacement| replacement.host);
         if scylla_operator::manages(self.set) {
             // Release 0.2 has put the key into the ConfigMap.
             self.file.change(|text| edited(text, REPLACE_KEY, None)).await?;
             return scylla_operator::set_replaced(&self.services, pod, host, self.dry_run).await;
         }
-        let text = self.file.read().await?;
-        let seed = match begun.filter(|_| has_seeds(&text)) {
-            Some(it) => Some(self.offer_seed(it.survivor, &text).await?),
-            None => None,
+
+        // The Service must exist for as long as the file names its address.
+        let settings = self.file.read().await?;
+        let seed = match replacement {
+            Some(Replacement { survivor, .. }) if has_seeds(&settings) => {
+                Some(self.offer_seed(survivor, &settings).await?)
+            }
+            _ => None,
         };
+
         self.file.change(|text| edited(&with_seed(text, seed), REPLACE_KEY, host)).await?;
-        if begun.is_none() && has_seeds(&text) { self.withdraw_seed().await } else { Ok(()) }
+
+        if replacement.is_none() && has_seeds(&settings) {
+            self.withdraw_seed().await?;
+        }
+        Ok(())
     }
 
     /// The name of a StatefulSet has at most 52 characters, and that of a Service 63.
@@ -111,9 +132,18 @@ impl<'a> Rack<'a> {
 
     /// Returns the ports for peers that this `scylla.yaml` or the template names.
     fn ports(&self, settings: &str) -> BTreeSet<u16> {
-        let command = container(self.set, self.cluster).map(command_text).unwrap_or_default();
-        let given = values(&command, "storage-port").filter_map(|it| it.parse().ok());
-        given.filter(|it| *it != 0).chain(peer_ports(settings)).collect()
+        let mut ports = BTreeSet::from_iter(peer_ports(settings));
+
+        // A port that the template does not spell out, such as `$PORT`, cannot be offered.
+        if let Some(server) = container(self.set, self.cluster) {
+            for value in values(&command_text(server), "storage-port") {
+                if let Ok(port @ 1..) = value.parse::<u16>() {
+                    ports.insert(port);
+                }
+            }
+        }
+
+        ports
     }
 
     /// Lets a Service lead to this pod. Returns its address.
@@ -121,21 +151,30 @@ impl<'a> Rack<'a> {
         let name = self.seed_name();
         let ports = self.ports(settings).into_iter();
         let ports: Vec<_> =
-            ports.map(|it| json!({"name": format!("peers-{it}"), "port": it})).collect();
+            ports.map(|port| json!({"name": format!("peers-{port}"), "port": port})).collect();
         let service = json!({
             "apiVersion": "v1",
             "kind": "Service",
             "metadata": {"name": name, "ownerReferences": Vec::from_iter(self.set.owner_ref(&()))},
-            "spec": {"selector": {NAME_LABEL: pod}, "ports": ports, "publishNotReadyAddresses": true},
+            "spec": {
+                "selector": {NAME_LABEL: pod},
+                "ports": ports,
+                "publishNotReadyAddresses": true,
+            },
         });
+
         let parameters = patching(self.dry_run).force();
-        let stored = self.services.patch(&name, &parameters, &Patch::Apply(service)).await;
-        let address = stored.map_err(|error| failure(&error))?.spec.and_then(|it| it.cluster_ip);
-        // A dry run need not allocate an address.
-        let unallocated = self.dry_run.then_some(IpAddr::from([0; 4]));
-        address.and_then(|it| it.parse().ok()).or(unallocated).ok_or_else(|| {
-            Failure::Refused(format!("the Service {name} has no address, so delete it"))
-        })
+        let result = self.services.patch(&name, &parameters, &Patch::Apply(service)).await;
+        let service = result.map_err(|error| failure(&error))?;
+
+        match cluster_ip(&service) {
+            Some(address) => Ok(address),
+            // A dry run need not allocate an address.
+            None if self.dry_run => Ok(IpAddr::from([0; 4])),
+            None => {
+                Err(Failure::Refused(format!("the Service {name} has no address, so delete it")))
+            }
+        }
     }
 
     async fn withdraw_seed(&self) -> Result<(), Failure> {

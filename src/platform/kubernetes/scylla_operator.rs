@@ -1,12 +1,13 @@
 //! Describes scylla-operator and the objects that it creates.
 
 use super::{
+    observed::namespace_of,
     requests::{failure, patching},
-    writers,
+    template, writers,
 };
 use crate::{
     dialect::scylla::procedure::pods::REPLACING_LABEL,
-    model::{act::Failure, error::api_error_text},
+    model::{act::Failure, error::api_error_text, observe::Writer},
 };
 use k8s_openapi::{
     api::{
@@ -34,9 +35,10 @@ const CONFIG_VOLUME: &str = "scylla-config-volume";
 
 /// Returns the owner among these that is an object of scylla-operator, and its API version.
 fn owner(owners: &[OwnerReference]) -> Option<(&OwnerReference, &str)> {
-    owners
-        .iter()
-        .find_map(|owner| Some((owner, owner.api_version.strip_prefix(GROUP)?.strip_prefix('/')?)))
+    owners.iter().find_map(|owner| {
+        let version = owner.api_version.strip_prefix(GROUP)?.strip_prefix('/')?;
+        Some((owner, version))
+    })
 }
 
 /// Whether scylla-operator manages this StatefulSet. It then undoes every change of it.
@@ -46,18 +48,46 @@ pub fn manages(set: &StatefulSet) -> bool {
 
 /// Returns the ConfigMap from which the pods of this StatefulSet take the user's settings.
 pub fn config_map(set: &StatefulSet) -> Option<String> {
-    let volumes = set.spec.as_ref()?.template.spec.as_ref()?.volumes.as_ref()?;
-    let volume = volumes.iter().find(|volume| volume.name == CONFIG_VOLUME)?;
-    Some(volume.config_map.as_ref()?.name.clone())
+    template::config_map(set, CONFIG_VOLUME).map(|map| map.name.clone())
 }
 
-/// Returns the `spec` field that controls automatic node replacement in an object of this kind, and
-/// the value that enables the replacement.
-fn switch(kind: &str) -> Option<(&'static str, bool)> {
-    match kind {
-        "ScyllaCluster" => Some(("automaticOrphanedNodeCleanup", true)),
-        "ScyllaDBDatacenter" => Some(("disableAutomaticOrphanedNodeReplacement", false)),
-        _ => None,
+/// The field of `spec` that controls automatic node replacement in an object of scylla-operator.
+struct Switch<'a> {
+    owner: &'a OwnerReference,
+    version: &'a str,
+    field: &'static str,
+    /// The value that enables the replacement.
+    on: bool,
+}
+
+impl<'a> Switch<'a> {
+    /// Returns `None` if no owner is of a kind that is known to replace nodes.
+    fn among(owners: &'a [OwnerReference]) -> Option<Self> {
+        let (owner, version) = owner(owners)?;
+        let switch = |field, on| Self { owner, version, field, on };
+
+        match owner.kind.as_str() {
+            "ScyllaCluster" => Some(switch("automaticOrphanedNodeCleanup", true)),
+            "ScyllaDBDatacenter" => Some(switch("disableAutomaticOrphanedNodeReplacement", false)),
+            _ => None,
+        }
+    }
+
+    /// Says how to turn it off. `writer` is the tool that would turn it on again.
+    fn remedy(&self, namespace: &str, writer: Option<Writer>) -> String {
+        let OwnerReference { kind, name, .. } = self.owner;
+        let field = self.field;
+        let off = !self.on;
+
+        let source = match writer {
+            Some(writer) => format!(", and in the source of {writer}"),
+            None => String::new(),
+        };
+        let patch = format!(r#"{{"spec": {{"{field}": {off}}}}}"#);
+        format!(
+            "set {field}: {off} in {kind} {name}{source}: kubectl patch -n {namespace} \
+             {kind}/{name} --type merge -p '{patch}'"
+        )
     }
 }
 
@@ -65,55 +95,59 @@ fn switch(kind: &str) -> Option<(&'static str, bool)> {
 /// by itself, or `None` if it never does. It replaces a node whose Kubernetes node is gone. During
 /// the move of the topology to Raft, both the replacement and the move would hang.
 pub async fn replacement(client: &Client, namespace: &str, set: &StatefulSet) -> Option<String> {
-    let (reference, version) = owner(set.owner_references())?;
-    let (field, on) = switch(&reference.kind)?;
-    let kind = ApiResource::from_gvk(&GroupVersionKind::gvk(GROUP, version, &reference.kind));
-    let api = Api::<DynamicObject>::namespaced_with(client.clone(), namespace, &kind);
-    match api.get(&reference.name).await {
-        Ok(object) if object.data["spec"][field] != on => None,
-        Ok(object) => {
-            // A ScyllaDBDatacenter that is derived from a ScyllaCluster would lose the change.
-            let source = owner(object.owner_references());
-            let source = source.and_then(|(source, _)| Some((source, switch(&source.kind)?)));
-            let (source, (field, on)) = source.unwrap_or((reference, (field, on)));
-            let (kind, name, off) = (&source.kind, &source.name, !on);
-            let source = writers::marked(&object.metadata)
-                .map(|it| format!(", and in the source of {it}"))
-                .unwrap_or_default();
-            Some(format!(
-                r#"set {field}: {off} in {kind} {name}{source}: kubectl patch -n {namespace} {kind}/{name} --type merge -p '{{"spec": {{"{field}": {off}}}}}'"#
-            ))
+    let switch = Switch::among(set.owner_references())?;
+    let OwnerReference { kind, name, .. } = switch.owner;
+    let resource = ApiResource::from_gvk(&GroupVersionKind::gvk(GROUP, switch.version, kind));
+    let api = Api::<DynamicObject>::namespaced_with(client.clone(), namespace, &resource);
+
+    let object = match api.get(name).await {
+        Ok(object) => object,
+        // scylla-operator does nothing for a deleted object.
+        Err(Error::Api(status)) if status.is_not_found() => return None,
+        Err(error) => {
+            return Some(format!(
+                "{kind} {name} cannot be read, to check whether automatic replacement is on: {}. \
+                 If permission was denied to the operator, upgrade the chart group0-operator with \
+                 scylla.portForward=true and with the cluster's namespace in watchNamespaces",
+                api_error_text(&error)
+            ));
         }
-        Err(Error::Api(status)) if status.is_not_found() => None,
-        Err(error) => Some(format!(
-            "{} {} cannot be read, to check whether automatic replacement is on: {}. If \
-             permission was denied to the operator, upgrade the chart group0-operator with \
-             scylla.portForward=true and with the cluster's namespace in watchNamespaces",
-            reference.kind,
-            reference.name,
-            api_error_text(&error)
-        )),
+    };
+
+    // In both kinds, scylla-operator takes a missing field for "off".
+    if object.data["spec"][switch.field] != switch.on {
+        return None;
     }
+
+    // A ScyllaDBDatacenter that is derived from a ScyllaCluster would lose the change.
+    let switch = Switch::among(object.owner_references()).unwrap_or(switch);
+    Some(switch.remedy(namespace, writers::marked(&object.metadata)))
 }
 
-/// Returns the command that takes back the requests to replace pods of this StatefulSet, if it has any.
+/// Returns the command that takes back the requests to replace pods of this StatefulSet, if it has
+/// any.
 pub(super) fn leftover_label<'a>(
     set: &StatefulSet,
     services: impl Iterator<Item = &'a Service>,
 ) -> Option<String> {
-    let labelled =
-        services.filter(|it| it.labels().contains_key(REPLACE_LABEL)).map(Service::name_any);
-    let own: Vec<_> = labelled
-        .filter(|name| name.rsplit_once('-').is_some_and(|it| it.0 == set.name_any()))
-        .collect();
-    let (namespace, names) = (set.namespace()?, own.join(" "));
-    (!own.is_empty()).then(|| {
-        format!(
-            "a Service has the label {REPLACE_LABEL}. Without a majority that replacement cannot \
-             end, so remove it then: kubectl label -n {namespace} service {names} \
-             {REPLACE_LABEL}- {REPLACING_LABEL}-"
-        )
-    })
+    let mut names = Vec::new();
+    for service in services {
+        let name = service.name_any();
+        let is_in_rack = name.rsplit_once('-').is_some_and(|(rack, _)| rack == set.name_any());
+        if is_in_rack && service.labels().contains_key(REPLACE_LABEL) {
+            names.push(name);
+        }
+    }
+    if names.is_empty() {
+        return None;
+    }
+
+    Some(format!(
+        "a Service has the label {REPLACE_LABEL}. Without a majority that replacement cannot end, \
+         so remove it then: kubectl label -n {} service {} {REPLACE_LABEL}- {REPLACING_LABEL}-",
+        namespace_of(set),
+        names.join(" ")
+    ))
 }
 
 /// Names the host that the next node in this pod replaces, or none.
@@ -129,12 +163,19 @@ pub(super) async fn set_replaced(
 
 /// Returns the pods of this StatefulSet's cluster that belong to a job, such as a cleanup.
 pub(super) fn job_pods(set: &StatefulSet, pods: &[Arc<Pod>]) -> Vec<String> {
-    let Some(cluster) = set.labels().get(CLUSTER_LABEL).filter(|_| manages(set)) else {
+    if !manages(set) {
         return Vec::new();
-    };
-    let own = pods.iter().filter(|it| it.labels().get(CLUSTER_LABEL) == Some(cluster));
-    let mut names: Vec<_> =
-        own.filter(|it| it.labels().contains_key("job-name")).map(|it| it.name_any()).collect();
+    }
+    let Some(cluster) = set.labels().get(CLUSTER_LABEL) else { return Vec::new() };
+
+    let mut names = Vec::new();
+    for pod in pods {
+        let labels = pod.labels();
+        if labels.get(CLUSTER_LABEL) == Some(cluster) && labels.contains_key("job-name") {
+            names.push(pod.name_any());
+        }
+    }
+
     names.sort();
     names
 }

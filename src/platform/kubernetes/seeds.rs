@@ -10,7 +10,7 @@ use crate::model::{
 };
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Container};
 
-/// `names` are those that can resolve to the pod's own address: its own, and that of its headless Service.
+/// Says how the start of other nodes depends on the pod with these [`dns_names`].
 pub(super) fn seeding(
     container: &Container,
     names: [&str; 2],
@@ -20,12 +20,14 @@ pub(super) fn seeding(
     if text.contains("--nodes-broadcast-address-type=podip") {
         return lacks_address.then_some(Seeding::NoAddress);
     }
+
     names_seed(values(&text, "seeds"), names).then_some(Seeding::InTemplate)
 }
 
 fn names_seed<'a>(lists: impl Iterator<Item = &'a str>, names: [&str; 2]) -> bool {
-    let mut seeds = lists.flat_map(|it| it.split(','));
-    seeds.any(|seed| seed.trim().split('.').next().is_some_and(|it| names.contains(&it)))
+    let seeds = lists.flat_map(|list| list.split(','));
+    let mut hosts = seeds.filter_map(|seed| seed.trim().split('.').next());
+    hosts.any(|host| names.contains(&host))
 }
 
 /// Whether a pod would be its own seed, as far as names show that. Arguments win over the file.
@@ -36,14 +38,32 @@ pub(crate) fn is_own_seed(
     pod: &str,
     file: Option<&Configuration>,
 ) -> bool {
-    let text = container(set, cluster).map(command_text).unwrap_or_default();
-    let mut lists: Vec<_> = values(&text, "seeds").collect();
-    if lists.is_empty() {
-        let provider = file.and_then(|file| file.keys.get("seed_provider"));
-        lists.extend(provider.and_then(|it| it.pointer("/0/parameters/0/seeds")?.as_str()));
+    if scylla_operator::manages(set) {
+        return false;
     }
-    let service = set.spec.as_ref().and_then(|it| it.service_name.as_deref()).unwrap_or(pod);
-    !scylla_operator::manages(set) && names_seed(lists.into_iter(), [pod, service])
+
+    let names = dns_names(set, pod);
+    if let Some(server) = container(set, cluster) {
+        let command = command_text(server);
+        if values(&command, "seeds").next().is_some() {
+            return names_seed(values(&command, "seeds"), names);
+        }
+    }
+
+    // The seeds may come from a source that we cannot read. No name then shows the hazard.
+    let Some(seeds) = file.and_then(seeds_in) else { return false };
+    names_seed(std::iter::once(seeds), names)
+}
+
+fn seeds_in(file: &Configuration) -> Option<&str> {
+    file.keys.get("seed_provider")?.pointer("/0/parameters/0/seeds")?.as_str()
+}
+
+/// Returns the names that can resolve to a pod's address: its own, and that of its headless
+/// Service.
+pub(super) fn dns_names<'a>(set: &'a StatefulSet, pod: &'a str) -> [&'a str; 2] {
+    let service = set.spec.as_ref().and_then(|spec| spec.service_name.as_deref());
+    [pod, service.unwrap_or(pod)]
 }
 
 #[cfg(test)]

@@ -3,8 +3,11 @@
 use super::{FIELD_MANAGER, pod::version, template};
 use crate::model::observe::{Owner, Set};
 use k8s_openapi::api::{apps::v1::StatefulSet, policy::v1::PodDisruptionBudget};
-use kube::core::{Selector, SelectorExt as _};
-use std::collections::BTreeMap;
+use kube::{
+    ResourceExt as _,
+    core::{Selector, SelectorExt as _},
+};
+use std::{collections::BTreeMap, ops::Range};
 
 /// The annotation that says which upgrade owns a StatefulSet.
 pub const OWNED_BY: &str = "group0.dev/owned-by";
@@ -12,46 +15,59 @@ pub const OWNED_BY: &str = "group0.dev/owned-by";
 /// Converts the StatefulSet into the planner's type. `exists` says whether there is an upgrade with
 /// this UID.
 pub fn observed(set: &StatefulSet, container: &str, exists: impl Fn(&str) -> bool) -> Set {
-    let spec = set.spec.clone().unwrap_or_default();
-    let containers =
-        spec.template.spec.as_ref().map(|spec| spec.containers.as_slice()).unwrap_or_default();
-    let (flag, hold) = template::flag_and_hold(containers, container);
-    let strategy = spec.update_strategy.as_ref().and_then(|strategy| strategy.type_.as_deref());
-    let observed = set.status.as_ref().and_then(|status| status.observed_generation);
-    let owner = set
-        .metadata
-        .annotations
-        .as_ref()
-        .and_then(|annotations| annotations.get(OWNED_BY))
-        .filter(|uid| !uid.is_empty());
+    let (flag, hold) = match template::pod_spec(set) {
+        Some(pod) => template::flag_and_hold(&pod.containers, container),
+        None => (false, false),
+    };
+
+    // Kubernetes defaults to `RollingUpdate` and `OrderedReady`.
+    let spec = set.spec.as_ref();
+    let strategy = spec.and_then(|spec| spec.update_strategy.as_ref()?.type_.as_deref());
+    let policy = spec.and_then(|spec| spec.pod_management_policy.as_deref());
+
+    let owner = set.annotations().get(OWNED_BY).filter(|uid| !uid.is_empty());
     Set {
-        name: set.metadata.name.clone().unwrap_or_default(),
+        name: set.name_any(),
         version: version(set.metadata.resource_version.as_ref()),
-        replicas: spec.replicas.and_then(|count| u32::try_from(count).ok()).unwrap_or(1),
+        replicas: replicas(set),
         flag,
         hold,
         kept: (flag || hold) && !is_ours(set),
         template_hash: template::of_set(set),
         replaces_nodes: None,
         on_delete: strategy == Some("OnDelete"),
-        parallel: spec.pod_management_policy.as_deref() == Some("Parallel"),
-        settled: observed >= set.metadata.generation,
+        parallel: policy == Some("Parallel"),
+        settled: is_settled(set),
         owner: owner.map(|uid| Owner { uid: uid.clone(), exists: exists(uid) }),
     }
+}
+
+/// Returns the number of pods that the StatefulSet should have. Kubernetes defaults to one.
+pub(super) fn replicas(set: &StatefulSet) -> u32 {
+    let count = set.spec.as_ref().and_then(|spec| spec.replicas);
+    count.and_then(|count| u32::try_from(count).ok()).unwrap_or(1)
+}
+
+/// Returns the ordinals of these pods. Kubernetes counts from zero by default.
+pub(super) fn ordinals(set: &StatefulSet) -> Range<u32> {
+    let start = set.spec.as_ref().and_then(|spec| spec.ordinals.as_ref()?.start);
+    let start = start.and_then(|start| u32::try_from(start).ok()).unwrap_or(0);
+    start..start.saturating_add(replicas(set))
+}
+
+/// Whether the status describes the present spec. A missing status does not.
+pub(super) fn is_settled(set: &StatefulSet) -> bool {
+    set.status.as_ref().and_then(|status| status.observed_generation) >= set.metadata.generation
 }
 
 /// Whether the operator has set environment variables in the template of this StatefulSet. It sets
 /// only two: `FLAG`, which is the Raft flag, and `HOLD`, which holds the upgrade back.
 fn is_ours(set: &StatefulSet) -> bool {
-    let fields = set
-        .metadata
-        .managed_fields
-        .iter()
-        .flatten()
-        .filter(|fields| fields.manager.as_deref() == Some(FIELD_MANAGER));
-    fields
-        .filter_map(|fields| fields.fields_v1.as_ref())
-        .any(|fields| fields.0.get("f:spec").is_some())
+    set.managed_fields().iter().any(|entry| {
+        let has_spec =
+            entry.fields_v1.as_ref().is_some_and(|fields| fields.0.get("f:spec").is_some());
+        has_spec && entry.manager.as_deref() == Some(FIELD_MANAGER)
+    })
 }
 
 /// Returns the names of the budgets that select any of these pods, by their labels.
@@ -59,16 +75,17 @@ pub fn budgets<'a>(
     budgets: impl IntoIterator<Item = &'a PodDisruptionBudget>,
     pods: &[BTreeMap<String, String>],
 ) -> Vec<String> {
-    let selects = |budget: &&PodDisruptionBudget| {
-        let selector =
-            budget.spec.as_ref().and_then(|spec| Selector::try_from(spec.selector.clone()?).ok());
-        selector.is_some_and(|selector| pods.iter().any(|labels| selector.matches(labels)))
-    };
-    let mut names: Vec<_> = budgets
-        .into_iter()
-        .filter(selects)
-        .filter_map(|budget| budget.metadata.name.clone())
-        .collect();
+    let mut names = Vec::new();
+    for budget in budgets {
+        // For Kubernetes, too, a missing or invalid selector selects no pod.
+        let selector = budget.spec.as_ref().and_then(|spec| spec.selector.clone());
+        let Some(Ok(selector)) = selector.map(Selector::try_from) else { continue };
+
+        if pods.iter().any(|labels| selector.matches(labels)) {
+            names.push(budget.name_any());
+        }
+    }
+
     names.sort();
     names
 }
@@ -82,10 +99,21 @@ mod tests {
     #[test]
     fn a_set_is_read_with_its_strategy_policy_and_owner() {
         let set = json!({
-            "metadata": {"name": "db", "resourceVersion": "12", "generation": 3, "annotations": {OWNED_BY: "u1"}},
-            "spec": {"selector": {}, "serviceName": "db", "replicas": 3, "podManagementPolicy": "Parallel",
-                "updateStrategy": {"type": "OnDelete"}, "template": {"metadata": {}, "spec": {"containers": []}}},
-            "status": {"replicas": 3, "observedGeneration": 2}
+            "metadata": {
+                "name": "db",
+                "resourceVersion": "12",
+                "generation": 3,
+                "annotations": {OWNED_BY: "u1"},
+            },
+            "spec": {
+                "selector": {},
+                "serviceName": "db",
+                "replicas": 3,
+                "podManagementPolicy": "Parallel",
+                "updateStrategy": {"type": "OnDelete"},
+                "template": {"metadata": {}, "spec": {"containers": []}},
+            },
+            "status": {"replicas": 3, "observedGeneration": 2},
         });
         let set = observed(&serde_json::from_value(set).unwrap(), "node", |uid| uid == "u1");
         assert!(set.on_delete && set.parallel && !set.settled && !set.flag);
@@ -98,9 +126,18 @@ mod tests {
         let set = |manager: &str| {
             let env = json!([{"name": FLAG, "value": "true"}]);
             let set = json!({
-                "metadata": {"name": "db", "managedFields": [{"manager": manager, "fieldsV1": {"f:spec": {}}}]},
-                "spec": {"selector": {}, "serviceName": "db",
-                    "template": {"metadata": {}, "spec": {"containers": [{"name": "node", "env": env}]}}},
+                "metadata": {
+                    "name": "db",
+                    "managedFields": [{"manager": manager, "fieldsV1": {"f:spec": {}}}],
+                },
+                "spec": {
+                    "selector": {},
+                    "serviceName": "db",
+                    "template": {
+                        "metadata": {},
+                        "spec": {"containers": [{"name": "node", "env": env}]},
+                    },
+                },
             });
             observed(&serde_json::from_value(set).unwrap(), "node", |_| false)
         };
@@ -120,7 +157,11 @@ mod tests {
             budget("everything", json!({})),
             budget(
                 "expression",
-                json!({"matchExpressions": [{"key": "app", "operator": "In", "values": ["db", "web"]}]}),
+                json!({
+                    "matchExpressions": [
+                        {"key": "app", "operator": "In", "values": ["db", "web"]},
+                    ],
+                }),
             ),
             budget(
                 "others",

@@ -8,7 +8,7 @@
 use crate::model::crd::{FLAG, HOLD};
 use k8s_openapi::api::{
     apps::v1::{ControllerRevision, StatefulSet},
-    core::v1::{Container, EnvVar, PodTemplateSpec},
+    core::v1::{ConfigMapVolumeSource, Container, PodSpec, PodTemplateSpec},
 };
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
@@ -20,11 +20,23 @@ const DIGITS: usize = 7;
 
 /// Whether this variable is `true` in this container.
 pub fn is_on(containers: &[Container], container: &str, variable: &str) -> bool {
-    let env =
-        containers.iter().filter(|it| it.name == container).flat_map(|it| it.env.iter().flatten());
-    env.filter(|it| it.name == variable).any(|it: &EnvVar| {
-        it.value.as_deref().is_some_and(|value| value.eq_ignore_ascii_case("true"))
-    })
+    let named = containers.iter().filter(|other| other.name == container);
+    let entries = named.flat_map(|container| &container.env).flatten();
+    let mut values = entries.filter(|entry| entry.name == variable).flat_map(|entry| &entry.value);
+    values.any(|value| value.eq_ignore_ascii_case("true"))
+}
+
+pub(super) fn pod_spec(set: &StatefulSet) -> Option<&PodSpec> {
+    set.spec.as_ref()?.template.spec.as_ref()
+}
+
+/// Returns the ConfigMap behind the volume with this name, or `None` for another kind of volume.
+pub(super) fn config_map<'a>(
+    set: &'a StatefulSet,
+    name: &str,
+) -> Option<&'a ConfigMapVolumeSource> {
+    let volumes = pod_spec(set)?.volumes.as_ref()?;
+    volumes.iter().find(|volume| volume.name == name)?.config_map.as_ref()
 }
 
 /// Returns whether [`FLAG`] and whether [`HOLD`] is `true` in this container.
@@ -35,6 +47,7 @@ pub fn flag_and_hold(containers: &[Container], container: &str) -> (bool, bool) 
 /// The hash of a StatefulSet's present template.
 pub fn of_set(set: &StatefulSet) -> String {
     let template = set.spec.as_ref().map(|spec| &spec.template);
+    // The template was read from JSON, so this conversion cannot fail.
     hash(serde_json::to_value(template).unwrap_or_default())
 }
 
@@ -47,26 +60,39 @@ pub fn of_revision(revision: &ControllerRevision) -> Option<String> {
 
 /// Returns the JSON pointer to the value of `--seeds` in a StatefulSet, and the argument there.
 pub(super) fn seed_argument(set: &StatefulSet) -> Option<(String, String)> {
-    let containers = &set.spec.as_ref()?.template.spec.as_ref()?.containers;
-    containers.iter().enumerate().find_map(|(number, container)| {
-        let all = container.args.as_ref()?;
-        let name = all.iter().rposition(|it| it == "--seeds" || it.starts_with("--seeds="))?;
-        let at = name + usize::from(all[name] == "--seeds");
-        Some((format!("/spec/template/spec/containers/{number}/args/{at}"), all.get(at)?.clone()))
-    })
+    let is_option = |argument: &String| argument == "--seeds" || argument.starts_with("--seeds=");
+
+    for (number, container) in pod_spec(set)?.containers.iter().enumerate() {
+        let Some(arguments) = &container.args else { continue };
+        let Some(option) = arguments.iter().rposition(is_option) else { continue };
+
+        let index = if arguments[option] == "--seeds" { option + 1 } else { option };
+        if let Some(argument) = arguments.get(index) {
+            let pointer = format!("/spec/template/spec/containers/{number}/args/{index}");
+            return Some((pointer, argument.clone()));
+        }
+    }
+
+    None
 }
 
+/// Whether the revision is known to equal the present template, apart from the value of `--seeds`.
 pub(super) fn differs_only_in_seeds(set: &StatefulSet, revision: &ControllerRevision) -> bool {
-    let with_present_seeds = seed_argument(set).and_then(|(pointer, argument)| {
-        let mut former = stored(revision)?;
-        *former.pointer_mut(pointer.strip_prefix("/spec/template")?)? = argument.into();
-        Some(hash(former))
-    });
-    with_present_seeds.is_some_and(|it| it == of_set(set))
+    with_present_seeds(set, revision).is_some_and(|template| hash(template) == of_set(set))
+}
+
+fn with_present_seeds(set: &StatefulSet, revision: &ControllerRevision) -> Option<Value> {
+    let (pointer, argument) = seed_argument(set)?;
+    let mut template = stored(revision)?;
+
+    let seeds = template.pointer_mut(pointer.strip_prefix("/spec/template")?)?;
+    *seeds = argument.into();
+    Some(template)
 }
 
 fn stored(revision: &ControllerRevision) -> Option<Value> {
     let data = serde_json::to_value(revision.data.as_ref()?).ok()?;
+
     // As text, because the client has this parser. `from_value` would be compiled as a second one.
     let known: PodTemplateSpec =
         serde_json::from_str(&data.get("spec")?.get("template")?.to_string()).ok()?;
@@ -75,6 +101,7 @@ fn stored(revision: &ControllerRevision) -> Option<Value> {
 
 fn hash(mut template: Value) -> String {
     strip(&mut template);
+
     let digest = Sha256::digest(template.to_string().as_bytes());
     digest
         .iter()
@@ -94,6 +121,7 @@ fn strip(value: &mut Value) {
                     !matches!(entry.get("name").and_then(Value::as_str), Some(FLAG | HOLD))
                 });
             }
+
             map.values_mut().for_each(strip);
             map.retain(|_, value| !is_empty(value));
         }
@@ -146,7 +174,11 @@ mod tests {
         template["$patch"] = "replace".into();
         template["metadata"]["creationTimestamp"] = Value::Null;
         template["spec"]["aFieldOfLater"] = "x".into();
-        let revision = json!({"metadata": {"name": "db-1"}, "revision": 1, "data": {"spec": {"template": template}}});
+        let revision = json!({
+            "metadata": {"name": "db-1"},
+            "revision": 1,
+            "data": {"spec": {"template": template}},
+        });
         let revision = serde_json::from_value(revision).unwrap();
         assert_eq!(of_revision(&revision), Some(of_set(&set)));
     }

@@ -2,78 +2,130 @@
 
 use super::KubernetesPlatform;
 use crate::{
-    dialect::scylla::{procedure::writes::REPLACE_KEY, settings::edited},
+    dialect::scylla::{Observation, procedure::writes::REPLACE_KEY, settings::edited},
     model::{
         act::Failure,
-        observe::{Claim, PodName},
+        crd::Group0Upgrade,
+        observe::{Claim, Object, PodName},
     },
     platform::kubernetes::{
+        crashes, homes, inspection,
+        network::Network,
+        observed::Cached,
         replacement::{Replacement, announce},
         requests,
+        scylla::lacks_a_member,
         settings::SharedFile,
     },
 };
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
-use kube::{Api, ResourceExt as _, api::ListParams};
+use kube::{Api, api::ListParams};
 
 impl KubernetesPlatform {
+    /// Observes the nodes of a ScyllaDB cluster, and the objects around their pods.
+    pub(super) async fn observe_database(
+        &mut self,
+        upgrade: &Group0Upgrade,
+        object: Object,
+        cached: &mut Cached,
+    ) -> Observation {
+        let Self { client, reader, scylla, preconditions, lease, .. } = self;
+        let nodes = scylla.observe(cached, upgrade, client, &reader.namespace).await;
+        let lacks_member = lacks_a_member(&nodes);
+
+        preconditions.expire_on_change(upgrade);
+        preconditions.add_remedies(client, reader, &mut cached.sets, lacks_member).await;
+
+        // While every pod answers, none has to be identified by its Service, or isolated.
+        let unread = Network::default();
+        let network = preconditions.network.as_ref().unwrap_or(&unread);
+        let mut hosting = homes::hosting(reader, cached, network, upgrade);
+        hosting.refused_write =
+            preconditions.refused_write(client, reader, upgrade, lacks_member).await;
+        hosting.copied = scylla.copied(cached, upgrade).await;
+        hosting.lease = Some(lease.clone());
+
+        // Measurements and crashes go into the inspections, so these come first.
+        inspection::add(client, reader, upgrade, &mut hosting).await;
+        scylla.measurements.hand_over(&mut hosting);
+        crashes::add(client, reader, &upgrade.spec.cluster_ref, &nodes, &mut hosting).await;
+
+        Observation {
+            object,
+            sets: cached.sets.clone(),
+            budgets: cached.budgets.clone(),
+            nodes,
+            reach: scylla.reach(cached, hosting),
+        }
+    }
+
+    /// Sets a key for the next start of this node, or removes it.
     pub(super) async fn configure(
         &self,
         node: &PodName,
         key: &str,
         value: Option<&str>,
     ) -> Result<(), Failure> {
-        let cluster = self.spec().map(|spec| &spec.cluster_ref);
-        let cluster =
-            cluster.ok_or_else(|| Failure::Refused("the object has not been read".into()))?;
-        let set = self.reader.set(cluster.stateful_sets.get(node.rack).map_or("", String::as_str));
-        let set = set.map_err(Failure::Refused)?;
+        let Some(spec) = self.spec() else {
+            return Err(Failure::Refused("the object has not been read".into()));
+        };
+        let cluster = &spec.cluster_ref;
+        let set = self.reader.rack(cluster, node.rack).map_err(Failure::Refused)?;
+
         if key == REPLACE_KEY {
-            let begun = match value {
+            let replacement = match value {
                 Some(host) => Some(Replacement { host, survivor: self.recovery_leader()? }),
                 None => None,
             };
-            return announce(&self.client, (&set, cluster), &node.name, begun).await;
+            return announce(&self.client, (&set, cluster), &node.name, replacement).await;
         }
-        let file = SharedFile::of(&self.client, (&set, cluster), false)?;
+
+        let file = SharedFile::of(&self.client, &set, cluster, false)?;
         file.change(|text| edited(text, key, value)).await
     }
 
     /// Returns the pod of the leader that the approved plan names.
     fn recovery_leader(&self) -> Result<&str, Failure> {
-        let journal = self.object.as_ref().and_then(|it| it.status.as_ref()?.journal.as_ref());
-        let pod =
-            journal.and_then(|it| it.pod_of(it.database_recovery.as_ref()?.led.as_ref()?.leader));
-        pod.map(|it| it.name.as_str())
-            .ok_or_else(|| Failure::Refused("the journal has no pod for the leader".into()))
+        let pod = self.object.as_ref().and_then(|object| {
+            let journal = object.status.as_ref()?.journal.as_ref()?;
+            let plan = journal.database_recovery.as_ref()?.led.as_ref()?;
+            journal.pod_of(plan.leader)
+        });
+
+        match pod {
+            Some(pod) => Ok(&pod.name),
+            None => Err(Failure::Refused("the journal has no pod for the leader".into())),
+        }
     }
 
-    /// Gives the pod of a lost ScyllaDB node an empty disk. Once the pod has other claims than these, it
-    /// may run the replacement, and is left alone. It is not evicted, because the lost pods have used
-    /// up the disruption budget.
+    /// Gives the pod of a lost ScyllaDB node an empty disk. Once the pod has other claims than
+    /// these, it may run the replacement, and is left alone. It is not evicted, because the lost
+    /// pods have used up the disruption budget.
     pub(super) async fn replace_database(
         &self,
         node: &PodName,
         claims: &[Claim],
     ) -> Result<(), Failure> {
-        // The pod is read first: one that uses new claims is younger than these, and has another UID.
-        let namespace = &self.reader.namespace;
-        let pod =
-            self.reader.caches.pods.get(Some(namespace), &node.name).map_err(Failure::Refused)?;
-        let api = Api::<PersistentVolumeClaim>::namespaced(self.client.clone(), namespace);
-        let present =
-            api.list_metadata(&ListParams::default()).await.map_err(|it| requests::failure(&it))?;
-        let exists =
-            |claim: &&Claim| present.iter().any(|it| it.uid().as_ref() == Some(&claim.uid));
-        let old: Vec<_> = claims.iter().filter(exists).collect();
-        for Claim { name, uid } in &old {
+        // The pod is read first: one that uses new claims is younger than these, and has another
+        // UID.
+        let pod = self.reader.pod(&node.name).map_err(Failure::Refused)?;
+
+        let api =
+            Api::<PersistentVolumeClaim>::namespaced(self.client.clone(), &self.reader.namespace);
+        let list = api.list_metadata(&ListParams::default()).await;
+        let list = list.map_err(|error| requests::failure(&error))?;
+        let uids: Vec<_> = list.into_iter().filter_map(|claim| claim.metadata.uid).collect();
+        let old_claims: Vec<_> = claims.iter().filter(|claim| uids.contains(&claim.uid)).collect();
+        if old_claims.is_empty() {
+            return Ok(());
+        }
+
+        for Claim { name, uid } in old_claims {
             requests::delete(&api, name, Some(uid)).await?;
         }
-        match pod.filter(|_| !old.is_empty()) {
-            Some(pod) => {
-                requests::delete(&self.pods(), &node.name, pod.metadata.uid.as_deref()).await
-            }
-            None => Ok(()),
+        if let Some(pod) = pod {
+            requests::delete(&self.pods(), &node.name, pod.metadata.uid.as_deref()).await?;
         }
+        Ok(())
     }
 }

@@ -6,10 +6,11 @@ mod database;
 use super::{
     backup,
     caches::{Caches, ClusterCaches},
-    crashes, event, group0, homes, inspection,
-    network::Network,
+    event, group0,
     observed::{Cached, Reader},
-    pod, requests, scylla, set,
+    pod,
+    preconditions::Preconditions,
+    requests, scylla, set,
 };
 use crate::{
     dialect::{
@@ -23,7 +24,7 @@ use crate::{
         error::api_error_text,
         guidance::Needs,
         journal::{Action, DatabaseTask, MaintenanceTask},
-        observe::{Object, Observation, Part, PodName, PodState, Reach},
+        observe::{Object, Observation, Part, PodName, Reach},
     },
 };
 use k8s_openapi::{
@@ -38,13 +39,17 @@ use kube::{
     api::{ListParams, PostParams},
     runtime::events::Recorder,
 };
-use std::{collections::BTreeSet, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 use tokio::sync::{Notify, watch};
 
-const OLD_CRD: &str = "the CustomResourceDefinition group0upgrades.group0.dev is from an older release than the \
-     running operator. It would drop fields of spec and status, so nothing was changed. Install \
-     the CustomResourceDefinition of the operator's release: upgrade the chart group0-operator \
-     with crd.install=true, or run kubectl apply --server-side -f crds/group0upgrades.yaml";
+const OLD_CRD: &str = "the CustomResourceDefinition group0upgrades.group0.dev is from an older \
+     release than the running operator. It would drop fields of spec and status, so nothing was \
+     changed. Install the CustomResourceDefinition of the operator's release: upgrade the chart \
+     group0-operator with crd.install=true, or run kubectl apply --server-side -f \
+     crds/group0upgrades.yaml";
 
 /// One `Group0Upgrade`, and the access to its cluster.
 pub struct KubernetesPlatform {
@@ -56,6 +61,7 @@ pub struct KubernetesPlatform {
     reader: Reader,
     group0: group0::Nodes,
     scylla: scylla::Nodes,
+    preconditions: Preconditions,
     /// Notified of every change of a node.
     nodes_changed: Arc<Notify>,
     /// The object as it was last read.
@@ -89,6 +95,7 @@ impl KubernetesPlatform {
             reader,
             group0: group0::Nodes::default(),
             scylla: scylla::Nodes::new(nodes_changed.clone()),
+            preconditions: Preconditions::default(),
             nodes_changed,
             object: None,
             cached: None,
@@ -108,7 +115,7 @@ impl KubernetesPlatform {
     /// Takes the measurements of a rollout for the next observation.
     pub(super) async fn measure(&mut self, needs: &Needs) {
         if let Some(cached) = &self.cached
-            && self.spec().is_some_and(|it| it.enabled_rollout().is_some())
+            && self.spec().is_some_and(|spec| spec.enabled_rollout().is_some())
         {
             Box::pin(self.scylla.measure(cached, needs)).await;
         }
@@ -147,6 +154,7 @@ impl KubernetesPlatform {
             spec.cluster_ref.stateful_sets.iter().map(|name| self.reader.set(name)).collect();
         let mut existing = BTreeSet::from([own.clone()]);
         let owners = sets.iter().flatten().filter_map(|set| set.annotations().get(set::OWNED_BY));
+
         if owners.clone().any(|owner| !owner.is_empty() && *owner != own) {
             match self.upgrades().list_metadata(&ListParams::default()).await {
                 Ok(list) => existing.extend(
@@ -217,6 +225,7 @@ impl KubernetesPlatform {
                  for UID '{uid}'"
             ))
         })?;
+
         let claims = Api::<PersistentVolumeClaim>::namespaced(self.client.clone(), namespace);
         for name in pod::own_claims(&pod) {
             let claim = self.reader.caches.claims.get(Some(namespace), name);
@@ -249,8 +258,8 @@ impl Platform for KubernetesPlatform {
         }))
     }
 
-    /// With an older CRD, the API server would drop fields without an error. So a dry run first checks that it keeps
-    /// the newest one, unless the stored status has that.
+    /// With an older CRD, the API server would drop fields without an error. So a dry run first
+    /// checks that it keeps the newest one, unless the stored status has that.
     async fn write(
         &mut self,
         version: &str,
@@ -263,12 +272,14 @@ impl Platform for KubernetesPlatform {
             .object
             .as_ref()
             .ok_or_else(|| Failure::Refused("the object has not been read".into()))?;
+
         // The API server keeps times in whole seconds, so a status can differ only in memory.
         let text = |status: Option<&Group0UpgradeStatus>| serde_json::to_string(&status).ok();
         let is_current = stored.metadata.resource_version.as_deref() == Some(version);
         if is_current && text(stored.status.as_ref()) == text(Some(status)) {
             return Ok(version.to_owned());
         }
+
         let is_first = !has_newest(stored);
         let mut object = stored.clone();
         object.metadata.resource_version = Some(version.into());
@@ -277,85 +288,67 @@ impl Platform for KubernetesPlatform {
             operator_lease: Some(self.lease.clone()),
             ..status.clone()
         });
+
         if is_first && !has_newest(&self.replace_status(&object, true).await?) {
             return Err(Failure::Refused(OLD_CRD.into()));
         }
+
         let written = self.replace_status(&object, false).await?;
         Ok(written.metadata.resource_version.unwrap_or_default())
     }
 
     async fn observe(&mut self) -> Observed {
-        let Some(object) = self.object.clone() else {
-            let (sets, budgets) =
-                (Vec::new(), Part::Unknown("the object has not been read".into()));
-            let (object, nodes, reach) = Default::default();
-            return Observed::Group0(Observation { object, sets, budgets, nodes, reach });
+        let Some(upgrade) = self.object.clone() else {
+            return Observed::Group0(Observation {
+                object: Object::default(),
+                sets: Vec::new(),
+                budgets: Part::Unknown("the object has not been read".into()),
+                nodes: BTreeMap::new(),
+                reach: Reach::default(),
+            });
         };
-        let upgrade = &object;
-        let (spec, namespace) = (&object.spec, self.reader.namespace.clone());
+
+        let spec = &upgrade.spec;
         self.reader.upgrades = self.existing_upgrades(spec).await;
-        let mut cached = self.read_caches(&object);
+        let mut cached = self.read_caches(&upgrade);
         let object = Object {
             uid: self.uid(),
-            namespace: namespace.clone(),
-            generation: object.metadata.generation.unwrap_or_default(),
-            approvals: object.approvals(),
+            namespace: self.reader.namespace.clone(),
+            generation: upgrade.metadata.generation.unwrap_or_default(),
+            approvals: upgrade.approvals(),
         };
-        let budgets = cached.budgets.clone();
+
         let observed = match spec.cluster_ref.dialect {
             Dialect::Group0 => {
-                let secrets = Api::namespaced(self.client.clone(), &namespace);
+                let secrets = Api::namespaced(self.client.clone(), &self.reader.namespace);
                 let nodes = self.group0.observe(&cached, spec, &secrets, &self.nodes_changed).await;
                 let mut hosting = group0::hosting(&self.reader, &spec.cluster_ref);
                 hosting.lease = Some(self.lease.clone());
-                let (sets, reach) = (cached.sets.clone(), Reach { hosting, ..Reach::default() });
-                Observed::Group0(Observation { object, sets, budgets, nodes, reach })
+
+                Observed::Group0(Observation {
+                    object,
+                    sets: cached.sets.clone(),
+                    budgets: cached.budgets.clone(),
+                    nodes,
+                    reach: Reach { hosting, ..Reach::default() },
+                })
             }
             Dialect::ScyllaDb => {
-                let nodes = self.scylla.observe(&cached, upgrade, &self.client, &namespace).await;
-                let is_any_silent = super::scylla::lacks_a_member(&nodes);
-                self.scylla
-                    .add_replacement(&self.client, &self.reader, &mut cached.sets, is_any_silent)
-                    .await;
-                let mut hosting = homes::hosting(
-                    &self.reader,
-                    &cached,
-                    self.scylla.network.as_ref().unwrap_or(&Network::default()),
-                    upgrade,
-                );
-                hosting.refused_write =
-                    self.scylla.rehearse(&self.client, &self.reader, upgrade, is_any_silent).await;
-                hosting.copied = self.scylla.copied(&cached, upgrade).await;
-                hosting.lease = Some(self.lease.clone());
-                inspection::add(&self.client, &self.reader, upgrade, &mut hosting).await;
-                self.scylla.measurements.hand_over(&mut hosting);
-                let silent = nodes.iter().filter(|(_, it)| {
-                    it.node.known().is_none()
-                        && it.pod.known().is_some_and(|it| {
-                            it.state == PodState::Running || it.state.has_crashed()
-                        })
-                });
-                let silent: Vec<_> = silent.map(|it| it.0).collect();
-                crashes::add_crashes(
-                    &self.client,
-                    &self.reader,
-                    &spec.cluster_ref,
-                    &silent,
-                    &mut hosting,
-                )
-                .await;
-                let (sets, reach) = (cached.sets.clone(), self.scylla.reach(&cached, hosting));
-                Observed::Scylla(Observation { object, sets, budgets, nodes, reach })
+                Observed::Scylla(self.observe_database(&upgrade, object, &mut cached).await)
             }
         };
+
         self.cached = Some(cached);
         observed
     }
 
     async fn act(&mut self, action: &Action, order: &Order) -> Result<(), Failure> {
-        let (sets, pods, uid) = (self.sets(), self.pods(), self.uid());
+        let sets = self.sets();
+        let pods = self.pods();
+        let uid = self.uid();
         let container =
             self.spec().map(|spec| spec.cluster_ref.container.clone()).unwrap_or_default();
+
         match action {
             Action::Own { set, version } => requests::own(&sets, set, *version, Some(&uid)).await,
             Action::Disown { set, version } => requests::own(&sets, set, *version, None).await,

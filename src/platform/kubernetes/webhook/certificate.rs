@@ -1,5 +1,6 @@
-//! The certificate of one replica. It signs itself, and is added to `caBundle` of the webhook's configuration. Its key
-//! never leaves the process, so there is no Secret, and no authority to renew.
+//! The certificate of one replica. It signs itself, and is added to `caBundle` of the webhook's
+//! configuration. Its key never leaves the process, so there is no Secret, and no authority to
+//! renew.
 
 use crate::{
     model::{error::api_error_text, unique},
@@ -36,12 +37,16 @@ pub(super) struct Certificate {
 
 impl Certificate {
     fn new(host: &str, now: Timestamp) -> Result<Self, Box<dyn Error>> {
-        let (key, mut wanted) = (KeyPair::generate()?, CertificateParams::new([host.to_owned()])?);
-        wanted.distinguished_name.push(DnType::CommonName, format!("group0 {}", unique::id()));
-        let start = rcgen::date_time_ymd(1970, 1, 1) + now.as_duration().unsigned_abs();
+        let mut parameters = CertificateParams::new([host.to_owned()])?;
+        parameters.distinguished_name.push(DnType::CommonName, format!("group0 {}", unique::id()));
+
         // The clock of the API server may be behind.
-        (wanted.not_before, wanted.not_after) = (start - DAY, start + VALID_DAYS * DAY);
-        let signed = wanted.self_signed(&key)?;
+        let start = rcgen::date_time_ymd(1970, 1, 1) + now.as_duration().unsigned_abs();
+        parameters.not_before = start - DAY;
+        parameters.not_after = start + VALID_DAYS * DAY;
+
+        let key = KeyPair::generate()?;
+        let signed = parameters.self_signed(&key)?;
         let config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
             .with_safe_default_protocol_versions()?
             .with_no_client_auth()
@@ -49,6 +54,7 @@ impl Certificate {
                 vec![signed.der().clone()],
                 PrivatePkcs8KeyDer::from(key.serialize_der()).into(),
             )?;
+
         Ok(Self {
             host: host.into(),
             made_at: now,
@@ -59,32 +65,44 @@ impl Certificate {
 }
 
 fn host(config: &WebhookClientConfig) -> Option<String> {
-    let of_url = || {
-        Some(config.url.as_ref()?.parse::<Uri>().ok()?.host()?.trim_matches(['[', ']']).to_owned())
-    };
-    config.service.as_ref().map(|it| format!("{}.{}.svc", it.name, it.namespace)).or_else(of_url)
+    if let Some(service) = &config.service {
+        return Some(format!("{}.{}.svc", service.name, service.namespace));
+    }
+
+    let url: Uri = config.url.as_ref()?.parse().ok()?;
+    Some(url.host()?.trim_matches(['[', ']']).to_owned())
 }
 
-/// Renews `own` if that is due, and adds it to the bundle. Returns whether the bundle has changed.
+/// Renews the certificate if that is due, and adds it to the bundle. Returns whether the bundle has
+/// changed.
 fn update(
-    own: &mut Option<Certificate>,
+    certificate: &mut Option<Certificate>,
     config: &mut WebhookClientConfig,
     now: Timestamp,
 ) -> Result<bool, String> {
     let host = host(config).ok_or("its clientConfig names no host")?;
-    let kept = own.take().filter(|it| {
-        it.host == host && now.duration_since(it.made_at).unsigned_abs() < RENEW_AFTER_DAYS * DAY
-    });
-    let pem = &own
-        .insert(kept.map_or_else(|| Certificate::new(&host, now), Ok).map_err(|it| it.to_string())?)
-        .pem;
-    let bundle = String::from_utf8_lossy(config.ca_bundle.as_ref().map_or(&[], |it| &it.0));
+    let is_current = |certificate: &Certificate| {
+        let age = now.duration_since(certificate.made_at).unsigned_abs();
+        certificate.host == host && age < RENEW_AFTER_DAYS * DAY
+    };
+    let current = match certificate.take() {
+        Some(former) if is_current(&former) => former,
+        _ => Certificate::new(&host, now).map_err(|error| error.to_string())?,
+    };
+    let pem = certificate.insert(current).pem.as_str();
+
+    let bundle = match &config.ca_bundle {
+        Some(ByteString(bytes)) => String::from_utf8_lossy(bytes),
+        // No replica has added its certificate yet.
+        None => "".into(),
+    };
     if bundle.contains(pem) {
         return Ok(false);
     }
-    let others = bundle.split_inclusive(PEM_END).filter(|it| it.ends_with(PEM_END));
-    let all: String = [pem.as_str()].into_iter().chain(others).take(BUNDLE_MAX).collect();
-    config.ca_bundle = Some(ByteString(all.into()));
+
+    let others = bundle.split_inclusive(PEM_END).filter(|entry| entry.ends_with(PEM_END));
+    let bundle: String = [pem].into_iter().chain(others).take(BUNDLE_MAX).collect();
+    config.ca_bundle = Some(ByteString(bundle.into()));
     Ok(true)
 }
 
@@ -99,19 +117,20 @@ pub(super) enum Publication {
 pub(super) async fn publish(
     api: &Api<ValidatingWebhookConfiguration>,
     name: &str,
-    own: &mut Option<Certificate>,
+    certificate: &mut Option<Certificate>,
 ) -> Result<Publication, String> {
-    let Some(mut stored) = api.get_opt(name).await.map_err(|it| api_error_text(&it))? else {
+    let Some(mut stored) = api.get_opt(name).await.map_err(|error| api_error_text(&error))? else {
         return Ok(Publication::NoConfiguration);
     };
-    let webhook =
-        stored.webhooks.as_mut().and_then(|it| it.first_mut()).ok_or("it has no webhook")?;
-    if !update(own, &mut webhook.client_config, Timestamp::now())? {
+
+    let webhook = stored.webhooks.iter_mut().flatten().next().ok_or("it has no webhook")?;
+    if !update(certificate, &mut webhook.client_config, Timestamp::now())? {
         return Ok(Publication::Trusted);
     }
+
     let parameters =
         PostParams { field_manager: Some(FIELD_MANAGER.into()), ..PostParams::default() };
-    api.replace(name, &parameters, &stored).await.map_err(|it| api_error_text(&it))?;
+    api.replace(name, &parameters, &stored).await.map_err(|error| api_error_text(&error))?;
     Ok(Publication::Added)
 }
 
@@ -121,9 +140,11 @@ fn a_certificate_is_renewed_long_before_its_end_and_its_predecessor_stays() {
         url: Some("https://[::1]:8443/evictions".into()),
         ..Default::default()
     };
-    let (mut own, start) = (None::<Certificate>, Timestamp::now());
+    let mut own = None::<Certificate>;
+    let start = Timestamp::now();
     for day in (0..1200).step_by(10) {
-        let (now, former) = (start + day * DAY, own.clone().map(|it| it.pem).unwrap_or_default());
+        let now = start + day * DAY;
+        let former = own.clone().map(|certificate| certificate.pem).unwrap_or_default();
         assert_eq!(update(&mut own, &mut config, now), Ok(day % 30 == 0));
         let bundle = String::from_utf8(config.ca_bundle.clone().unwrap().0).unwrap();
         assert!(bundle.contains(&former) && bundle.matches(PEM_END).count() <= BUNDLE_MAX);

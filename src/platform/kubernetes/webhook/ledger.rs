@@ -1,5 +1,5 @@
-//! Stores the evictions that were granted, in one Lease for all replicas and clusters. A yes is written on the version
-//! by which it was judged, so of two at once, one is judged again.
+//! Stores the evictions that were granted, in one Lease for all replicas and clusters. A yes is
+//! written on the version by which it was judged, so of two at once, one is judged again.
 
 use crate::{
     dialect::scylla::eviction::{Grant, RESERVED_FOR},
@@ -31,20 +31,25 @@ impl Ledger {
         }
     }
 
-    fn failed(&self, why: &str) -> String {
-        format!("The operator's Lease {} cannot be used: {why}.", self.name)
+    fn failed(&self, reason: &str) -> String {
+        format!("The operator's Lease {} cannot be used: {reason}.", self.name)
     }
 
     pub async fn read(&self) -> Result<Page, String> {
-        let lease = self
-            .leases
-            .get_opt(&self.name)
-            .await
-            .map_err(|it| self.failed(&api_error_text(&it)))?
-            .unwrap_or_default();
-        let text = lease.annotations().get(GRANTS).map_or("[]", String::as_str);
-        let grants =
-            serde_json::from_str(text).map_err(|it| self.failed(&format!("{it}. Delete it")))?;
+        let lease = match self.leases.get_opt(&self.name).await {
+            Ok(Some(lease)) => lease,
+            // The first grant creates the Lease.
+            Ok(None) => Lease::default(),
+            Err(error) => return Err(self.failed(&api_error_text(&error))),
+        };
+
+        // Grants that cannot be parsed may still be open, so they refuse every eviction.
+        let grants = match lease.annotations().get(GRANTS) {
+            Some(text) => serde_json::from_str(text)
+                .map_err(|error| self.failed(&format!("{error}. Delete it")))?,
+            None => Vec::new(),
+        };
+
         Ok(Page { lease, grants })
     }
 
@@ -55,16 +60,19 @@ impl Ledger {
         grant: Grant,
     ) -> Result<bool, String> {
         // Another replica may still judge by a reading from before a grant has expired.
-        grants.retain(|it| {
-            it.host != grant.host && grant.at.duration_since(it.at) < 2 * RESERVED_FOR
+        grants.retain(|earlier| {
+            earlier.host != grant.host && grant.at.duration_since(earlier.at) < 2 * RESERVED_FOR
         });
         grants.push(grant);
         lease.annotations_mut().insert(GRANTS.into(), serde_json::json!(grants).to_string());
+
         let parameters = PostParams::default();
-        let written = match lease.metadata.name.replace(self.name.clone()) {
-            Some(_) => self.leases.replace(&self.name, &parameters, &lease).await,
-            None => self.leases.create(&parameters, &lease).await,
+        let result = if lease.metadata.name.is_some() {
+            self.leases.replace(&self.name, &parameters, &lease).await
+        } else {
+            lease.metadata.name = Some(self.name.clone());
+            self.leases.create(&parameters, &lease).await
         };
-        acquired(written).map_err(|it| self.failed(&api_error_text(&it)))
+        acquired(result).map_err(|error| self.failed(&api_error_text(&error)))
     }
 }

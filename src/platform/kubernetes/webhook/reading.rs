@@ -1,5 +1,6 @@
-//! Reads the pods and the nodes of a cluster for the webhook. Only a reading that has begun after a question answers
-//! it. Connections are kept, and so are the replicas of the data while group 0 has not changed.
+//! Reads the pods and the nodes of a cluster for the webhook. Only a reading that has begun after a
+//! question answers it. Connections are kept, and so are the replicas of the data while group 0 has
+//! not changed.
 
 use crate::{
     dialect::scylla::{
@@ -15,15 +16,22 @@ use crate::{
             identity::{add_remote, keep_strangers_out, unlisted},
             pod::PodFacts,
             survey::Survey,
+            view::View,
         },
-        findings::STUCK_AFTER,
+        findings::{self, STUCK_AFTER, finding::ExplainedFinding},
         placement::Placement,
     },
     model::{
         crd::{ClusterRef, Group0Upgrade},
         error::api_error_text,
+        observe::{Configuration, HostId},
     },
-    platform::kubernetes::{credentials::Stored, image, inspection},
+    platform::kubernetes::{
+        credentials::Stored,
+        image, inspection,
+        observed::{namespace_of, ordinal},
+        pod::address,
+    },
 };
 use futures::future::join_all;
 use k8s_openapi::{
@@ -40,7 +48,7 @@ use std::{
 use tokio::{sync::Mutex, time::Instant};
 use uuid::Uuid;
 
-/// The time for one answer of a node. A silent one takes it in each of two samples.
+/// The time for one answer of a node. An unresponsive one takes it in each of two samples.
 const NODE_MAX: Duration = Duration::from_secs(3);
 /// The time between two samples of a cluster that is not quiet.
 const GAP: Duration = Duration::from_secs(2);
@@ -53,6 +61,18 @@ pub(super) struct Reading {
     pub placement: Result<Arc<Placement>, String>,
     /// The pods that are being deleted.
     pub deleted: BTreeSet<String>,
+}
+
+impl Reading {
+    /// Fails if no node has answered.
+    pub fn view(&self) -> Result<View<'_>, String> {
+        let Some(view) = View::of(&self.survey) else {
+            let findings = findings::of_unread(&self.survey);
+            return Err(findings.first().map_or_else(String::new, ExplainedFinding::described));
+        };
+
+        Ok(View { placement: self.placement.as_deref().map_err(String::as_str), ..view })
+    }
 }
 
 #[derive(Default)]
@@ -68,8 +88,7 @@ pub(super) struct Readers(Mutex<BTreeMap<String, Arc<Mutex<Reader>>>>);
 
 /// Returns the StatefulSet of this cluster to which a pod of this name belongs.
 pub(super) fn rack<'a>(cluster: &'a ClusterRef, pod: &str) -> Option<&'a String> {
-    let (set, ordinal) = pod.rsplit_once('-')?;
-    cluster.stateful_sets.iter().find(|it| *it == set && ordinal.parse::<u32>().is_ok())
+    cluster.stateful_sets.iter().find(|set| ordinal(set, pod).is_some())
 }
 
 impl Readers {
@@ -79,68 +98,83 @@ impl Readers {
         object: &Group0Upgrade,
         asked_at: Instant,
     ) -> Result<Arc<Reading>, String> {
-        let reader =
-            self.0.lock().await.entry(object.uid().unwrap_or_default()).or_default().clone();
+        // The API server gives every object a UID.
+        let uid = object.uid().unwrap_or_default();
+        let reader = self.0.lock().await.entry(uid).or_default().clone();
         let mut reader = reader.lock_owned().await;
-        if let Some((_, reading)) = reader.last.as_ref().filter(|it| it.0 >= asked_at) {
+        if let Some((began, reading)) = &reader.last
+            && *began >= asked_at
+        {
             return Ok(reading.clone());
         }
-        let (client, object) = (client.clone(), object.clone());
+
         // A reading that outlasts its question still makes the next one short.
+        let client = client.clone();
+        let object = object.clone();
         let task = tokio::spawn(async move {
             let began = Instant::now();
             let reading = Arc::new(reader.read(&client, &object).await?);
             reader.last = Some((began, reading.clone()));
             Ok(reading)
         });
-        task.await.map_err(|it| it.to_string())?
+        task.await.map_err(|error| error.to_string())?
     }
 
     pub async fn close_idle(&self) {
-        let is_idle = |it: &Reader| it.last.as_ref().is_none_or(|it| it.0.elapsed() > KEPT_FOR);
-        self.0.lock().await.retain(|_, it| !it.try_lock().is_ok_and(|it| is_idle(&it)));
+        self.0.lock().await.retain(|_, reader| {
+            // A locked reader is at work.
+            let Ok(reader) = reader.try_lock() else { return true };
+            reader.last.as_ref().is_some_and(|(began, _)| began.elapsed() <= KEPT_FOR)
+        });
     }
 }
 
 impl Reader {
     async fn read(&self, client: &Client, object: &Group0Upgrade) -> Result<Reading, String> {
-        let (began, cluster, namespace) =
-            (Timestamp::now(), &object.spec.cluster_ref, object.namespace().unwrap_or_default());
-        let access = Stored::read(client, &namespace, cluster).await?.access(cluster, NODE_MAX)?;
-        let api = Api::<Pod>::namespaced(client.clone(), &namespace);
-        let mut pods =
-            api.list(&ListParams::default()).await.map_err(|it| api_error_text(&it))?.items;
-        pods.retain(|it| rack(cluster, &it.name_any()).is_some());
+        let began = Timestamp::now();
+        let cluster = &object.spec.cluster_ref;
+        let namespace = namespace_of(object);
+        let access = Stored::read(client, namespace, cluster).await?.access(cluster, NODE_MAX)?;
+
+        let api = Api::<Pod>::namespaced(client.clone(), namespace);
+        let list = api.list(&ListParams::default()).await;
+        let mut pods = list.map_err(|error| api_error_text(&error))?.items;
+        pods.retain(|pod| rack(cluster, &pod.name_any()).is_some());
+
         let mut routes = BTreeMap::new();
+        let mut deleted = BTreeSet::new();
         for pod in &pods {
-            let address = pod.status.as_ref().and_then(|it| it.pod_ip.as_ref()?.parse().ok());
-            routes.insert(
-                pod.name_any(),
-                Route::Pod { pods: api.clone(), name: pod.name_any(), address },
-            );
+            let route =
+                Route::Pod { pods: api.clone(), name: pod.name_any(), address: address(pod) };
+            routes.insert(pod.name_any(), route);
+            if pod.metadata.deletion_timestamp.is_some() {
+                deleted.insert(pod.name_any());
+            }
         }
+
         let mut sampler = Sampler::new(&access, Depth::Down);
         sampler.own_hosts = object.own_hosts();
         sampler.sessions = Some(self.sessions.clone());
         let mut survey = sampler.survey(nodes(&sampler, object, &mut routes).await);
-        let last = self
-            .last
-            .as_ref()
-            .map_or_else(|| Err("they were not read".into()), |it| it.1.placement.clone());
+
+        // The sampler reads the replicas only if the last ones are outdated.
+        let last_placement = match &self.last {
+            Some((_, reading)) => reading.placement.clone(),
+            None => Err("they were not read".into()),
+        };
         let wanted = Wanted {
             purpose: Purpose::Gate,
             gap: GAP,
             stuck_after: STUCK_AFTER,
-            known: last.as_deref().ok(),
+            known: last_placement.as_deref().ok(),
         };
-        let read = Box::pin(sampler.complete(&mut survey, &routes, wanted)).await;
-        let placement = read.map_or(last, |it| it.map(Arc::new));
-        survey.pods = pod_facts(client, &namespace, cluster, &pods).await?;
-        let deleted = pods
-            .iter()
-            .filter(|it| it.metadata.deletion_timestamp.is_some())
-            .map(Pod::name_any)
-            .collect();
+        let new_placement = Box::pin(sampler.complete(&mut survey, &routes, wanted)).await;
+        let placement = match new_placement {
+            Some(placement) => placement.map(Arc::new),
+            None => last_placement,
+        };
+
+        survey.pods = pod_facts(client, namespace, cluster, &pods).await?;
         Ok(Reading { began, survey, placement, deleted })
     }
 }
@@ -151,39 +185,53 @@ async fn nodes(
     object: &Group0Upgrade,
     routes: &mut BTreeMap<String, Route>,
 ) -> Vec<Node> {
-    let mut nodes = join_all(routes.values().map(|it| sampler.ask(it))).await;
+    let mut nodes = join_all(routes.values().map(|route| sampler.ask(route))).await;
     keep_strangers_out(&mut nodes, &sampler.own_hosts);
+
+    // The journal knows which host has last answered in an unresponsive pod.
     let mut missing = unlisted(&nodes);
-    // The journal knows which host has last answered in a silent pod.
-    for (pod, known) in object.status.iter().flat_map(|it| &it.journal).flat_map(|it| &it.nodes) {
-        let silent = nodes.iter_mut().find(|it| it.name == pod.name && it.host_id.is_none());
-        if let Some((node, host)) = silent.zip(known.host).filter(|it| missing.remove(&it.1.0)) {
-            node.host_id = Some(host.0);
+    let journal = object.status.as_ref().and_then(|status| status.journal.as_ref());
+    for (pod, record) in journal.iter().flat_map(|journal| &journal.nodes) {
+        let unidentified =
+            nodes.iter_mut().find(|node| node.name == pod.name && node.host_id.is_none());
+        if let Some(node) = unidentified
+            && let Some(HostId(host)) = record.host
+            && missing.remove(&host)
+        {
+            node.host_id = Some(host);
         }
     }
-    let mut places = BTreeMap::new();
-    for facts in nodes.iter().flat_map(|it| &it.answer).filter(|_| !missing.is_empty()) {
-        places.extend(addresses(facts).into_iter().filter(|it| !it.1.is_empty()));
+
+    let remote = remote_members(sampler, &nodes, &Vec::from_iter(missing)).await;
+    for node in &remote {
+        // A member without an address is named by its host id.
+        if node.name.parse::<IpAddr>().is_ok() {
+            routes.insert(node.name.clone(), Route::Direct(node.name.clone()));
+        }
     }
-    let mut remote = Vec::new();
-    for hosts in Vec::from_iter(missing).chunks(AT_ONCE) {
-        remote.extend(
-            join_all(
-                hosts.iter().map(|host| {
-                    member(sampler, *host, places.get(host).map_or(&[], Vec::as_slice))
-                }),
-            )
-            .await,
-        );
-    }
-    routes.extend(
-        remote
-            .iter()
-            .filter(|it| it.name.parse::<IpAddr>().is_ok())
-            .map(|it| (it.name.clone(), Route::Direct(it.name.clone()))),
-    );
+
     add_remote(&mut nodes, remote);
     nodes
+}
+
+/// Asks these hosts at the addresses that their peers report.
+async fn remote_members(sampler: &Sampler<'_>, peers: &[Node], hosts: &[Uuid]) -> Vec<Node> {
+    if hosts.is_empty() {
+        return Vec::new();
+    }
+
+    let mut directory = BTreeMap::new();
+    for facts in peers.iter().flat_map(|peer| &peer.answer) {
+        directory.extend(addresses(facts).into_iter().filter(|(_, list)| !list.is_empty()));
+    }
+
+    // A host without a known address stays in the result, as one that does not answer.
+    let ask = |host: &Uuid| member(sampler, *host, directory.get(host).map_or(&[], Vec::as_slice));
+    let mut members = Vec::new();
+    for batch in hosts.chunks(AT_ONCE) {
+        members.extend(join_all(batch.iter().map(ask)).await);
+    }
+    members
 }
 
 async fn member(sampler: &Sampler<'_>, host: Uuid, addresses: &[IpAddr]) -> Node {
@@ -195,6 +243,7 @@ async fn member(sampler: &Sampler<'_>, host: Uuid, addresses: &[IpAddr]) -> Node
         }
         failure = failure.or(node.answer.err());
     }
+
     Node {
         name: addresses.first().map_or_else(|| host.to_string(), IpAddr::to_string),
         host_id: Some(host),
@@ -210,22 +259,31 @@ async fn pod_facts(
     cluster: &ClusterRef,
     pods: &[Pod],
 ) -> Result<BTreeMap<String, PodFacts>, String> {
-    let sets = Api::<StatefulSet>::namespaced(client.clone(), namespace);
-    let mut sets = sets.list(&ListParams::default()).await.map_err(|it| api_error_text(&it))?.items;
-    sets.retain(|it| cluster.stateful_sets.contains(&it.name_any()));
-    let mut all = BTreeMap::new();
+    let api = Api::<StatefulSet>::namespaced(client.clone(), namespace);
+    let list = api.list(&ListParams::default()).await;
+    let mut sets = list.map_err(|error| api_error_text(&error))?.items;
+    sets.retain(|set| cluster.stateful_sets.contains(&set.name_any()));
+
+    let mut facts = BTreeMap::new();
     for set in sets {
-        let file = inspection::file(client, &set, cluster)
-            .await
-            .transpose()
-            .map_err(|why| format!("Its scylla.yaml cannot be read: {why}."))?;
-        let own =
-            pods.iter().filter(|it| rack(cluster, &it.name_any()) == set.metadata.name.as_ref());
-        all.extend(
-            own.map(|it| {
-                (it.name_any(), image::next_start(&set, Some(it), cluster, file.as_ref()))
-            }),
-        );
+        let file = scylla_yaml(client, &set, cluster).await?;
+        for pod in pods {
+            if rack(cluster, &pod.name_any()) == set.metadata.name.as_ref() {
+                let next_start = image::next_start(&set, Some(pod), cluster, file.as_ref());
+                facts.insert(pod.name_any(), next_start);
+            }
+        }
     }
-    Ok(all)
+
+    Ok(facts)
+}
+
+/// Returns `None` if the operator can never see the file. A failed request refuses the eviction.
+pub(super) async fn scylla_yaml(
+    client: &Client,
+    set: &StatefulSet,
+    cluster: &ClusterRef,
+) -> Result<Option<Configuration>, String> {
+    let file = inspection::file(client, set, cluster).await.transpose();
+    file.map_err(|reason| format!("Its scylla.yaml cannot be read: {reason}."))
 }

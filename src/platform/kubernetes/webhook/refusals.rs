@@ -2,7 +2,7 @@
 
 use crate::{
     model::{act::Event, crd::Group0Upgrade, error::api_error_text},
-    platform::kubernetes::{event, metrics::Metrics},
+    platform::kubernetes::{event, metrics::Metrics, observed::namespace_of},
 };
 use kube::{Resource as _, ResourceExt as _, runtime::events::Recorder};
 use std::{
@@ -11,7 +11,8 @@ use std::{
 };
 use tokio::sync::Mutex;
 
-/// A drain that has not asked for this time is over. Cluster Autoscaler tries a node again after five minutes.
+/// A drain that has not asked for this time is over. Cluster Autoscaler tries a node again after
+/// five minutes.
 const FORGET_AFTER: Duration = Duration::from_mins(10);
 /// Cloud providers give a drain up after as little as 15 minutes.
 const REPORT_AFTER: Duration = Duration::from_mins(2);
@@ -36,47 +37,54 @@ impl Refusals {
         Self { recorder, metrics, open: Mutex::default() }
     }
 
-    /// Records an answer. `why` is `None` for a yes.
-    pub async fn note(&self, object: &Group0Upgrade, pod: &str, why: Option<&str>) {
-        let key = [object.namespace().unwrap_or_default(), object.name_any(), pod.into()];
-        let (mut open, now) = (self.open.lock().await, Instant::now());
-        let Some(why) = why else {
+    /// Records an answer. `reason` is `None` for a yes.
+    pub async fn note(&self, object: &Group0Upgrade, pod: &str, reason: Option<&str>) {
+        let key = [namespace_of(object).into(), object.name_any(), pod.into()];
+        let mut open = self.open.lock().await;
+        let Some(reason) = reason else {
             open.remove(&key);
-            return self.metrics.eviction(&key, false);
+            self.metrics.eviction(&key, false);
+            return;
         };
+
+        let now = Instant::now();
         let refusal =
             open.entry(key.clone()).or_insert(Refusal { first: now, last: now, reported: None });
         refusal.last = now;
-        if now - refusal.first < REPORT_AFTER.min(object.spec.deadlines.no_progress.into())
-            || refusal.reported.is_some_and(|at| now - at < REPEAT_AFTER)
-        {
+
+        let delay = REPORT_AFTER.min(object.spec.deadlines.no_progress.into());
+        let is_reported = refusal.reported.is_some_and(|time| now - time < REPEAT_AFTER);
+        if now - refusal.first < delay || is_reported {
             return;
         }
+
         refusal.reported = Some(now);
         self.metrics.eviction(&key, true);
-        let blocked = Event {
+        self.publish(object, pod, reason);
+    }
+
+    fn publish(&self, object: &Group0Upgrade, pod: &str, reason: &str) {
+        let event = Event {
             reason: "EvictionBlocked",
             pod: Some(pod.into()),
-            message: why.into(),
+            message: reason.into(),
             is_warning: true,
         };
-        let (recorder, blocked, about) = (
-            self.recorder.clone(),
-            event::to_kubernetes(&blocked, &key[0]),
-            object.object_ref(&()),
-        );
+        let event = event::to_kubernetes(&event, namespace_of(object));
+        let reference = object.object_ref(&());
+        let recorder = self.recorder.clone();
+
         // The answer must not wait for the event.
         tokio::spawn(async move {
-            if let Err(error) = recorder.publish(&blocked, &about).await {
+            if let Err(error) = recorder.publish(&event, &reference).await {
                 tracing::warn!(error = api_error_text(&error), "an event could not be published");
             }
         });
     }
 
     pub async fn forget_old(&self) {
-        for (key, _) in
-            self.open.lock().await.extract_if(.., |_, it| it.last.elapsed() > FORGET_AFTER)
-        {
+        let mut open = self.open.lock().await;
+        for (key, _) in open.extract_if(.., |_, refusal| refusal.last.elapsed() > FORGET_AFTER) {
             self.metrics.eviction(&key, false);
         }
     }

@@ -1,5 +1,6 @@
-//! Serves `AdmissionReview`s over TLS. By default the API server lets an eviction pass if a call fails. So a replica is
-//! ready only once its certificate is trusted, and goes on answering while its Service drops it.
+//! Serves `AdmissionReview`s over TLS. By default the API server lets an eviction pass if a call
+//! fails. So a replica is ready only once its certificate is trusted, and goes on answering while
+//! its Service drops it.
 
 use super::{
     ANSWER_MAX, Answer, Webhook,
@@ -21,9 +22,12 @@ use tokio::{
 };
 use tokio_rustls::TlsAcceptor;
 
-/// The time between two checks of the bundle: while it lacks the certificate, and afterwards.
-const CHECK_EVERY: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(5)];
-/// The time between two lists of all `Group0Upgrade`s. Each question also lists those of its namespace.
+/// The time between two checks of a bundle that has the certificate.
+const CHECK_EVERY: Duration = Duration::from_secs(5);
+/// The same while the bundle lacks it.
+const RETRY_EVERY: Duration = Duration::from_secs(1);
+/// The time between two lists of all `Group0Upgrade`s. Each question also lists those of its
+/// namespace.
 const LIST_EVERY: Duration = Duration::from_mins(1);
 /// A Service sends connections to a deleted pod for up to this time.
 const LINGER: Duration = Duration::from_secs(5);
@@ -40,19 +44,22 @@ pub(in crate::platform::kubernetes) async fn serve(
     is_ready: watch::Sender<bool>,
     end: impl Future,
 ) {
-    let (webhook, tls) = (Arc::new(webhook), watch::Sender::new(None));
+    let webhook = Arc::new(webhook);
+    let tls = watch::Sender::new(None);
     let routes = Router::new().route("/evictions", post(review)).with_state(webhook.clone());
-    let mut served = JoinSet::new();
+
+    let mut connections = JoinSet::new();
     let accept = async {
         let mut incoming = pin!(Acceptor::new(listener).connections());
         while let Some(stream) = incoming.next().await {
-            served.spawn(timeout(
+            connections.spawn(timeout(
                 REQUEST_MAX + ANSWER_MAX,
-                attend(stream, tls.borrow().clone(), routes.clone()),
+                serve_connection(stream, tls.borrow().clone(), routes.clone()),
             ));
-            while served.try_join_next().is_some() {}
-            if served.len() >= CONNECTIONS_MAX {
-                served.join_next().await;
+
+            while connections.try_join_next().is_some() {}
+            if connections.len() >= CONNECTIONS_MAX {
+                connections.join_next().await;
             }
         }
     };
@@ -60,54 +67,76 @@ pub(in crate::platform::kubernetes) async fn serve(
         end.await;
         sleep(LINGER).await;
     };
+
     tokio::select! {
         () = accept => {}
         () = maintain(&webhook, &name, &tls, &is_ready) => {}
         () = linger => {}
     }
-    served.join_all().await;
+    connections.join_all().await;
 }
 
+/// Keeps the certificate published and the list of objects current, and drops idle state.
 async fn maintain(
     webhook: &Webhook,
     name: &str,
     tls: &watch::Sender<Option<TlsAcceptor>>,
     is_ready: &watch::Sender<bool>,
 ) {
-    let (api, mut own, mut last) = (Api::all(webhook.client.clone()), None, Ok(Publication::Added));
+    let api = Api::all(webhook.client.clone());
+    let mut certificate = None;
+    let mut last_state = Ok(Publication::Added);
     let mut listed_at: Option<Instant> = None;
+
     loop {
-        if listed_at.is_none_or(|it| it.elapsed() >= LIST_EVERY) {
+        if listed_at.is_none_or(|time| time.elapsed() >= LIST_EVERY) {
             webhook.watchers.refresh().await;
             listed_at = Some(Instant::now());
         }
-        let state = certificate::publish(&api, name, &mut own).await;
-        match &state {
-            Ok(Publication::Trusted) => drop(tls.send_replace(own.clone().map(|it| it.acceptor))),
-            _ if state == last => {}
-            Ok(Publication::Added) => {}
-            Ok(Publication::NoConfiguration) => tracing::warn!(
-                name,
-                "the ValidatingWebhookConfiguration does not exist, so no drain asks the operator"
-            ),
-            Err(why) => tracing::warn!(
-                name,
-                why,
-                "the ValidatingWebhookConfiguration cannot get the certificate; the operator tries again"
-            ),
+
+        let state = certificate::publish(&api, name, &mut certificate).await;
+        if state != last_state {
+            warn_of(name, &state);
         }
-        if matches!(state, Ok(Publication::Trusted | Publication::NoConfiguration)) {
+
+        let is_trusted = state == Ok(Publication::Trusted);
+        if is_trusted {
+            tls.send_replace(certificate.clone().map(|certificate| certificate.acceptor));
+        }
+        if is_trusted || state == Ok(Publication::NoConfiguration) {
             is_ready.send_replace(true);
         }
+
         webhook.refusals.forget_old().await;
         webhook.readers.close_idle().await;
-        sleep(CHECK_EVERY[usize::from(state == Ok(Publication::Trusted))]).await;
-        last = state;
+
+        sleep(if is_trusted { CHECK_EVERY } else { RETRY_EVERY }).await;
+        last_state = state;
+    }
+}
+
+fn warn_of(name: &str, state: &Result<Publication, String>) {
+    match state {
+        Ok(Publication::Trusted | Publication::Added) => {}
+        Ok(Publication::NoConfiguration) => tracing::warn!(
+            name,
+            "the ValidatingWebhookConfiguration does not exist, so no drain asks the operator"
+        ),
+        Err(reason) => tracing::warn!(
+            name,
+            why = reason,
+            "the ValidatingWebhookConfiguration cannot get the certificate; the operator tries \
+             again"
+        ),
     }
 }
 
 /// A kept connection would lead to a replica that has ended, so each has one request.
-async fn attend(stream: TcpStream, tls: Option<TlsAcceptor>, routes: Router) -> Option<()> {
+async fn serve_connection(
+    stream: TcpStream,
+    tls: Option<TlsAcceptor>,
+    routes: Router,
+) -> Option<()> {
     let stream = TokioIo::new(tls?.accept(stream).await.ok()?);
     http1::Builder::new()
         .keep_alive(false)
@@ -121,30 +150,39 @@ async fn review(
     Json(review): Json<Value>,
 ) -> Result<Json<Value>, (StatusCode, String)> {
     let request = &review["request"];
-    // The names go into paths and into a command.
-    let name = |field: &str| {
-        let is_name = |it: &&str| {
-            it.starts_with(char::is_alphanumeric)
-                && it.chars().all(|it| it.is_ascii_alphanumeric() || "-.".contains(it))
-        };
-        request[field]
-            .as_str()
-            .filter(is_name)
-            .ok_or((StatusCode::BAD_REQUEST, format!("request.{field} is no name")))
-    };
+    let namespace = name_in(request, "namespace")?;
+    let pod = name_in(request, "name")?;
+
     // `kubectl drain --dry-run=server` says so only in the options of the deletion.
     let is_dry_run =
         request["dryRun"] == true || request["object"]["deleteOptions"]["dryRun"][0].is_string();
-    let mut response = match webhook.answer(name("namespace")?, name("name")?, is_dry_run).await {
+
+    let mut response = match webhook.answer(namespace, pod, is_dry_run).await {
         Answer::Yes => json!({"allowed": true}),
         // Drains repeat an eviction only after this code.
-        Answer::No(why) => {
-            json!({"allowed": false, "status": {"code": 429, "reason": "TooManyRequests", "message": why}})
-        }
-        Answer::Failed(why) => return Err((StatusCode::SERVICE_UNAVAILABLE, why)),
+        Answer::No(reason) => json!({
+            "allowed": false,
+            "status": {"code": 429, "reason": "TooManyRequests", "message": reason},
+        }),
+        Answer::Failed(reason) => return Err((StatusCode::SERVICE_UNAVAILABLE, reason)),
     };
     response["uid"] = request["uid"].clone();
-    Ok(Json(
-        json!({"apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview", "response": response}),
-    ))
+
+    Ok(Json(json!({
+        "apiVersion": "admission.k8s.io/v1",
+        "kind": "AdmissionReview",
+        "response": response,
+    })))
+}
+
+/// Returns the name in this field. It goes into paths and into a command, so it must be plain.
+fn name_in<'a>(request: &'a Value, field: &str) -> Result<&'a str, (StatusCode, String)> {
+    if let Some(name) = request[field].as_str()
+        && name.starts_with(char::is_alphanumeric)
+        && name.chars().all(|letter| letter.is_ascii_alphanumeric() || "-.".contains(letter))
+    {
+        return Ok(name);
+    }
+
+    Err((StatusCode::BAD_REQUEST, format!("request.{field} is no name")))
 }

@@ -1,9 +1,13 @@
-//! Remembers the `Group0Upgrade`s of ScyllaDB clusters, so that their pods stay guarded while the API server is slow.
+//! Remembers the `Group0Upgrade`s of ScyllaDB clusters, so that their pods stay guarded while the
+//! API server is slow.
 
 use super::{ANSWER_MAX, reading};
-use crate::model::{
-    crd::{Dialect, Group0Upgrade, Phase},
-    error::api_error_text,
+use crate::{
+    model::{
+        crd::{Dialect, Group0Upgrade, Phase},
+        error::api_error_text,
+    },
+    platform::kubernetes::observed::namespace_of,
 };
 use futures::future::join_all;
 use kube::{Api, Client, ResourceExt as _, api::ListParams};
@@ -24,40 +28,56 @@ impl Watchers {
 
     /// Reads every watched namespace. One that fails keeps its last list.
     pub async fn refresh(&self) {
-        let named = self.namespaces.iter().map(|it| Some(it.as_str()));
-        let scopes = named.chain(self.namespaces.is_empty().then_some(None));
-        join_all(scopes.map(|it| self.read(it, ANSWER_MAX))).await;
+        let mut scopes: Vec<_> = self.namespaces.iter().map(|name| Some(name.as_str())).collect();
+        if scopes.is_empty() {
+            scopes.push(None);
+        }
+
+        join_all(scopes.into_iter().map(|scope| self.read(scope, ANSWER_MAX))).await;
     }
 
     /// Replaces the objects of this namespace, or of all.
-    pub async fn read(&self, namespace: Option<&str>, patience: Duration) -> Result<(), String> {
-        let api: Api<Group0Upgrade> = namespace.map_or_else(
-            || Api::all(self.client.clone()),
-            |it| Api::namespaced(self.client.clone(), it),
-        );
-        let failed = |why: &str| format!("The Group0Upgrades cannot be read: {why}.");
-        let listed = timeout(patience, api.list(&ListParams::default()))
-            .await
-            .map_err(|_| failed("no answer"))?;
-        let listed = listed.map_err(|it| failed(&api_error_text(&it)))?;
+    pub async fn read(&self, namespace: Option<&str>, limit: Duration) -> Result<(), String> {
+        let api: Api<Group0Upgrade> = match namespace {
+            Some(namespace) => Api::namespaced(self.client.clone(), namespace),
+            None => Api::all(self.client.clone()),
+        };
+
+        let failure = |reason: &str| format!("The Group0Upgrades cannot be read: {reason}.");
+        let mut objects = match timeout(limit, api.list(&ListParams::default())).await {
+            Ok(Ok(list)) => list.items,
+            Ok(Err(error)) => return Err(failure(&api_error_text(&error))),
+            Err(_) => return Err(failure("no answer")),
+        };
+        objects.retain(|object| {
+            object.spec.cluster_ref.dialect == Dialect::ScyllaDb
+                && object.metadata.deletion_timestamp.is_none()
+        });
+
         let mut known = self.known.lock().await;
-        known.retain(|it| namespace.is_some() && it.metadata.namespace.as_deref() != namespace);
-        known.extend(listed.into_iter().filter(|it| {
-            it.spec.cluster_ref.dialect == Dialect::ScyllaDb
-                && it.metadata.deletion_timestamp.is_none()
-        }));
+        match namespace {
+            Some(namespace) => known.retain(|object| namespace_of(object) != namespace),
+            None => known.clear(),
+        }
+        known.extend(objects);
         Ok(())
     }
 
-    /// Returns the object that watches this pod. Of several for one StatefulSet, all but its owner have failed.
+    /// Returns the object that watches this pod. Of several for one StatefulSet, all but its owner
+    /// have failed.
     pub async fn of(&self, namespace: &str, pod: &str) -> Option<Group0Upgrade> {
         let known = self.known.lock().await;
-        let watching = known.iter().filter(|it| {
-            it.metadata.namespace.as_deref() == Some(namespace)
-                && reading::rack(&it.spec.cluster_ref, pod).is_some()
+        let candidates = known.iter().filter(|object| {
+            namespace_of(*object) == namespace
+                && reading::rack(&object.spec.cluster_ref, pod).is_some()
         });
-        let has_failed =
-            |it: &Group0Upgrade| it.status.as_ref().is_none_or(|it| it.phase == Phase::Failed);
-        watching.min_by_key(|it| (has_failed(it), it.creation_timestamp())).cloned()
+
+        // An object without a status owns nothing yet, so it ranks with those that have failed.
+        let owner = candidates.min_by_key(|object| {
+            let has_failed =
+                object.status.as_ref().is_none_or(|status| status.phase == Phase::Failed);
+            (has_failed, object.creation_timestamp())
+        });
+        owner.cloned()
     }
 }
