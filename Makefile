@@ -65,7 +65,7 @@ test: needs ## unit tests, planner, some scenes and seeds, an upgrade and a reco
 	@CARGO='$(CARGO)' tests/run --depth $(DEPTH)
 
 .PHONY: test-all
-test-all: needs ## all that this machine can check; names the rest
+test-all: needs ## also the long suites; not test-slow, mutants or e2e-all
 	@CARGO='$(CARGO)' tests/run --depth all
 
 .PHONY: test-slow cql-server
