@@ -3,7 +3,7 @@ on:
   push:
     branches: [main]
   pull_request:
-  # These two run all suites, as `make test-all` does.
+  # These two run `make test-all`, `make test-slow` and `make mutants`, each in a job of its own.
   schedule:
     - cron: '17 2 * * *'
   workflow_dispatch:
@@ -15,9 +15,14 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 150
+    strategy:
+      fail-fast: false
+      matrix:
+        suites: ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request') && '["ci"]' || '["all", "test-slow", "mutants"]') }}
+    # Each mutant needs a build.
+    timeout-minutes: ${{ matrix.suites == 'mutants' && 360 || 150 }}
     env:
-      DEPTH: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 'ci' || 'all' }}
+      SUITES: ${{ matrix.suites }}
     steps:
       - uses: actions/checkout@v4
         with:
@@ -33,8 +38,8 @@ jobs:
           path: |
             ~/.cache/group0
             ~/.cargo/registry
-          key: ${{ env.DEPTH }}-${{ steps.rust.outputs.version }}-${{ hashFiles('Cargo.*', 'tests/support/cluster/**') }}
+          key: ${{ env.SUITES }}-${{ steps.rust.outputs.version }}-${{ hashFiles('Cargo.*', 'tests/support/cluster/**') }}
       # The test machines need root, for their namespaces.
-      - run: sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" "CARGO_HOME=$HOME/.cargo" "GROUP0_CACHE=$HOME/.cache/group0" .ci/run "$DEPTH"
+      - run: sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" "CARGO_HOME=$HOME/.cargo" "GROUP0_CACHE=$HOME/.cache/group0" .ci/run "$SUITES"
       - name: Let the cache read what root has built
         run: sudo chown -R "$USER" ~/.cache/group0 ~/.cargo
