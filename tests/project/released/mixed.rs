@@ -101,16 +101,18 @@ async fn a_former_operator_completes_the_run_of_todays() {
 }
 
 #[test]
-fn todays_recover_completes_the_recovery_of_the_last_release() {
-    let (subnet, folder) = (Subnet::take(), tempfile::tempdir().unwrap());
-    let output = Command::new("python3")
-        .args(["-B", concat!(env!("CARGO_MANIFEST_DIR"), "/tests/scylla/recover/stories.py")])
-        .arg(Programs::today().operator)
-        .args([&subnet.host(0).to_string(), "kills"])
-        .arg(Release::of("12507bff").programs().operator)
-        .current_dir(&folder)
-        .output()
-        .unwrap();
-    let text = [output.stdout, output.stderr].concat();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&text));
+fn todays_recover_completes_the_recovery_of_the_last_releases() {
+    for commit in ["12507bff", "d858af8a"] {
+        let (subnet, folder) = (Subnet::take(), tempfile::tempdir().unwrap());
+        let output = Command::new("python3")
+            .args(["-B", concat!(env!("CARGO_MANIFEST_DIR"), "/tests/scylla/recover/stories.py")])
+            .arg(Programs::today().operator)
+            .args([&subnet.host(0).to_string(), "kills"])
+            .arg(Release::of(commit).programs().operator)
+            .current_dir(&folder)
+            .output()
+            .unwrap();
+        let text = [output.stdout, output.stderr].concat();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&text));
+    }
 }

@@ -12,6 +12,7 @@
 mod archive;
 mod contexts;
 mod d7c5a0f7;
+mod d858af8a;
 #[expect(deprecated, reason = "it uses the names of former releases")]
 mod dc952efb;
 #[expect(deprecated, reason = "it uses the names of former releases")]

@@ -1,6 +1,8 @@
 //! Tests that programs written against a former release still compile, and still work.
 
-use crate::released::{d7c5a0f7, dc952efb, e0b12b8, r45e9e290, r12507bff, release::Release};
+use crate::released::{
+    d7c5a0f7, d858af8a, dc952efb, e0b12b8, r45e9e290, r12507bff, release::Release,
+};
 use group0_testkit::{
     binary::cargo,
     cluster::{Cluster, Start},
@@ -49,5 +51,9 @@ async fn the_programs_of_each_release_work() {
 
     let fifth = r12507bff::admin::status(address).await.expect("the node answers");
     let status = r12507bff::planner::status(&r12507bff::crd::upgrade().spec, fifth);
+    assert_eq!(status.nodes[0].host_id, Some(first.host.to_string()));
+
+    let sixth = d858af8a::admin::status(address).await.expect("the node answers");
+    let status = d858af8a::planner::status(&d858af8a::crd::upgrade().spec, sixth);
     assert_eq!(status.nodes[0].host_id, Some(first.host.to_string()));
 }

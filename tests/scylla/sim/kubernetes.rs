@@ -15,9 +15,11 @@ use group0_operator::{
 };
 use group0_testkit::observed::{known, new_pod, new_set, observation, scylla_spec};
 use k8s_openapi::jiff::Timestamp;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// The objects of one cluster.
+#[derive(Serialize, Deserialize)]
 pub struct Kubernetes {
     /// The `Group0Upgrade` as the API server stores it.
     pub object: Group0Upgrade,
@@ -29,7 +31,7 @@ pub struct Kubernetes {
     pub is_ordered: bool,
     version: u64,
     generation: i64,
-    owner: Option<Owner>,
+    is_owned: bool,
 }
 
 impl Kubernetes {
@@ -43,7 +45,7 @@ impl Kubernetes {
             is_ordered: false,
             version: 1,
             generation: 1,
-            owner: None,
+            is_owned: false,
         }
     }
 
@@ -110,7 +112,7 @@ impl Kubernetes {
     ) -> Observed {
         let named = |(of, pod, node)| (pod_name(of), NodeView { pod: known(pod), node });
         let set = Set {
-            owner: self.owner.clone(),
+            owner: self.is_owned.then(|| Owner { uid: "own-uid".into(), exists: true }),
             parallel: !self.is_ordered,
             template_hash: template_hash.into(),
             ..new_set("db", 1)
@@ -123,7 +125,7 @@ impl Kubernetes {
     /// Carries out an action on the StatefulSet. Returns any other action as harm.
     pub fn act(&mut self, action: &Action) -> Option<String> {
         match action {
-            Action::Own { .. } => self.owner = Some(Owner { uid: "own-uid".into(), exists: true }),
+            Action::Own { .. } => self.is_owned = true,
             Action::Disown { .. } | Action::TouchSet { .. } => {}
             other => return Some(format!("the operator would {other}")),
         }

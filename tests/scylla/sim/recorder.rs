@@ -3,7 +3,9 @@
 use flate2::{Compression, write::GzEncoder};
 use serde::Serialize;
 use serde_json::Value;
-use std::{cell::RefCell, collections::BTreeSet, env, fs, path::Path};
+use std::{cell::RefCell, collections::BTreeSet, env, fs, io::Write as _, path::Path};
+
+pub const RELEASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/project/released");
 
 thread_local! {
     /// `None` outside of a recording.
@@ -24,19 +26,24 @@ pub fn record(name: &str, story: impl FnOnce()) {
     KEPT.set(Some(Vec::new()));
     story();
     let (mut kept, mut steps) = (KEPT.take().unwrap(), BTreeSet::new());
-    // A step differs from the others in more than times and counts.
     kept.retain(|stored| {
-        let journal = stored.pointer("/status/journal").unwrap_or(stored);
-        steps.insert(journal.to_string().replace(|it: char| it.is_ascii_digit() || it == '.', ""))
+        steps.insert(without_numbers(stored.pointer("/status/journal").unwrap_or(stored)))
     });
+    write("simulated", name, &kept);
+}
+
+/// A step differs from the others in more than times and counts.
+pub fn without_numbers(stored: &Value) -> String {
+    stored.to_string().replace(|it: char| it.is_ascii_digit() || it == '.', "")
+}
+
+/// Writes the steps of a story into this folder of the release `GROUP0_RECORD`.
+pub fn write(folder: &str, name: &str, steps: &[Value]) {
     let commit = env::var("GROUP0_RECORD").expect("GROUP0_RECORD names the commit");
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("tests/project/released")
-        .join(commit)
-        .join("simulated");
+    let folder = Path::new(RELEASES).join(commit).join(folder);
     fs::create_dir_all(&folder).unwrap();
     let file = fs::File::create(folder.join(format!("{name}.json.gz"))).unwrap();
     let mut packed = GzEncoder::new(file, Compression::best());
-    serde_json::to_writer(&mut packed, &kept).unwrap();
+    packed.write_all(&serde_json::to_vec(steps).unwrap()).unwrap();
     packed.finish().unwrap();
 }

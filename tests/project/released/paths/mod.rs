@@ -9,6 +9,8 @@ mod r45e9e290;
 #[rustfmt::skip]
 mod rd7c5a0f7;
 #[rustfmt::skip]
+mod rd858af8a;
+#[rustfmt::skip]
 mod rdc952efb;
 #[rustfmt::skip]
 mod re0b12b8;

@@ -6,6 +6,7 @@ use group0_operator::dialect::scylla::{
     placement::{Placement, Range, TabletTable},
     recovery::{losses::Replication, survivors::Details},
 };
+use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, mem::replace, sync::Arc};
 use uuid::Uuid;
 
@@ -27,7 +28,7 @@ pub fn last_token(number: usize) -> i64 {
 }
 
 /// A node's log of the former group 0.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Log {
     /// The entries that the node has stored, and those that it has applied.
     pub committed: u32,
@@ -46,7 +47,7 @@ impl Log {
 }
 
 /// The group 0 that a leader has founded.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Founded {
     pub id: Uuid,
     founder: usize,

@@ -3,6 +3,7 @@
 
 use super::{Cluster, FORMER, Family, Host, Millis, Role, SECOND, Topology, leader};
 use group0_operator::model::observe::{Configuration, Inspection};
+use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, fmt::Display, sync::Arc};
 
 pub const GOSSIP_KEY: &str = "force_gossip_topology_changes";
@@ -11,7 +12,8 @@ pub const RAFT_KEY: &str = "consistent_cluster_management";
 
 pub type File = BTreeMap<String, String>;
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Machine {
     pub rack: usize,
     /// Whether its node has no vote in the first group 0.
@@ -27,7 +29,7 @@ pub struct Machine {
     /// When the service manager starts the server, and how long that start takes.
     pub next_start: Option<(Millis, Millis)>,
     /// Why the last start has failed.
-    pub error: Option<&'static str>,
+    pub error: Option<String>,
     pub is_broken: bool,
     pub booted_at: Option<k8s_openapi::jiff::Timestamp>,
     /// When its server has crashed, unless it was stopped in order since.
@@ -117,7 +119,8 @@ impl Cluster {
             };
             let refusal = self.refusal(of, self.hosts[of].machine.installed);
             let Host { machine, key_in_file, .. } = &mut self.hosts[of];
-            machine.error = refusal.or(machine.is_broken.then_some("a broken change"));
+            machine.error =
+                refusal.or(machine.is_broken.then_some("a broken change")).map(Into::into);
             if machine.error.is_none() {
                 (machine.loaded, machine.release) = (machine.file.clone(), machine.installed);
                 *key_in_file = machine.file.get(leader::KEY).map(|it| it.parse().unwrap());

@@ -11,6 +11,7 @@ use group0_operator::{
     model::observe::HostId,
 };
 use k8s_openapi::jiff::SignedDuration;
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
@@ -36,7 +37,7 @@ const UPGRADE_TAKES: Millis = 300;
 pub const FORMER: Uuid = leader::time_id(1);
 
 /// Releases that behave alike. The order is that of their age.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Family {
     /// The topology cannot move.
     V5_4,
@@ -81,7 +82,7 @@ impl Family {
 }
 
 /// The role of a process in group 0. The process reads it from its system tables when it starts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Role {
     /// It is a member of this group 0.
     Member(Uuid),
@@ -98,7 +99,7 @@ pub enum Role {
 }
 
 /// The removal of a host that is in progress.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Removal {
     /// The host.
     pub host: Uuid,
@@ -109,7 +110,7 @@ pub struct Removal {
 }
 
 /// One node of the cluster.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Host {
     /// The host id.
     pub id: Uuid,
@@ -152,7 +153,7 @@ pub struct Host {
 }
 
 /// A process of a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Process {
     /// The time at which it started.
     pub since: Millis,
@@ -161,7 +162,7 @@ pub struct Process {
 }
 
 /// How far the topology has moved.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Topology {
     /// Nobody has requested the move to Raft.
     #[default]
@@ -173,7 +174,8 @@ pub enum Topology {
 }
 
 /// A simulated cluster.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Cluster {
     /// Its nodes.
     pub hosts: Vec<Host>,

@@ -81,7 +81,7 @@ impl simulation::World for World<Upgrade> {
                 ..Inspection::default()
             };
         }
-        let service = match machine.error {
+        let service = match &machine.error {
             Some(error) => Service::Ended(error.into()),
             None if host.ended.is_some() => Service::Busy,
             None => Service::Runs(self.precondition(of)),
@@ -173,6 +173,7 @@ impl simulation::World for World<Upgrade> {
 impl World<Upgrade> {
     /// Never returns if the program is killed after this write.
     async fn survive(&mut self, write: impl FnOnce() -> String) {
+        self.note_checkpoint();
         self.sleep_if_due();
         let is_new = self.story.killed_after.as_mut().is_some_and(|seen| seen.insert(write()));
         if is_new

@@ -6,6 +6,7 @@
 
 mod answers;
 mod cases;
+mod checkpoints;
 mod machines;
 mod pods;
 mod record;
@@ -34,6 +35,7 @@ use group0_operator::{
     },
 };
 use group0_testkit::dice::Dice;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -56,6 +58,7 @@ pub enum Trap {
     Loss,
 }
 
+#[derive(Serialize, Deserialize)]
 pub enum Happening {
     /// A request to stop arrives, with its precondition, and with the release that it installs.
     Arrive(usize, String, Option<Family>),
@@ -64,7 +67,7 @@ pub enum Happening {
 }
 
 /// When another writer reverts a change.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Moment {
     AtOnce,
     /// After the next write to the database, and so after the checks for that.
@@ -76,7 +79,8 @@ pub enum Moment {
 
 const MOMENTS: [Moment; 4] = [Moment::AtOnce, Moment::AfterWrite, Moment::InStop, Moment::Later];
 
-#[derive(Default)]
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Upgrade {
     is_in_pods: bool,
     /// `None` without `spec.rollout`.
@@ -112,17 +116,22 @@ pub struct Upgrade {
     loses_role: bool,
     loses_view: bool,
     has_compared_views: bool,
+    #[serde(skip)]
     journal: Value,
     /// The record on the machines.
     record: Value,
     is_unlocked: bool,
     /// The writes that are left until the program sleeps, and what another person does meanwhile.
+    #[serde(skip)]
     sleep: Option<(usize, takeovers::Colleague)>,
     actions: usize,
     /// The writes after which the program was killed, if it is killed after each.
     killed_after: Option<BTreeSet<String>>,
     /// The observations of this command. A loop in which no time passes must end, too.
     readings: u32,
+    /// `None` outside of a recording.
+    #[serde(skip)]
+    checkpoints: Option<Vec<Value>>,
 }
 
 /// Returns a cluster on forced gossip in which nothing goes wrong.

@@ -33,3 +33,9 @@ fn journals_and_objects() {
     record("pods-recovery", || assert!(Recovery::run(0, None).1));
     record("pods-recovery-leader", || assert!(Leader::run(0, None).1));
 }
+
+#[test]
+#[ignore = "writes the files of a release: tests/project/released/record COMMIT"]
+fn records_and_rollouts() {
+    super::checkpoints::record_all();
+}

@@ -10,9 +10,12 @@ use flate2::read::GzDecoder;
 use serde_json::Value;
 use std::{fs::File, iter::repeat};
 
-/// Each folder with the release that its upgrade installs. Real servers gave the first, and [`super::record`] the second.
-const FOLDERS: [(&str, &str); 2] =
-    [("45e9e290/machines", "2026.2.5"), ("12507bff/simulated", "2026.2")];
+/// Each folder with the release that its upgrade installs. Real servers gave the first, and [`super::record`] the others.
+const FOLDERS: [(&str, &str); 3] = [
+    ("45e9e290/machines", "2026.2.5"),
+    ("12507bff/simulated", "2026.2"),
+    ("d858af8a/simulated", "2026.2"),
+];
 
 fn journals(folder: &str, name: &str) -> Vec<Value> {
     let path =
@@ -98,13 +101,15 @@ fn each_step_of_a_released_run_is_continued_without_a_needless_restart() {
 
 #[test]
 fn a_released_halt_is_rolled_back_and_so_is_each_step_of_its_rollback() {
-    let halt = journals("12507bff/simulated", "halt").pop().unwrap();
-    let rollback = journals("12507bff/simulated", "rollback");
-    assert!(rollback.iter().any(|journal| journal["group0Roll"] == 2));
-    for journal in rollback.into_iter().chain([halt.clone()]) {
-        let (mut world, changed) = world_of(&halt, false);
-        world.story.journal = journal;
-        world.undo_setting();
-        assert_eq!((changed, world.story.stopped, world.cluster.harm), (1, vec![1], vec![]));
+    for (folder, _) in &FOLDERS[1..] {
+        let halt = journals(folder, "halt").pop().unwrap();
+        let rollback = journals(folder, "rollback");
+        assert!(rollback.iter().any(|journal| journal["group0Roll"] == 2));
+        for journal in rollback.into_iter().chain([halt.clone()]) {
+            let (mut world, changed) = world_of(&halt, false);
+            world.story.journal = journal;
+            world.undo_setting();
+            assert_eq!((changed, world.story.stopped, world.cluster.harm), (1, vec![1], vec![]));
+        }
     }
 }

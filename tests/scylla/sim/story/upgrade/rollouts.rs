@@ -16,10 +16,12 @@ use group0_operator::{
     },
 };
 use k8s_openapi::jiff::SignedDuration;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::collections::BTreeSet;
 
-#[derive(Default)]
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Git {
     image: Family,
     /// Whether the image of 2026.2 cannot be pulled.
@@ -32,7 +34,7 @@ pub struct Git {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Commit {
+pub(super) enum Commit {
     Setting,
     BadSetting,
     Release,
@@ -93,6 +95,7 @@ impl World<Upgrade> {
     }
 
     pub(super) fn count_write(&mut self) {
+        self.note_checkpoint();
         let Some(git) = &mut self.story.git else { return };
         match git.trap.take() {
             Some((0, reverts)) => {
@@ -167,7 +170,7 @@ impl World<Upgrade> {
         self.cycle(of, true);
     }
 
-    fn commit(&mut self, commit: Commit) {
+    pub(super) fn commit(&mut self, commit: Commit) {
         self.story.errors = (commit == Commit::BadSetting).then_some(50);
         self.story.is_unstable = commit == Commit::CrashingImage;
         self.git().is_absent = commit == Commit::AbsentImage;
@@ -177,7 +180,7 @@ impl World<Upgrade> {
         }
     }
 
-    fn revert(&mut self) {
+    pub(super) fn revert(&mut self) {
         self.git().image = Family::V2026_1;
         self.write_file(0, &File::new());
     }
@@ -208,7 +211,7 @@ impl World<Upgrade> {
         }
     }
 
-    fn settle_with_approvals(&mut self) -> Group0UpgradeStatus {
+    pub(super) fn settle_with_approvals(&mut self) -> Group0UpgradeStatus {
         loop {
             let status = self.settle();
             if status.blocked_by != "AwaitingApproval" {
@@ -228,7 +231,7 @@ impl World<Upgrade> {
     }
 }
 
-fn guarded(mut world: World<Upgrade>) -> World<Upgrade> {
+pub(super) fn guarded(mut world: World<Upgrade>) -> World<Upgrade> {
     let image = world.cluster.hosts[0].machine.installed.unwrap();
     (world.story.is_in_pods, world.story.git) = (true, Some(Git { image, ..Git::default() }));
     world.api.edit().rollout = serde_json::from_value(json!({"enabled": true})).unwrap();
@@ -236,7 +239,7 @@ fn guarded(mut world: World<Upgrade>) -> World<Upgrade> {
     world
 }
 
-fn on_raft() -> World<Upgrade> {
+pub(super) fn on_raft() -> World<Upgrade> {
     let mut world = guarded(on_gossip(Family::V2026_1, Family::V2026_1));
     world.cluster.topology = Topology::Done(-600 * SECOND);
     world.expect_former_state();

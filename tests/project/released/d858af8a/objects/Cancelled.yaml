@@ -1,0 +1,253 @@
+# Written by `group0-operator local` on real nodes.
+# remembered: run 426dbda0-8464-7f0a-dcc6-e6c059a604e8
+# remembered: epoch 3
+# remembered: started at 2027-01-01T22:35:18.746625191Z
+# remembered: preflight passed at 2027-01-01T22:35:59.129733569Z
+# remembered: template /usr/bin/group0-node
+# remembered: last restart at 2027-01-01T22:37:16.700293012Z
+# remembered: cancelled at 2027-01-01T22:37:17.053517629Z
+# remembered: host 50de8cdf-09b6-4099-9098-4a6fb62b32d9 in db-0, copied false, restarted 0
+# remembered: host e0602458-3260-41b7-a161-2d623f8cb934 in db-1, copied false, restarted 0
+# remembered: host f7ce6b2b-3f0c-4432-b589-6c18b5ba2b78 in db-2, copied false, restarted 0
+# remembered: silent 50de8cdf-09b6-4099-9098-4a6fb62b32d9, since Some(2027-01-01T22:37:17.053517629Z), replaced false
+# remembered: ended 426dbda0-8464-7f0a-dcc6-e6c059a604e8 Cancelled at 2027-01-01T22:37:17Z
+apiVersion: group0.dev/v1alpha1
+kind: Group0Upgrade
+metadata:
+  generation: 4
+  name: released
+  resourceVersion: "71"
+  uid: ef475f3f-64c5-24fb-a516-8a80b2c459c0
+spec:
+  clusterRef:
+    statefulSets:
+    - db
+    dialect: Group0
+    container: node
+    adminPort: 7001
+  mode: Supervised
+  paused: false
+  dryRun: false
+  cancel: true
+  pacing:
+    minSecondsBetweenNodes: 0
+    bakeSeconds: 0
+  deadlines:
+    podReady: 300s
+    noProgress: 3s
+    rpc: 5s
+  backup:
+    enabled: true
+  recovery:
+    mode: Approve
+    deadAfter: 3s
+    replaceLostNodes: true
+    carryOut: false
+status:
+  phase: Cancelled
+  progress: 0/3
+  step: "waiting: Cancelled"
+  blockedBy: Cancelled
+  message: "the upgrade was cancelled: unset spec.cancel to begin it again"
+  runID: 426dbda0-8464-7f0a-dcc6-e6c059a604e8
+  epoch: 3
+  observedGeneration: 4
+  startedAt: "2027-01-01T22:35:18Z"
+  preflightPassedAt: "2027-01-01T22:35:59Z"
+  lastRestartAt: "2027-01-01T22:37:16Z"
+  lastProgressAt: "2027-01-01T22:37:17Z"
+  cancelledAt: "2027-01-01T22:37:17Z"
+  templateHash: /usr/bin/group0-node
+  nodes:
+  - podName: db-0
+    hostID: 50de8cdf-09b6-4099-9098-4a6fb62b32d9
+    podUID: 15753 244219
+    bootID: "1798843031"
+    upgradeState: use_pre_raft_procedures
+    flag: false
+    schemaVersion: 0a984b01-7ff8-35fb-8001-949154e7fd67
+    step: starting
+    attempts: 0
+    restarts: 0
+    backedUp: false
+    blockedBy: ""
+    message: ""
+  - podName: db-1
+    hostID: e0602458-3260-41b7-a161-2d623f8cb934
+    podUID: 15738 244094
+    bootID: "1798843036"
+    upgradeState: use_pre_raft_procedures
+    flag: false
+    schemaVersion: 0a984b01-7ff8-35fb-8001-949154e7fd67
+    doesNotSee:
+    - 50de8cdf-09b6-4099-9098-4a6fb62b32d9
+    step: serving
+    attempts: 0
+    restarts: 0
+    backedUp: false
+    blockedBy: ""
+    message: ""
+  - podName: db-2
+    hostID: f7ce6b2b-3f0c-4432-b589-6c18b5ba2b78
+    podUID: 15724 243960
+    bootID: "1798843035"
+    upgradeState: use_pre_raft_procedures
+    flag: false
+    schemaVersion: 0a984b01-7ff8-35fb-8001-949154e7fd67
+    doesNotSee:
+    - 50de8cdf-09b6-4099-9098-4a6fb62b32d9
+    step: serving
+    attempts: 0
+    restarts: 0
+    backedUp: false
+    blockedBy: ""
+    message: ""
+  silent:
+  - hostID: 50de8cdf-09b6-4099-9098-4a6fb62b32d9
+    podName: db-0
+    since: "2027-01-01T22:37:17Z"
+    gone: ""
+    gonePodUID: ""
+    givenUp: false
+  history:
+  - runID: 426dbda0-8464-7f0a-dcc6-e6c059a604e8
+    startedAt: "2027-01-01T22:35:18Z"
+    endedAt: "2027-01-01T22:37:17Z"
+    result: Cancelled
+    approvedBy: ""
+    overridden: []
+    planHash: ""
+  conditions:
+  - lastTransitionTime: "2027-01-01T22:35:18Z"
+    message: "the upgrade was cancelled: unset spec.cancel to begin it again"
+    observedGeneration: 4
+    reason: Cancelled
+    status: "False"
+    type: Ready
+  - lastTransitionTime: "2027-01-01T22:37:17Z"
+    message: "the upgrade was cancelled: unset spec.cancel to begin it again"
+    observedGeneration: 4
+    reason: Cancelled
+    status: "False"
+    type: Reconciling
+  - lastTransitionTime: "2027-01-01T22:35:18Z"
+    message: "the upgrade was cancelled: unset spec.cancel to begin it again"
+    observedGeneration: 4
+    reason: Cancelled
+    status: "False"
+    type: Stalled
+  - lastTransitionTime: "2027-01-01T22:35:59Z"
+    message: "the upgrade was cancelled: unset spec.cancel to begin it again"
+    observedGeneration: 4
+    reason: Cancelled
+    status: "True"
+    type: PreflightPassed
+  - lastTransitionTime: "2027-01-01T22:37:14Z"
+    message: "the upgrade was cancelled: unset spec.cancel to begin it again"
+    observedGeneration: 4
+    reason: Cancelled
+    status: "False"
+    type: FlagRolledOut
+  - lastTransitionTime: "2027-01-01T22:37:17Z"
+    message: "the upgrade was cancelled: unset spec.cancel to begin it again"
+    observedGeneration: 4
+    reason: Cancelled
+    status: Unknown
+    type: Group0Formed
+  - lastTransitionTime: "2027-01-01T22:37:17Z"
+    message: "the upgrade was cancelled: unset spec.cancel to begin it again"
+    observedGeneration: 4
+    reason: Cancelled
+    status: Unknown
+    type: SchemaSynchronized
+  - lastTransitionTime: "2027-01-01T22:35:18Z"
+    message: "the upgrade was cancelled: unset spec.cancel to begin it again"
+    observedGeneration: 4
+    reason: Cancelled
+    status: "False"
+    type: Complete
+  - lastTransitionTime: "2027-01-01T22:37:13Z"
+    message: "the upgrade was cancelled: unset spec.cancel to begin it again"
+    observedGeneration: 4
+    reason: Cancelled
+    status: "False"
+    type: AwaitingApproval
+  - lastTransitionTime: "2027-01-01T22:35:58Z"
+    message: "the upgrade was cancelled: unset spec.cancel to begin it again"
+    observedGeneration: 4
+    reason: Cancelled
+    status: "False"
+    type: Paused
+  - lastTransitionTime: "2027-01-01T22:35:18Z"
+    message: "the upgrade was cancelled: unset spec.cancel to begin it again"
+    observedGeneration: 4
+    reason: Cancelled
+    status: Unknown
+    type: QuorumHealthy
+  - lastTransitionTime: "2027-01-01T22:35:18Z"
+    message: "the upgrade was cancelled: unset spec.cancel to begin it again"
+    observedGeneration: 4
+    reason: Cancelled
+    status: "False"
+    type: RecoveryRequired
+  - lastTransitionTime: "2027-01-01T22:35:18Z"
+    message: "the upgrade was cancelled: unset spec.cancel to begin it again"
+    observedGeneration: 4
+    reason: Cancelled
+    status: "False"
+    type: RecoveryBlocked
+  - lastTransitionTime: "2027-01-01T22:35:18Z"
+    message: "the upgrade was cancelled: unset spec.cancel to begin it again"
+    observedGeneration: 4
+    reason: Cancelled
+    status: "False"
+    type: Recovering
+  - lastTransitionTime: "2027-01-01T22:37:17Z"
+    message: "the upgrade was cancelled: unset spec.cancel to begin it again"
+    observedGeneration: 4
+    reason: Cancelled
+    status: "True"
+    type: Degraded
+  journal:
+    runID: 426dbda0-8464-7f0a-dcc6-e6c059a604e8
+    epoch: 3
+    startedAt: "2027-01-01T22:35:18.746625191Z"
+    preflightPassedAt: "2027-01-01T22:35:59.129733569Z"
+    templateHash: /usr/bin/group0-node
+    lastRestartAt: "2027-01-01T22:37:16.700293012Z"
+    cancelledAt: "2027-01-01T22:37:17.053517629Z"
+    nodes:
+      0/db-0:
+        host: 50de8cdf-09b6-4099-9098-4a6fb62b32d9
+        podVersion: 1798842918494
+        sequence: 7725971988782514194
+        hostPodUID: 15654 243554
+        backedUp: false
+        retries: 0
+        restarts: 0
+      0/db-1:
+        host: e0602458-3260-41b7-a161-2d623f8cb934
+        podVersion: 1798842918558
+        sequence: 7725972010257350664
+        hostPodUID: 15738 244094
+        backedUp: false
+        retries: 0
+        restarts: 0
+      0/db-2:
+        host: f7ce6b2b-3f0c-4432-b589-6c18b5ba2b78
+        podVersion: 1798842918750
+        sequence: 7725972005962383374
+        hostPodUID: 15724 243960
+        backedUp: false
+        retries: 0
+        restarts: 0
+    sets:
+      db: 5
+    progress:
+      marker: c7934326e776cfc5
+      since: "2027-01-01T22:37:17.206564782Z"
+    unresponsive:
+      50de8cdf-09b6-4099-9098-4a6fb62b32d9:
+        pod: 0/db-0
+        since: "2027-01-01T22:37:17.053517629Z"
+        replaced: false

@@ -1,0 +1,352 @@
+# Written by `group0-operator local` on real nodes.
+# remembered: run 426dbda0-8464-7f0a-dcc6-e6c059a604e8
+# remembered: epoch 2
+# remembered: started at 2027-01-01T22:35:18.746625191Z
+# remembered: preflight passed at 2027-01-01T22:36:42.024089068Z
+# remembered: template /usr/bin/group0-node
+# remembered: last restart at 2027-01-01T22:36:45.323108546Z
+# remembered: backed up at 2027-01-01T22:36:48.144126668Z
+# remembered: point of no return at 2027-01-01T22:36:48.144126668Z
+# remembered: to be ended Restart db-1 of epoch 2 at 2027-01-01T22:36:57.029867046Z
+# remembered: last taken Restart db-1 of epoch 2 at 2027-01-01T22:36:57.029867046Z
+# remembered: committed 4 in d4c9708c-0633-11f2-a882-3b607808fb43
+# remembered: host 50de8cdf-09b6-4099-9098-4a6fb62b32d9 in db-0, copied true, restarted 0
+# remembered: host e0602458-3260-41b7-a161-2d623f8cb934 in db-1, copied true, restarted 0
+# remembered: host f7ce6b2b-3f0c-4432-b589-6c18b5ba2b78 in db-2, copied false, restarted 0
+# remembered: silent f7ce6b2b-3f0c-4432-b589-6c18b5ba2b78, since Some(2027-01-01T22:36:51.013187466Z), replaced false
+# remembered: plan 1 1383c7d386b34f1a7a8f2f844de1102925e28201dac93a626e03ff5f23223f10
+# remembered: plan is in EnterRecovery
+# remembered: plan was approved at 2027-01-01T22:36:55.949255164Z
+apiVersion: group0.dev/v1alpha1
+kind: Group0Upgrade
+metadata:
+  generation: 5
+  name: released
+  resourceVersion: "77"
+  uid: ef475f3f-64c5-24fb-a516-8a80b2c459c0
+spec:
+  clusterRef:
+    statefulSets:
+    - db
+    dialect: Group0
+    container: node
+    adminPort: 7001
+  mode: Supervised
+  paused: false
+  dryRun: false
+  cancel: false
+  approvedRunID: 426dbda0-8464-7f0a-dcc6-e6c059a604e8
+  pacing:
+    minSecondsBetweenNodes: 0
+    bakeSeconds: 0
+  deadlines:
+    podReady: 300s
+    noProgress: 3s
+    rpc: 5s
+  backup:
+    enabled: true
+  recovery:
+    mode: Approve
+    deadAfter: 3s
+    approvedPlanHash: 1383c7d386b34f1a7a8f2f844de1102925e28201dac93a626e03ff5f23223f10
+    replaceLostNodes: true
+    carryOut: false
+status:
+  phase: Recovering
+  progress: 0/3
+  step: restart the process of db-1 in its pod
+  blockedBy: ""
+  message: restart the process of db-1 in its pod
+  leader: db-0
+  runID: 426dbda0-8464-7f0a-dcc6-e6c059a604e8
+  epoch: 2
+  observedGeneration: 5
+  startedAt: "2027-01-01T22:35:18Z"
+  preflightPassedAt: "2027-01-01T22:36:42Z"
+  lastRestartAt: "2027-01-01T22:36:45Z"
+  gateHeldSince: "2027-01-01T22:36:46Z"
+  lastProgressAt: "2027-01-01T22:36:57Z"
+  deadlineAt: "2027-01-01T22:37:00Z"
+  backedUpAt: "2027-01-01T22:36:48Z"
+  intents:
+  - verb: Restart
+    target: db-1
+    version: 1798843005
+    epoch: 2
+    at: "2027-01-01T22:36:57Z"
+  taken:
+    verb: Restart
+    target: db-1
+    version: 1798843005
+    epoch: 2
+    at: "2027-01-01T22:36:57Z"
+  pointOfNoReturnAt: "2027-01-01T22:36:48Z"
+  templateHash: /usr/bin/group0-node
+  nodes:
+  - podName: db-0
+    hostID: 50de8cdf-09b6-4099-9098-4a6fb62b32d9
+    podUID: 15391 241086
+    bootID: "1798843006"
+    upgradeState: recovery
+    flag: true
+    raft:
+      groupID: d4c9708c-0633-11f2-a882-3b607808fb43
+      voter: true
+      leader: true
+    schemaVersion: 0a984b01-7ff8-35fb-8001-949154e7fd67
+    doesNotSee:
+    - f7ce6b2b-3f0c-4432-b589-6c18b5ba2b78
+    step: failed in await_members
+    attempts: 0
+    restarts: 0
+    backedUp: true
+    blockedBy: ""
+    message: ""
+  - podName: db-1
+    hostID: e0602458-3260-41b7-a161-2d623f8cb934
+    podUID: 15368 240949
+    bootID: "1798843005"
+    upgradeState: recovery
+    flag: true
+    raft:
+      groupID: d4c9708c-0633-11f2-a882-3b607808fb43
+      voter: true
+      leader: false
+    schemaVersion: 0a984b01-7ff8-35fb-8001-949154e7fd67
+    doesNotSee:
+    - f7ce6b2b-3f0c-4432-b589-6c18b5ba2b78
+    step: restarting
+    attempts: 0
+    restarts: 0
+    backedUp: true
+    blockedBy: ""
+    message: ""
+  - podName: db-2
+    hostID: f7ce6b2b-3f0c-4432-b589-6c18b5ba2b78
+    podUID: 15340 240779
+    bootID: "1798843003"
+    upgradeState: use_pre_raft_procedures
+    flag: true
+    raft:
+      groupID: d4c9708c-0633-11f2-a882-3b607808fb43
+      voter: false
+      leader: false
+    schemaVersion: 0a984b01-7ff8-35fb-8001-949154e7fd67
+    step: down
+    attempts: 0
+    restarts: 0
+    backedUp: false
+    blockedBy: ""
+    message: ""
+  plan:
+  - back up the schema of every node
+  - "pass the point of no return: allow every node to begin the upgrade (Proceed)"
+  - >-
+    wait until every node has completed the upgrade and is a voter of the same
+    group 0
+  silent:
+  - hostID: f7ce6b2b-3f0c-4432-b589-6c18b5ba2b78
+    podName: db-2
+    since: "2027-01-01T22:36:51Z"
+    gone: Volume
+    gonePodUID: 15340 240779
+    goneAt: "2027-01-01T22:36:49Z"
+    givenUp: false
+  recovery:
+    step: EnterRecovery
+    plan:
+    - "known: host f7ce6b2b-3f0c-4432-b589-6c18b5ba2b78 in db-2 has been unresponsive since 2027-01-01T22:36:51.013187466Z; its volume is gone"
+    - "known: db-0 (host 50de8cdf-09b6-4099-9098-4a6fb62b32d9) answers and is in upgrade state recovery; its Raft log ends at term 2 index 4 and is committed up to index 4"
+    - "known: db-1 (host e0602458-3260-41b7-a161-2d623f8cb934) answers and is in upgrade state recovery; its Raft log ends at term 2 index 4 and is committed up to index 4"
+    - "recovery plan 1: survivors: 50de8cdf-09b6-4099-9098-4a6fb62b32d9, e0602458-3260-41b7-a161-2d623f8cb934"
+    - "recovery plan 1: permanently removed, can never rejoin: f7ce6b2b-3f0c-4432-b589-6c18b5ba2b78"
+    - "recovery plan 1: once all survivors are in recovery mode, the survivor with the longest Raft log becomes the source of the schema. Every survivor then merges the source's schema into its own"
+    - "would be lost: schema changes that only the removed hosts have"
+    - "expected: each survivor is restarted twice, one at a time; schema changes may fail until the recovery ends"
+    - "steps to come: EnterRecovery, RollForward, ResetGroup0, RemoveLost, AgreeSchema, LeaveRecovery, Verify, Replace"
+    planHash: 1383c7d386b34f1a7a8f2f844de1102925e28201dac93a626e03ff5f23223f10
+    blockedBy: []
+    startedAt: "2027-01-01T22:36:54Z"
+  conditions:
+  - lastTransitionTime: "2027-01-01T22:35:18Z"
+    message: restart the process of db-1 in its pod
+    observedGeneration: 5
+    reason: Recovering
+    status: "False"
+    type: Ready
+  - lastTransitionTime: "2027-01-01T22:36:55Z"
+    message: restart the process of db-1 in its pod
+    observedGeneration: 5
+    reason: Recovering
+    status: "True"
+    type: Reconciling
+  - lastTransitionTime: "2027-01-01T22:36:55Z"
+    message: restart the process of db-1 in its pod
+    observedGeneration: 5
+    reason: Recovering
+    status: "False"
+    type: Stalled
+  - lastTransitionTime: "2027-01-01T22:36:42Z"
+    message: restart the process of db-1 in its pod
+    observedGeneration: 5
+    reason: Recovering
+    status: "True"
+    type: PreflightPassed
+  - lastTransitionTime: "2027-01-01T22:36:45Z"
+    message: restart the process of db-1 in its pod
+    observedGeneration: 5
+    reason: Recovering
+    status: "True"
+    type: FlagRolledOut
+  - lastTransitionTime: "2027-01-01T22:36:49Z"
+    message: restart the process of db-1 in its pod
+    observedGeneration: 5
+    reason: Recovering
+    status: Unknown
+    type: Group0Formed
+  - lastTransitionTime: "2027-01-01T22:36:49Z"
+    message: restart the process of db-1 in its pod
+    observedGeneration: 5
+    reason: Recovering
+    status: Unknown
+    type: SchemaSynchronized
+  - lastTransitionTime: "2027-01-01T22:35:18Z"
+    message: restart the process of db-1 in its pod
+    observedGeneration: 5
+    reason: Recovering
+    status: "False"
+    type: Complete
+  - lastTransitionTime: "2027-01-01T22:36:55Z"
+    message: restart the process of db-1 in its pod
+    observedGeneration: 5
+    reason: Recovering
+    status: "False"
+    type: AwaitingApproval
+  - lastTransitionTime: "2027-01-01T22:36:41Z"
+    message: restart the process of db-1 in its pod
+    observedGeneration: 5
+    reason: Recovering
+    status: "False"
+    type: Paused
+  - lastTransitionTime: "2027-01-01T22:36:57Z"
+    message: restart the process of db-1 in its pod
+    observedGeneration: 5
+    reason: Recovering
+    status: Unknown
+    type: QuorumHealthy
+  - lastTransitionTime: "2027-01-01T22:36:54Z"
+    message: restart the process of db-1 in its pod
+    observedGeneration: 5
+    reason: Recovering
+    status: "True"
+    type: RecoveryRequired
+  - lastTransitionTime: "2027-01-01T22:35:18Z"
+    message: restart the process of db-1 in its pod
+    observedGeneration: 5
+    reason: Recovering
+    status: "False"
+    type: RecoveryBlocked
+  - lastTransitionTime: "2027-01-01T22:36:55Z"
+    message: restart the process of db-1 in its pod
+    observedGeneration: 5
+    reason: Recovering
+    status: "True"
+    type: Recovering
+  - lastTransitionTime: "2027-01-01T22:36:49Z"
+    message: restart the process of db-1 in its pod
+    observedGeneration: 5
+    reason: Recovering
+    status: "True"
+    type: Degraded
+  journal:
+    runID: 426dbda0-8464-7f0a-dcc6-e6c059a604e8
+    epoch: 2
+    startedAt: "2027-01-01T22:35:18.746625191Z"
+    preflightPassedAt: "2027-01-01T22:36:42.024089068Z"
+    templateHash: /usr/bin/group0-node
+    lastRestartAt: "2027-01-01T22:36:45.323108546Z"
+    gateHeldSince: "2027-01-01T22:36:46.737645093Z"
+    backedUpAt: "2027-01-01T22:36:48.144126668Z"
+    pointOfNoReturnAt: "2027-01-01T22:36:48.144126668Z"
+    intents:
+    - action:
+        Restart:
+          node: 0/db-1
+          generation: 1798843005
+      epoch: 2
+      at: "2027-01-01T22:36:57.029867046Z"
+    lastRestart:
+      action:
+        Restart:
+          node: 0/db-1
+          generation: 1798843005
+      epoch: 2
+      at: "2027-01-01T22:36:57.029867046Z"
+    nodes:
+      0/db-0:
+        host: 50de8cdf-09b6-4099-9098-4a6fb62b32d9
+        podVersion: 1798842918492
+        sequence: 7725971881408331799
+        hostPodUID: 15391 241086
+        backedUp: true
+        retries: 0
+        restarts: 0
+      0/db-1:
+        host: e0602458-3260-41b7-a161-2d623f8cb934
+        podVersion: 1798842918556
+        sequence: 7725971877113364516
+        hostPodUID: 15368 240949
+        backedUp: true
+        retries: 0
+        restarts: 0
+      0/db-2:
+        host: f7ce6b2b-3f0c-4432-b589-6c18b5ba2b78
+        podVersion: 1798842918748
+        sequence: 7725971868523429918
+        hostPodUID: 15340 240779
+        backedUp: false
+        retries: 0
+        restarts: 0
+    sets:
+      db: 3
+    progress:
+      marker: 98da88b81bea56e8
+      since: "2027-01-01T22:36:57.029867046Z"
+    commit:
+      group: d4c9708c-0633-11f2-a882-3b607808fb43
+      index: 4
+    unresponsive:
+      f7ce6b2b-3f0c-4432-b589-6c18b5ba2b78:
+        pod: 0/db-2
+        since: "2027-01-01T22:36:51.013187466Z"
+        evidence:
+          loss: Volume
+          podUID: 15340 240779
+          at: "2027-01-01T22:36:49.189428431Z"
+        replaced: false
+    recovery:
+      plan:
+        number: 1
+        survivors:
+        - 50de8cdf-09b6-4099-9098-4a6fb62b32d9
+        - e0602458-3260-41b7-a161-2d623f8cb934
+        excluded:
+        - f7ce6b2b-3f0c-4432-b589-6c18b5ba2b78
+        text: |
+          plan: 1
+          survivor: 50de8cdf-09b6-4099-9098-4a6fb62b32d9
+          survivor: e0602458-3260-41b7-a161-2d623f8cb934
+          excluded: f7ce6b2b-3f0c-4432-b589-6c18b5ba2b78
+          donor: the largest (term, index) of the last log entry, or of the snapshot if the log is empty; ties: the smallest host id
+          steps: Freeze Approve Fence EnterRecovery RollForward ResetGroup0 RemoveLost AgreeSchema LeaveRecovery Verify Replace
+      trigger: NodeLost
+      pods:
+        f7ce6b2b-3f0c-4432-b589-6c18b5ba2b78: 0/db-2
+      step: EnterRecovery
+      stepSince: "2027-01-01T22:36:56.775231044Z"
+      frozenAt: "2027-01-01T22:36:54.025686771Z"
+      lostAt: "2027-01-01T22:36:51.013187466Z"
+      provenAt: "2027-01-01T22:36:54.013187466Z"
+      needsHuman: false
+      forwardOnly: false
+      approvedAt: "2027-01-01T22:36:55.949255164Z"
