@@ -82,6 +82,14 @@ def eviction_asks_the_gate(box: Sandbox) -> None:
     expect_no(world, "db-0", "local volume data-db-0")
 
 
+def eviction_of_an_orphan(box: Sandbox) -> None:
+    world = watched(box, dryRun=False, rollout={"enabled": True})
+    world.orphan_pods()
+    expect_no(world, "db-0", "StatefulSet db does not exist", DRY_RUN)
+    world.git.sync()
+    await_yes(world, "db-0")
+
+
 def race(world: World) -> None:
     for pod in PODS:
         await_yes(world, pod)
@@ -192,4 +200,4 @@ def eviction_without_operator(box: Sandbox) -> None:
 
 
 STORIES = [eviction_is_reserved, eviction_asks_the_gate, evictions_at_once, eviction_options, eviction_with_a_slow_api_server,
-           eviction_without_operator]
+           eviction_without_operator, eviction_of_an_orphan]

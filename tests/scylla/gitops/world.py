@@ -92,6 +92,10 @@ class World:
     def file(self) -> str:
         return str(self.box.call("GET", "configmaps/settings")["data"]["scylla.yaml"])
 
+    def orphan_pods(self) -> None:
+        """Deletes the StatefulSet alone, as for a change of an immutable field."""
+        self.box.plane.run("kubectl", "delete", "-n", self.box.name, "statefulset/db", "--cascade=orphan")
+
     def add_budget(self, unavailable: int) -> None:
         self.box.call("POST", "poddisruptionbudgets", {"metadata": {"name": "db"}, "spec": {"maxUnavailable": unavailable, "selector": {"matchLabels": {"app": "db"}}}})
         self.box.until("the budget's status", lambda: self.box.call("GET", "poddisruptionbudgets/db")["status"]["expectedPods"])

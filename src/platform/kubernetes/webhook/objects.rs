@@ -48,7 +48,13 @@ pub(super) async fn check_rollout(
     let cluster = &eviction.object.spec.cluster_ref;
     let Some(name) = rack(cluster, eviction.pod) else { return Ok(()) };
     let sets = Api::<StatefulSet>::namespaced(client.clone(), namespace_of(pod));
-    let Some(set) = find(sets, name).await? else { return Ok(()) };
+    let Some(set) = find(sets, name).await? else {
+        // A StatefulSet that is recreated around its pods can return with any template.
+        return Err(format!(
+            "Its StatefulSet {name} does not exist, so the template of its successor is unknown. \
+             Create the StatefulSet again."
+        ));
+    };
     if scylla_operator::manages(&set) {
         return Ok(());
     }
