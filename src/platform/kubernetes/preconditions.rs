@@ -21,6 +21,8 @@ const CHECK_EVERY: Duration = Duration::from_secs(10);
 pub(super) struct Preconditions {
     /// The generation of the spec for which they hold.
     generation: Option<i64>,
+    /// The StatefulSets that they cover.
+    sets: Vec<String>,
     /// For each StatefulSet whose nodes scylla-operator may replace, how to turn that off.
     remedies: BTreeMap<String, String>,
     remedies_read_at: Option<Instant>,
@@ -32,10 +34,17 @@ pub(super) struct Preconditions {
 }
 
 impl Preconditions {
-    /// `recover` changes the spec at each run. It must not demand what its user has just done.
-    pub fn expire_on_change(&mut self, object: &Group0Upgrade) {
-        if self.generation != object.metadata.generation {
-            *self = Self { generation: object.metadata.generation, ..Self::default() };
+    /// Drops the results if the spec has changed, or if other StatefulSets can be read.
+    ///
+    /// `recover` changes the spec at each run. It must not demand what its user has just done. A
+    /// StatefulSet that the last checks have missed must not count as one that has passed them.
+    pub fn expire_on_change(&mut self, object: &Group0Upgrade, sets: &[Part<Set>]) {
+        let generation = object.metadata.generation;
+        let sets: Vec<_> =
+            sets.iter().filter_map(Part::known).map(|set| set.name.clone()).collect();
+
+        if self.generation != generation || self.sets != sets {
+            *self = Self { generation, sets, ..Self::default() };
         }
     }
 

@@ -117,4 +117,24 @@ def move_after_a_retry(box: Sandbox) -> None:
     complete(world)
 
 
-STORIES = [move_with_flux_suspended, move_by_a_commit, move_after_a_retry]
+def move_checks_the_new_owner_of_orphans(box: Sandbox) -> None:
+    world = World(box, {}, f"{GOSSIP_KEY}: false\n")
+    world.blocked_by("AwaitingApproval")
+    # An owner that the operator may not read counts as one that replaces nodes.
+    role = f"roles/{world.release.namespace}-{box.name}"
+    rules = box.call("GET", role)["rules"]
+    box.call("PATCH", role, {"rules": [it for it in rules if "scyllaclusters" not in it["resources"]]})
+
+    # After a change of the spec, the operator reads the owners at once, and finds none.
+    world.orphan_pods()
+    box.call("PATCH", "group0upgrades/db", {"spec": {"deadlines": {"noProgress": "1h"}}})
+    world.until("the missing StatefulSet", lambda it: it.get("blockedBy") != "AwaitingApproval")
+
+    [manifest] = [it for it in world.git.manifests() if it["kind"] == "StatefulSet"]
+    manifest["metadata"]["ownerReferences"] = [{"apiVersion": "scylla.scylladb.com/v1", "kind": "ScyllaCluster", "name": "db", "uid": "1"}]
+    box.call("POST", "statefulsets", manifest)
+    found = world.until("a verdict", lambda it: it.get("blockedBy") in ("AwaitingApproval", "NodesReplaced"))
+    expect(found["status"]["blockedBy"], "NodesReplaced")
+
+
+STORIES = [move_with_flux_suspended, move_by_a_commit, move_after_a_retry, move_checks_the_new_owner_of_orphans]

@@ -14,7 +14,7 @@ from plane import TIED, Json, Plane
 
 T = TypeVar("T")
 GROUPS = {"statefulsets": "apps/v1", "group0upgrades": "group0.dev/v1alpha1", "poddisruptionbudgets": "policy/v1",
-          "rolebindings": "rbac.authorization.k8s.io/v1", "leases": "coordination.k8s.io/v1"}
+          "roles": "rbac.authorization.k8s.io/v1", "rolebindings": "rbac.authorization.k8s.io/v1", "leases": "coordination.k8s.io/v1"}
 
 
 class Sandbox(ExitStack):

@@ -33,7 +33,7 @@ impl KubernetesPlatform {
         let nodes = scylla.observe(cached, upgrade, client, &reader.namespace).await;
         let lacks_member = lacks_a_member(&nodes);
 
-        preconditions.expire_on_change(upgrade);
+        preconditions.expire_on_change(upgrade, &cached.sets);
         preconditions.add_remedies(client, reader, &mut cached.sets, lacks_member).await;
 
         // While every pod answers, none has to be identified by its Service, or isolated.
