@@ -3,7 +3,7 @@
 
 use super::{
     check::{args::Lost, ssh::Warnings},
-    driver::{console::Console, drive, recovery::Recovery, roll::Rolling},
+    driver::{console::Console, drive, inherited, recovery::Recovery, roll::Rolling},
     recover::{args::RecoverArguments, recovery_object, valid},
     roll::args::RollArguments,
     upgrade::args::UpgradeArguments,
@@ -24,7 +24,6 @@ use crate::{
         progress::Events,
     },
     platform::machines::{
-        file::Mark,
         inspections::Inspections,
         record::{
             Record,
@@ -111,7 +110,7 @@ pub async fn run(
     let record = serde_json::from_value::<Option<Record>>(world.record())
         .map_err(wrong)?
         .unwrap_or_default();
-    let keeper = Keeper::new(world, record, Mark::of(&journal), console.events.clone());
+    let keeper = Keeper::new(world, record, &journal, console.events.clone());
     let mut site =
         Simulated { keeper, object: standin::new_object(), roll: None, inspections, needs };
     let mut request = match Line::try_parse_from(line).map_err(wrong)? {
@@ -132,6 +131,10 @@ pub async fn run(
         &request,
     )?);
     stored.complete(&mut request)?;
+    if let Err(end) = inherited::confirm(stored, &request, &mut site.keeper.trusted, &console).await
+    {
+        return Ok(end.exit_code);
+    }
     site.object = stored.resume(request, site.keeper.media.time());
     let procedure = Rolling::at(&mut site, false);
     drive(&mut site, procedure, console, Warnings::default()).await.map(|it| it.exit_code)

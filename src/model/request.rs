@@ -225,6 +225,12 @@ pub(crate) struct Means {
 /// into maps.
 pub(crate) type Settings = BTreeMap<String, Option<String>>;
 
+/// Whether this text has the form `KEY` or `MAP.KEY`.
+pub(crate) fn is_setting_key(text: &str) -> bool {
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_-".contains(&byte);
+    text.split('.').all(|name| !name.is_empty() && name.bytes().all(is_plain))
+}
+
 /// The changes that a roll makes to each node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Changes {

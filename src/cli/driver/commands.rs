@@ -33,7 +33,15 @@ const PASSED_ON: [&str; 13] = [
 ];
 
 pub(in crate::cli) fn passed_on(words: impl Iterator<Item = String>) -> Vec<String> {
-    options(words, |name| PASSED_ON.contains(&name))
+    let is_wanted = |name: &str| PASSED_ON.contains(&name);
+    let mut kept = options(words, is_wanted);
+
+    // A record could pass any other option on in the place of a value.
+    kept.retain(|word| match word.strip_prefix("--") {
+        Some(option) => option.split('=').next().is_some_and(is_wanted),
+        None => !word.starts_with('-'),
+    });
+    kept
 }
 
 /// Returns the command that continues a run, and the one that undoes it.
@@ -137,4 +145,10 @@ fn the_recovery_gets_the_login_but_no_confirmation() {
         connection(line.split(' ').map(Into::into), &[]).join(" "),
         "--skip-name-check --user ops --ca=ca.crt --ssh-user dba --unit db"
     );
+}
+
+#[test]
+fn a_record_passes_no_command_and_no_consent_on() {
+    let line = "--pause 5s --check x --unit --restart=x --wait -y";
+    assert_eq!(passed_on(line.split(' ').map(Into::into)).join(" "), "--pause 5s --unit --wait");
 }

@@ -7,6 +7,7 @@ pub(super) mod abandon;
 pub(super) mod commands;
 pub(super) mod console;
 pub(super) mod end;
+pub(super) mod inherited;
 pub(super) mod recovery;
 pub(super) mod roll;
 mod setback;

@@ -36,6 +36,7 @@ use crate::{
         record::{
             Recorded as _,
             keeper::{Keeper, Media},
+            recovery::sanitized,
             store::{Opening, Store},
         },
         standin::new_object,
@@ -95,7 +96,7 @@ pub(super) fn valid(
     keeper: &mut Keeper<impl Media>,
 ) -> Result<Option<Group0Upgrade>, Error> {
     let local = local.filter(|it| last_recovery(it).is_some());
-    let stored = keeper.newer(local.as_ref())?.or(local);
+    let stored = keeper.newer(local.as_ref())?.or(local).map(sanitized);
     if stored.as_ref().is_none_or(|it| it.open_runs().is_empty()) {
         keeper.begin_anew();
     }

@@ -12,7 +12,8 @@ use super::{
         ssh::Warnings,
     },
     driver::{
-        abandon::abandon, commands, console::Console, drive, end::with_result, roll::Rolling,
+        abandon::abandon, commands, console::Console, drive, end::with_result, inherited,
+        roll::Rolling,
     },
     terminal::Output,
     words,
@@ -92,7 +93,7 @@ pub(super) async fn start(
             "{why}; log in as a user with sudo, or give the --journal of that run. If all copies are damaged, delete them"
         )));
     }
-    let stored = RollJournal::valid(local, &mut keeper, &request)?;
+    let mut stored = RollJournal::valid(local, &mut keeper, &request)?;
     if options.abandon {
         let run = stored.open_runs().into_iter().next().zip(stored.abandoned(&request));
         return abandon(run, (keeper, cluster.copies()), console).await;
@@ -100,6 +101,10 @@ pub(super) async fn start(
         console.events.say("The machines know of another run than this journal has. To undo that one, give --journal an unused name.");
     }
     stored.complete(&mut request)?;
+    if let Err(end) = inherited::confirm(&mut stored, &request, &mut keeper.trusted, &console).await
+    {
+        return Ok(end);
+    }
     request.options = commands::passed_on(words::given());
     if let Some(view) = cluster.view() {
         request.first = first(options, &request, &reader.source, &view)

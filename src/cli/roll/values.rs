@@ -1,6 +1,10 @@
 //! Reads the values of the options of `roll` and `upgrade`.
 
-use crate::model::{error::Error, request::Risk, text::printable};
+use crate::model::{
+    error::Error,
+    request::{Risk, is_setting_key},
+    text::printable,
+};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use std::{fs::File, io::Read as _};
@@ -9,11 +13,7 @@ use std::{fs::File, io::Read as _};
 const SCRIPT_MAX: u64 = 64 << 10;
 
 pub(in crate::cli) fn key(text: &str) -> Result<String, &'static str> {
-    let is_name = |it: &str| {
-        !it.is_empty() && it.bytes().all(|it| it.is_ascii_alphanumeric() || b"_-".contains(&it))
-    };
-    text.split('.')
-        .all(is_name)
+    is_setting_key(text)
         .then(|| text.into())
         .ok_or("give KEY or MAP.KEY, with letters, digits, _ and -")
 }

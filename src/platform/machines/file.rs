@@ -19,7 +19,8 @@ const RELEASED_WITHIN: Duration = Duration::from_secs(2);
 pub(crate) struct JournalFile {
     path: PathBuf,
     _lock: File,
-    pub mark: Option<Mark>,
+    /// The content at the start, or null.
+    pub content: serde_json::Value,
 }
 
 /// Places a journal in the history of its cluster. The file has it under `record`.
@@ -49,14 +50,14 @@ impl JournalFile {
             }
             TryLockError::Error(error) => wrong(format!("cannot be locked: {error}")),
         })?;
-        let mut mark = None;
+        let mut content = serde_json::Value::Null;
         let object = match fs::read(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => None,
             Err(error) => return Err(wrong(format!("cannot be read: {error}"))),
             Ok(bytes) => {
                 let text = decode(&bytes).map_err(String::from);
                 let object = text.and_then(|(text, _)| {
-                    mark = Mark::of(&serde_json::from_str(&text).unwrap_or_default());
+                    content = serde_json::from_str(&text).unwrap_or_default();
                     serde_json::from_str(&text).map_err(|it| it.to_string())
                 });
                 Some(object.map_err(|why| {
@@ -64,7 +65,7 @@ impl JournalFile {
                 })?)
             }
         };
-        Ok((Self { path: path.to_owned(), _lock: lock, mark }, object))
+        Ok((Self { path: path.to_owned(), _lock: lock, content }, object))
     }
 
     pub fn write(&self, object: &impl Serialize) -> Result<(), String> {

@@ -46,6 +46,22 @@ class Records(Changed):
         self.expect(0, "is abandoned", "roll", "--abandon", *self.yes)
         self.assertEqual((self.runs(), self.restarts()), ([], [0, 0, 1]))
 
+    def test_a_recorded_script_runs_only_after_it_was_read_and_confirmed(self):
+        def prepared():
+            return sum((it.folder / "prepared").exists() for it in self.machines)
+
+        (self.cluster.folder / "prepare.sh").write_text("touch /etc/scylla/prepared\n")
+        self.expect(0, "as you have asked", "roll", "--prepare", "@prepare.sh", "--stop-after", "1", *self.yes)
+        self.forget()
+        self.expect(3, "--yes does not confirm", "roll", "--resume", *self.yes)
+        self.assertEqual(prepared(), 1)
+
+        line = [self.cluster.program, "roll", "--resume", "--stop-after", "2", "--hosts", self.machines[0].address, *self.ssh]
+        text = subprocess.check_output(line, cwd=self.cluster.folder, input="yes\nyes\n", text=True, timeout=180)
+        self.assertRegex(text, r"touch /etc/scylla/prepared\s+May this run as root")
+        self.expect(0, "is complete", "roll", "--resume", *self.yes)
+        self.assertEqual(prepared(), 3)
+
     def test_a_run_that_wakes_after_a_rollback_ends(self):
         hold = "cd /etc/scylla; touch prepared; until test -e go; do sleep 0.2; done"
         sleeper = self.spawn("roll", *SHARES, "--prepare", hold, "-o", "json", *self.yes)

@@ -3,7 +3,7 @@
 //! The local file gets every change. The machines get it before each action, when a node stops, returns or fails, and
 //! at the end. They refuse it if another run has written since this one has read them.
 
-use super::{Entry, FORMAT, Kind, Record, Recorded};
+use super::{Entry, FORMAT, Kind, Record, Recorded, trust::Trusted};
 use crate::{
     model::{act::Failure, error::Error, open_run::OpenRun, progress::Events, unique},
     platform::machines::file::Mark,
@@ -51,6 +51,8 @@ enum State {
 
 pub(crate) struct Keeper<M> {
     pub media: M,
+    /// Only the local file gets these.
+    pub trusted: Trusted,
     record: Record,
     /// The highest counter that the machines had at the start.
     base: u64,
@@ -73,9 +75,9 @@ fn are_alike(a: &[OpenRun], b: &[OpenRun]) -> bool {
 }
 
 impl<M: Media> Keeper<M> {
-    /// `mark` is that of the local journal.
-    pub fn new(media: M, record: Record, mark: Option<Mark>, events: Events) -> Self {
-        let (base, mark) = (record.counter, mark.unwrap_or_else(new_mark));
+    /// `local` is the content of the local file, or null.
+    pub fn new(media: M, record: Record, local: &Value, events: Events) -> Self {
+        let (base, mark) = (record.counter, Mark::of(local).unwrap_or_else(new_mark));
         let record = Record {
             format: FORMAT,
             counter: base.max(mark.counter),
@@ -84,6 +86,7 @@ impl<M: Media> Keeper<M> {
         };
         Self {
             media,
+            trusted: Trusted::of(local),
             record,
             base,
             mark,
@@ -165,6 +168,7 @@ impl<M: Media> Keeper<M> {
     async fn save(&mut self) -> Result<(), String> {
         let Some(mut journal) = self.present.as_ref().map(|it| it.1.clone()) else { return Ok(()) };
         journal["record"] = json!(self.mark);
+        self.trusted.store_in(&mut journal);
         self.media.save(journal).await
     }
 

@@ -2,12 +2,13 @@
 //!
 //! It has the last journal of each [`Kind`]. Only the holder of the lock writes it, and the copy with the highest
 //! counter is the valid one. The [`keeper`] decides, [`store`] has the file and the lock, and [`copies`] the machines.
-//! Every later release must read it.
+//! [`trust`] keeps its text from running. Every later release must read it.
 
 pub(crate) mod copies;
 pub(crate) mod keeper;
-mod recovery;
+pub(crate) mod recovery;
 pub(crate) mod store;
+pub(crate) mod trust;
 
 use super::file::Mark;
 use crate::model::open_run::OpenRun;

@@ -1,12 +1,34 @@
 //! Describes the journal of `recover` for the record.
 
-use super::{Kind, Recorded};
-use crate::model::{
-    crd::Group0Upgrade,
-    journal::{Action, Exposure},
-    open_run::{OpenRun, RunCommand},
-    text::{counted, listed},
+use super::{Kind, Recorded, trust};
+use crate::{
+    model::{
+        crd::Group0Upgrade,
+        journal::{Action, Exposure},
+        open_run::{OpenRun, RunCommand},
+        text::{counted, listed},
+    },
+    platform::machines::standin,
 };
+
+/// Returns a stored recovery without the orders and names that `recover` never writes. It refuses
+/// nothing, because a recovery that has begun must be finished.
+pub(crate) fn sanitized(stored: Group0Upgrade) -> Group0Upgrade {
+    let mut object = Group0Upgrade { status: stored.status, ..standin::new_object() };
+    object.spec.recovery = stored.spec.recovery;
+
+    // The name of a lost node becomes part of a printed command.
+    let journal = object.status.as_mut().and_then(|status| status.journal.as_mut());
+    if let Some(led) = journal.and_then(|journal| journal.database_recovery.as_mut()?.led.as_mut())
+    {
+        for (host, fate) in &mut led.fates {
+            if !trust::is_address(&fate.node) {
+                fate.node = host.to_string();
+            }
+        }
+    }
+    object
+}
 
 impl Recorded for Group0Upgrade {
     const KIND: Kind = Kind::Recovery;

@@ -43,7 +43,7 @@ impl Keeper<Store> {
                 "Not covered: the record of an unfinished run may be unread ({why})."
             ));
         }
-        let mark = file.as_ref().and_then(|it| it.mark);
+        let local = file.as_ref().map_or(Value::Null, |file| file.content.clone());
         let store = Store {
             file: file.filter(|_| !is_dry_run),
             lock: Lock::new(command, events.clone()),
@@ -52,7 +52,7 @@ impl Keeper<Store> {
         let unread = found.unread.map(|why| {
             printable(&format!("a run is unfinished, and its record cannot be read ({why})"))
         });
-        Ok((Self::new(store, found.record, mark, events), unread))
+        Ok((Self::new(store, found.record, &local, events), unread))
     }
 
     pub const fn is_dry_run(&self) -> bool {

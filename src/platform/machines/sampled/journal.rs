@@ -15,6 +15,7 @@ use crate::{
         record::{
             Kind, Recorded,
             keeper::{Keeper, Media},
+            trust::{self, Command, Trusted},
         },
         standin,
     },
@@ -85,10 +86,13 @@ impl RollJournal {
     /// Returns the addresses at which the cluster of this request may be sought.
     pub fn addresses(&self, request: &Request) -> Members {
         if self.open_runs().is_empty() && request.undoes.is_none() {
-            Members::new()
-        } else {
-            self.members.clone()
+            return Members::new();
         }
+
+        // They may come from a record, and go to ssh and into `$NODE`.
+        let mut members = self.members.clone();
+        members.retain(|_, (address, _)| trust::is_address(address));
+        members
     }
 
     /// Returns the journal with which this request begins: the local one, that of the record, or an empty one.
@@ -97,10 +101,12 @@ impl RollJournal {
         keeper: &mut Keeper<impl Media>,
         request: &Request,
     ) -> Result<Self, Error> {
-        let mut recorded = keeper.newer(local.as_ref())?;
-        if let Some(it) = &mut recorded {
-            it.distrust(request.means.has_hooks);
+        // A record must not bring back the commands of a run that has ended.
+        if local.as_ref().is_none_or(|journal| journal.open_runs().is_empty()) {
+            keeper.trusted = Trusted::default();
         }
+
+        let recorded = keeper.newer(local.as_ref())?;
         Ok(Self::needed(recorded.or(local), request)?.unwrap_or_else(|| {
             keeper.begin_anew();
             Self::default()
@@ -140,8 +146,16 @@ impl RollJournal {
         })
     }
 
-    /// Completes a request with `--resume`.
+    /// Completes a request with `--resume`. Fails for any request if the run on top is forged.
     pub fn complete(&self, request: &mut Request) -> Result<(), Error> {
+        self.check().map_err(|value| {
+            Error::mistake(format!(
+                "the stored run has {value} that this program never writes; find out who has \
+                 changed it. Then delete /var/lib/group0/run-*.json on each machine, and give the \
+                 whole command with an unused name for --journal"
+            ))
+        })?;
+
         let intent = match &self.intent {
             _ if !request.resumes => return Ok(()),
             _ if !self.concerns(request) => Err(
@@ -155,15 +169,35 @@ impl RollJournal {
         intent.and_then(|it| request.resume(it)).map_err(Error::mistake)
     }
 
-    /// Drops the commands that a rollback would run. With the user's hooks they run on this computer, so no machine
-    /// may choose them. Those that were meant for a computer must not run on a machine either.
-    fn distrust(&mut self, has_hooks: bool) {
-        let is_local = has_hooks || self.intent.as_ref().is_some_and(|it| it.has_hooks);
-        if let Some(StoredJob { job, .. }) = self.job.as_mut().filter(|_| is_local) {
-            job.changes.install = None;
-            job.changes.prepare.take_if(|_| job.undoes.is_some());
+    fn check(&self) -> Result<(), &'static str> {
+        if let Some(intent) = &self.intent {
+            trust::check_changes(&intent.changes)?;
         }
-        self.aside.iter_mut().for_each(|it| it.distrust(has_hooks));
+        if let Some(stored) = &self.job {
+            trust::check_job(&stored.job)?;
+        }
+        trust::check_tags(&self.run.snapshot_tags)
+    }
+
+    /// Returns the commands that this completed request takes from the run on top.
+    pub fn hand_down(&mut self, request: &Request) -> Vec<Command> {
+        if request.resumes {
+            return Command::all_of(&request.changes);
+        }
+        let Some(StoredJob { job, .. }) = &mut self.job else { return Vec::new() };
+
+        // A rollback that knows no former release would keep the stored install over the user's.
+        let restores_release = job.former_release.is_some()
+            && matches!(job.undoes.unwrap_or(job.goal), Goal::Release(_));
+        if request.undoes.is_some() && request.changes.install.is_some() && !restores_release {
+            job.changes.install = None;
+        }
+        Command::of_rollback(job, request)
+    }
+
+    /// Whether the commands of the run on top were written for a computer, and not for a machine.
+    pub fn had_hooks(&self) -> bool {
+        self.intent.as_ref().is_some_and(|intent| intent.has_hooks)
     }
 
     /// Ends the run on top, if this request concerns it. Its former values stay for a rollback.

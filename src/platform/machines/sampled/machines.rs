@@ -130,6 +130,10 @@ impl<R: Reader> Sampled<R> {
                 read?;
             }
         }
+        // Nobody has confirmed the stored commands of a dry run, and a check starts their shell.
+        if request.resumes && request.is_dry_run {
+            return Ok(());
+        }
         // A preparation may bring the script of the install, which is therefore checked after it.
         let first = request.changes.prepare.as_ref().or(request.changes.install.as_ref());
         let Some(name) = first.filter(|_| is_planning) else { return Ok(()) };

@@ -17,6 +17,7 @@ mod routes;
 mod schema;
 mod stops;
 mod takeovers;
+mod trust;
 
 use super::{Story, assert_harmless};
 use crate::sim::{

@@ -30,7 +30,7 @@ impl World<Upgrade> {
         self.arm([(Trap::Killed, true)]);
     }
 
-    fn elsewhere(&mut self) -> &mut Self {
+    pub(super) fn elsewhere(&mut self) -> &mut Self {
         self.story.journal.take();
         self
     }
@@ -65,6 +65,11 @@ fn on_gossip() -> World<Upgrade> {
     world
 }
 
+/// Another person takes only a shipped script over without a question.
+fn with_apt() -> String {
+    INSTALL.replace("$RELEASE", "apt")
+}
+
 fn with_bad_setting() -> World<Upgrade> {
     let mut world = cluster(3);
     world.story.errors = Some(60);
@@ -74,7 +79,7 @@ fn with_bad_setting() -> World<Upgrade> {
 #[test]
 fn another_person_finishes_an_upgrade_after_each_write() {
     after_each_write(
-        || (on_gossip(), INSTALL.into()),
+        || (on_gossip(), with_apt()),
         |world| {
             expect(world, "upgrade --resume --yes --pause 5s", 0, "complete, on release 2026.2");
             assert_eq!((world.story.stopped.len(), world.cluster.has_empty_auth), (6, false));
@@ -85,7 +90,7 @@ fn another_person_finishes_an_upgrade_after_each_write() {
 #[test]
 fn another_person_undoes_a_run_after_each_write() {
     after_each_write(|| (cluster(3), ROLL.into()), World::undo_setting);
-    after_each_write(|| (cluster(3), format!("{INSTALL} --stop-before-last")), World::undo_release);
+    after_each_write(|| (cluster(3), with_apt() + " --stop-before-last"), World::undo_release);
 }
 
 #[test]
