@@ -12,7 +12,7 @@ use crate::{
         blocker::{Approval, Blocker},
         error::Error,
         finding::RefusalCode,
-        outline::Section,
+        outline::{Entry, Section},
         plan::Plan,
         progress::End,
     },
@@ -43,6 +43,22 @@ impl Recovery {
         let (steps, summary) = lines.split_at(lines.len().saturating_sub(1));
         console.show_plan(Section::read(&[steps, &self.remarks, summary].concat()));
     }
+}
+
+/// Returns the commands of the first open step of a plan. A step that is done has none.
+fn next_commands(plan: &[String]) -> Vec<String> {
+    let mut commands = Vec::new();
+    for step in Section::read(plan) {
+        for entry in step.entries {
+            if let Entry::Command(line) = entry {
+                commands.push(line);
+            }
+        }
+        if !commands.is_empty() {
+            break;
+        }
+    }
+    commands
 }
 
 impl<S: Site + Replacements> Procedure<S> for Recovery {
@@ -113,6 +129,23 @@ impl<S: Site + Replacements> Procedure<S> for Recovery {
                 events.say("The recovery has stopped. The same command continues it.");
                 STOPPED
             }),
+            Some(Blocker::RecoveryRefused {
+                code: RefusalCode::SurvivorUnstable, nodes, ..
+            }) if begun.is_some() && !lines.is_empty() => {
+                let text = format!(
+                    "{} was interrupted while it joined the new group 0, and refuses changes of \
+                     the schema and the topology. Run this, and then the same command again:",
+                    nodes.join(", ")
+                );
+                events.instruct(text, next_commands(lines));
+                Some(STOPPED)
+            }
+            Some(why @ Blocker::RecoveryRefused { code: RefusalCode::WouldNotStart, .. })
+                if begun.is_some_and(|it| !it.without_group.is_empty()) =>
+            {
+                events.say(format!("{why} The same command then continues the recovery."));
+                Some(STOPPED)
+            }
             // No wait gives a role its rights.
             Some(why @ Blocker::RecoveryRefused { code: RefusalCode::MissingRights, .. })
                 if begun.is_none() =>

@@ -87,7 +87,29 @@ pub enum DatabaseTask {
 /// The start of the mark of a replacement.
 const REPLACEMENT: &str = "replacement of ";
 
+/// The start of the mark of a process that has started with an interrupted join.
+fn interrupted_mark(host: HostId) -> String {
+    format!("interrupted {host} ")
+}
+
 impl DatabaseRecovery {
+    /// Remembers a process that shows an interrupted join, until another process of its host answers.
+    /// Once the stored state is corrected, nothing else shows that the process still has the former one.
+    pub(crate) fn note_process(&mut self, host: HostId, started: Timestamp, is_interrupted: bool) {
+        let prefix = interrupted_mark(host);
+        let present = format!("{prefix}{}", started.as_second());
+        self.done.retain(|mark| !mark.starts_with(&prefix) || *mark == present);
+        if is_interrupted {
+            self.done.insert(present);
+        }
+    }
+
+    /// Whether this host still runs such a process.
+    pub(crate) fn owes_restart(&self, host: HostId) -> bool {
+        let prefix = interrupted_mark(host);
+        self.done.iter().any(|mark| mark.starts_with(&prefix))
+    }
+
     /// Records that a task has succeeded.
     pub(crate) fn complete(&mut self, node: &str, task: &DatabaseTask) {
         self.done.extend(task.mark(node));

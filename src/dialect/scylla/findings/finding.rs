@@ -82,6 +82,7 @@ pub(crate) enum Remedy {
     Remove(Uuid),
     Exclude(Vec<Uuid>),
     Nodetool(&'static str),
+    Cql(&'static str),
     /// Shows the end of its log.
     Log,
     /// A request to the REST API: its method and its path.

@@ -8,6 +8,7 @@ use super::{
 use crate::{
     dialect::scylla::cluster::{
         facts::{Facts, Migration, Table},
+        interrupted_join::FINISH_JOIN,
         members::State,
         quorum::created,
         release::Behavior,
@@ -44,6 +45,7 @@ impl Cluster<'_> {
         let is_moving = |node: &Facts| {
             matches!(node.schema, Migration::NotYet | Migration::Moving(_))
                 && !node.has(Behavior::StartConditions)
+                && !node.has_interrupted_join()
         };
         let is_led = self.facts().any(|node| node.recovery_leader.is_some());
         let lacks_group = |node: &Facts| node.schema == Migration::Raft && node.group.is_none();
@@ -126,12 +128,33 @@ impl Cluster<'_> {
             node.schema == Migration::Recovery && node.has(Behavior::StartConditions) == is_fatal
         };
         let findings = [
+            self.interrupted_join(),
             self.if_any(Code::InRecovery, |node| is_stored(node, true), &fatal),
             self.if_any(Code::InRecovery, |node| is_stored(node, false), in_mode),
             self.if_any(Code::InRecovery, |node| node.recovery_leader.is_some(), led)
                 .map(|it| it.cured_by(cure)),
         ];
         findings.into_iter().flatten()
+    }
+
+    fn interrupted_join(&self) -> Option<ExplainedFinding> {
+        let message = "The node was interrupted while it joined group 0, so it refuses changes of \
+                       the schema and the topology.";
+        let finding = self
+            .if_any(Code::InRecovery, Facts::has_interrupted_join, message)?
+            .shown_by("group0_upgrade_state is synchronize, and the topology is on Raft");
+
+        let mut interrupted = self.facts().filter(|node| node.has_interrupted_join());
+        if !interrupted.all(|node| node.has_caught_up(self.facts())) {
+            let remedy = "It must first catch up with its group. Check again in a minute. If this \
+                          lasts, read its log, and check its network.";
+            return Some(finding.remedy(remedy).on_each(&Remedy::Log));
+        }
+
+        let remedy = "Store the final state as a superuser, and restart the node. Then continue \
+                      the recovery, if one is under way.";
+        let finding = finding.remedy(remedy).cured_by(Cure::Stop);
+        Some(finding.on_each(&Remedy::Cql(FINISH_JOIN)).on_each(&Remedy::Restart))
     }
 
     /// Returns a finding if the nodes are not all in the same group 0. The finding names the nodes

@@ -60,6 +60,7 @@ fn stopped(view: &View<'_>, (node, remedy): &(String, Remedy)) -> Option<Uuid> {
         | Remedy::Remove(_)
         | Remedy::Exclude(_)
         | Remedy::Nodetool(_)
+        | Remedy::Cql(_)
         | Remedy::Log
         | Remedy::Rest(..) => None,
     }

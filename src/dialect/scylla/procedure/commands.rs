@@ -127,6 +127,9 @@ impl Commands {
             }
             (Remedy::Restart, _) => return self.restart(&target, None),
             (Remedy::Nodetool(arguments), _) => target.inside("", &target.nodetool(arguments)),
+            (Remedy::Cql(statement), _) => {
+                cqlsh::command(&self.0.cql, &target, &[(*statement).into()])
+            }
             (Remedy::Remove(host), _) => {
                 target.inside("", &target.nodetool(&format!("removenode {host}")))
             }

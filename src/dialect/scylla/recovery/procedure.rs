@@ -47,6 +47,19 @@ impl SafetyChecks<'_> {
                            and ask ScyllaDB's support.";
             return Err(Refusal::new(RefusalCode::TopologyDiffers, names(self.survivors), message));
         }
+        // The other procedure empties the topology before any survivor joins a new group.
+        let has_followed_leader = |node: &Survivor<'_>| {
+            node.reached == RecoveryStage::Joined
+                && node.facts.stored_topology == Migration::Raft
+                && node.facts.has(Behavior::RecoveryLeader)
+        };
+        let message = "The node is in a group 0 without the declared hosts. Check their host ids. \
+                       If a recovery with recovery_leader is under way, start each survivor, and \
+                       resolve what `group0-operator health` says about it. Then try again.";
+        if let Some(refusal) = self.if_any(RefusalCode::AlreadyBegun, has_followed_leader, message)
+        {
+            return Err(refusal);
+        }
         let tablets = self.those(|node| node.details.has_tablets);
         if !tablets.is_empty() {
             let message = "Some tables use tablets. After a recovery through the state \

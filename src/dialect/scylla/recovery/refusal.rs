@@ -440,7 +440,7 @@ impl SafetyChecks<'_> {
         let is_stuck = |node: &Survivor<'_>| {
             let is_moving = |progress: &Migration| matches!(progress, Migration::Moving(_));
             is_moving(&node.facts.stored_topology)
-                || is_moving(&node.facts.schema)
+                || (is_moving(&node.facts.schema) && !node.facts.has_interrupted_join())
                 || node.has_unfinished_move()
         };
         if self.survivors.iter().any(is_stuck) || (lost.is_empty() && is_known) {

@@ -98,6 +98,7 @@ fn reached(facts: &Facts, lost: &BTreeSet<Uuid>) -> RecoveryStage {
         (Migration::Recovery, _) => RecoveryStage::Ordered,
         (_, Some(_)) if is_new => RecoveryStage::Joined,
         (Migration::Raft, _) => RecoveryStage::Nothing,
+        _ if facts.has_interrupted_join() => RecoveryStage::Nothing,
         // The state `recovery` was deleted too early: the node must forget its group 0 first.
         (_, Some(_)) if facts.voters.is_empty() => RecoveryStage::InRecovery,
         (_, Some(_)) => RecoveryStage::Nothing,

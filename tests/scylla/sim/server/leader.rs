@@ -1,7 +1,7 @@
 //! Simulates what the servers of 2026.1 do in a recovery with `recovery_leader`. Each kind of harm
 //! was seen on a real server.
 
-use super::{Cluster, FORMER, Host, Millis, Process, Role};
+use super::{Cluster, FORMER, Host, Millis, Process, Role, SECOND};
 use group0_operator::dialect::scylla::{
     placement::{Placement, Range, TabletTable},
     recovery::{losses::Replication, survivors::Details},
@@ -12,6 +12,7 @@ use uuid::Uuid;
 
 /// The setting that names the leader.
 pub const KEY: &str = "recovery_leader";
+const STATE: &str = "group0_upgrade_state";
 /// The number of tablets of the only table.
 pub const TABLETS: usize = 8;
 /// The time without a change after which the operator's client calls a log at rest.
@@ -53,6 +54,12 @@ pub struct Founded {
     founder: usize,
     /// The entries of the former group that the founder had applied.
     base: u32,
+}
+
+impl Host {
+    pub fn has_interrupted_join(&self) -> bool {
+        self.local.get(STATE).is_some_and(|state| state == "synchronize")
+    }
 }
 
 impl Cluster {
@@ -100,6 +107,10 @@ impl Cluster {
             }
             self.hosts[of].key = Some(leader);
             self.join(of, group, now);
+            if self.crashing_in_join.remove(&of) {
+                self.hosts[of].local.insert(STATE.into(), "synchronize".into());
+                self.restart(of, false, 5 * SECOND, now);
+            }
         }
     }
 
@@ -134,7 +145,9 @@ impl Cluster {
             return self.harm.push(format!("the empty node {of} replaces no member"));
         };
         let is_required = |host: &Host| host.id != lost && !self.excluded.contains(&host.id);
-        if self.settings.contains_key(KEY) {
+        if !self.synchronizing.is_empty() {
+            self.harm.push(format!("the new node {of} meets a member that refuses changes"));
+        } else if self.settings.contains_key(KEY) {
             self.harm.push(format!("the new node {of} has recovery_leader, and ends"));
         } else if self.members().any(|(_, it)| is_required(it) && it.ended.is_some()) {
             self.harm.push(format!("the new node {of} is rejected: required nodes are dead"));

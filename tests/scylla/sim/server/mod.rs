@@ -189,6 +189,10 @@ pub struct Cluster {
     pub family: Family,
     /// The state of view building does not begin its move before this time.
     pub views_possible_at: Option<Millis>,
+    /// The survivors that crash in their join of the new group 0, with `synchronize` stored.
+    pub crashing_in_join: BTreeSet<usize>,
+    /// The nodes whose process has started with that state.
+    pub synchronizing: BTreeSet<usize>,
     /// Whether group 0 has a member that is no node of the cluster.
     pub has_ghost: bool,
     /// Whether the nodes without a pod have `force_gossip_topology_changes` set.
@@ -306,6 +310,11 @@ impl Cluster {
         let host = &mut self.hosts[of];
         host.is_cut_off = false;
         let Some(ended) = host.ended.take_if(|_| !self.excluded.contains(&host.id)) else { return };
+        if host.has_interrupted_join() {
+            self.synchronizing.insert(of);
+        } else {
+            self.synchronizing.remove(&of);
+        }
         host.key = host.key_in_file;
         host.log.applied_at = now + takes;
         host.former = (host.process, ended);

@@ -75,7 +75,7 @@ impl Cluster {
             (Some("UPDATE"), [value, key, seen]) => {
                 if node.local.get(key) == Some(seen) {
                     node.local.insert(key.clone(), value.clone());
-                    if is_new {
+                    if is_new && value != "use_post_raft_procedures" {
                         self.harm.push(format!("node {of} would leave the new group 0"));
                     }
                 }

@@ -92,8 +92,8 @@ impl<'a> LeaderRecovery<'a> {
         }
         let is_on_raft = |node: &Survivor<'_>| {
             node.facts.has(Behavior::RecoveryLeader)
-                && (&node.facts.schema, &node.facts.stored_topology)
-                    == (&Migration::Raft, &Migration::Raft)
+                && node.facts.stored_topology == Migration::Raft
+                && (node.facts.schema == Migration::Raft || node.facts.has_interrupted_join())
         };
         if input.lost.is_empty() || !survivors.iter().all(is_on_raft) {
             return None;
@@ -101,9 +101,11 @@ impl<'a> LeaderRecovery<'a> {
         let is_new = |node: &&Survivor<'_>| node.reached == RecoveryStage::Joined;
         let named = survivors.iter().find_map(|node| of(node.facts.recovery_leader?));
         let joined = survivors.iter().find(is_new);
-        let in_former = survivors.iter().filter(|node| !is_new(node)).find_map(|it| it.facts.group);
-        let former =
-            in_former.or_else(|| former_log(survivors, joined.and_then(|it| it.facts.group)));
+        // A survivor stores the id of the new group before it learns the members.
+        let present = joined.and_then(|node| node.facts.group);
+        let mut groups = survivors.iter().filter(|it| !is_new(it)).filter_map(|it| it.facts.group);
+        let in_former = groups.find(|group| Some(*group) != present);
+        let former = in_former.or_else(|| former_log(survivors, present));
         // A process shows the setting only once it has read its file again.
         let position = |node: &&Survivor<'_>| {
             let index = former.and_then(|former| node.details.committed.get(&former)).copied();

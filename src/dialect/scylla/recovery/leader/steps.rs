@@ -12,7 +12,7 @@
 use super::LeaderRecovery;
 use crate::{
     dialect::scylla::{
-        cluster::release::Behavior,
+        cluster::{interrupted_join::FINISH_JOIN, release::Behavior},
         procedure::{
             request::{NodeRequest, Request},
             writes::LEADER_KEY,
@@ -24,7 +24,7 @@ use crate::{
     },
     model::{
         journal::{LeaderPlan, Write},
-        observe::GroupId,
+        observe::{GroupId, HostId},
         text::listed,
     },
 };
@@ -155,8 +155,42 @@ impl LeaderRecovery<'_> {
         )
     }
 
+    /// Returns the step for the survivors that have crashed in their join. It has no order if none has.
+    fn finish_joins(&self) -> RecoveryStep {
+        let mut orders = Vec::new();
+        for node in self.all().filter(|node| self.restart(node).done) {
+            let host = HostId(node.facts.host_id);
+            if node.facts.has_interrupted_join() {
+                if !node.facts.has_caught_up(self.all().map(|other| other.facts)) {
+                    return RecoveryStep::new(
+                        StepKind::Rejoin,
+                        &format!("Let {} catch up after its interrupted join", node.name),
+                        "It must get the members of the new group 0, and the schema version of the \
+                         leader. If that lasts, read its log, and check its network.",
+                        vec![NodeRequest { done: false, ..self.compare(node) }],
+                    );
+                }
+                orders.push(NodeRequest::new(node.name, Request::Cql(vec![FINISH_JOIN.into()])));
+            } else if !self.input.begun.as_ref().is_some_and(|begun| begun.owes_restart(host)) {
+                continue;
+            }
+
+            let has_key = node.facts.recovery_leader.is_some();
+            let restart = if has_key { Request::Restart } else { Request::RestartWithoutLeader };
+            orders.push(NodeRequest::new(node.name, restart));
+        }
+
+        RecoveryStep::new(
+            StepKind::AwaitSurvivors,
+            "Finish the interrupted join",
+            "A survivor has ended while it joined the new group 0. It refuses changes of the \
+             schema and the topology until it has stored the final state, and has restarted.",
+            orders,
+        )
+    }
+
     /// Returns the steps that bring all survivors into a new group 0.
-    fn regroup(&self, led: &LeaderPlan) -> [RecoveryStep; 5] {
+    fn regroup(&self, led: &LeaderPlan) -> [RecoveryStep; 6] {
         let (leader, former) = (self.leader, self.former);
         let members: Vec<_> =
             self.input.lost.intersection(&leader.facts.in_topology).copied().collect();
@@ -215,6 +249,7 @@ impl LeaderRecovery<'_> {
                 ),
                 vec![self.restart(leader), self.compare(leader)],
             ),
+            self.finish_joins(),
             RecoveryStep::new(
                 StepKind::ExcludeHosts,
                 "Exclude the lost nodes",

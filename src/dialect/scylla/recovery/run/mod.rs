@@ -8,6 +8,7 @@
 mod absent;
 mod completion;
 pub(in crate::dialect::scylla) mod due;
+mod interrupted;
 mod obstacles;
 mod rescue;
 mod seeds;
@@ -116,6 +117,7 @@ pub(in crate::dialect::scylla) fn decide(whole: &PlanInput<'_>) -> Outcome {
     if let Some(recovery) = &mut journal.database_recovery {
         recovery.contradiction.take_if(|it| it.generation != input.observed.object.generation);
         rescue::note(input, recovery);
+        interrupted::note(input, recovery);
     }
     let input = &input.with(&journal);
     if let Some(it) = journal.active_database_recovery().and_then(|it| it.contradiction.as_ref()) {
@@ -431,9 +433,10 @@ fn follow(
     }
     // The first write overwrites the stored state. Without another sign of the unfinished move, the next reconcile
     // would find a majority, and call the recovery needless.
-    if recovery::survivors::of(situation)
-        .iter()
-        .any(|it| matches!(it.facts.schema, Migration::Moving(_)) && !it.has_unfinished_move())
+    if plan.led.is_none()
+        && recovery::survivors::of(situation)
+            .iter()
+            .any(|it| matches!(it.facts.schema, Migration::Moving(_)) && !it.has_unfinished_move())
     {
         return by_hand(SCHEMA_MOVES);
     }

@@ -1,7 +1,7 @@
 //! Brings back a survivor that has neither a group id nor `recovery_leader`. No check can prevent that: another
 //! writer may remove the key while the node stops. The same can happen to the key of a replacement.
 
-use super::{absent, task};
+use super::{absent, interrupted, task};
 use crate::{
     dialect::scylla::{
         node::PlanInput,
@@ -76,6 +76,10 @@ pub(super) fn plan(input: &PlanInput<'_>, declared: &BTreeSet<Uuid>, mut waiting
     };
     if input.observed.reach.hosting.is_outdated(node, INSPECT_EVERY) {
         waiting.report.guidance.needs.machines.insert(node.clone());
+    }
+    if let Some(refusal) = interrupted::failed_start(input, node) {
+        waiting.report.blockers = vec![refusal];
+        return waiting;
     }
     let Some(task) = remedy(input, recovery, led.leader, node) else {
         let is_repaired = |it: &LastTask| {

@@ -1,6 +1,6 @@
 //! Gives the steps of an approved recovery their gates and tasks, and records each task that begins.
 
-use super::due;
+use super::{due, interrupted};
 use crate::{
     dialect::scylla::{
         cluster::view::View,
@@ -82,6 +82,8 @@ pub(super) fn plan(
     mut recovery: DatabaseRecovery,
 ) -> (Plan, Option<DueCommand>) {
     recovery.is_irreversible |= has_founded(plan);
+    // A plan that was just approved has no marks yet.
+    interrupted::note(input, &mut recovery);
     recovery
         .served
         .extend(input.observed.answers().filter(|_| plan.led.is_some()).map(NodeFacts::host));
@@ -230,6 +232,9 @@ impl Step for Observed<'_> {
         let Self { input, recovery, step } = *self;
         let pending = || self.pending(advance);
         let NodeRequest { node, request, .. } = self.order().ok_or_else(pending)?;
+        if step.kind == StepKind::AwaitSurvivors {
+            return Err(Wait::on([interrupted::refusal(input, step, node)]));
+        }
         let name = input.observed.nodes.keys().find(|name| name.name == *node);
         let name = name.ok_or_else(|| match request {
             Request::Replace { .. } => by_a_person(NO_POD),

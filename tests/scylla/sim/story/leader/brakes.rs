@@ -276,3 +276,27 @@ fn answers_without_details_end_no_recovery() {
     }
     panic!("the recovery has not ended");
 }
+
+#[test]
+fn the_status_has_the_commands_for_a_survivor_that_has_crashed_in_its_join() {
+    for seed in 0..SEEDS {
+        let mut world = world_at(seed, MOMENTS[0]);
+        let survivors = (0..world.cluster.hosts.len()).filter(|of| !world.is_lost(*of));
+        world.cluster.crashing_in_join = survivors.collect();
+
+        while !world.cluster.crashing_in_join.is_empty() {
+            world.follow_recovery(|cluster| !cluster.synchronizing.is_empty());
+            assert_eq!(world.go_on(), (0, "RecoveryRefused".into()));
+
+            let message = world.api.object.status.as_ref().unwrap().message.clone();
+            let (statement, rest) =
+                message[message.find("UPDATE").unwrap()..].split_once(';').unwrap();
+            assert!(rest.contains("&& kubectl"), "{message}");
+            let of = *world.cluster.synchronizing.first().unwrap();
+            world.cluster.execute(of, statement);
+            world.cluster.renew(of, true, SECOND, world.now);
+        }
+        world.follow_recovery(|_| false);
+        assert!(world.has_ended() && world.cluster.harm.is_empty(), "{:?}", world.cluster.harm);
+    }
+}

@@ -7,6 +7,7 @@
 mod answers;
 mod cases;
 mod checkpoints;
+mod interrupted;
 mod machines;
 mod pods;
 mod record;
