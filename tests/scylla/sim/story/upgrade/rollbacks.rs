@@ -22,7 +22,11 @@ impl World<Upgrade> {
     }
 
     pub(super) fn undo_release(&mut self) {
-        self.complete(UNDO, |it| it.ended.is_none() && it.machine.release != Some(Family::V2026_2));
+        // With --yes, the user must give the command of a colleague or of a former release again.
+        let is_foreign = self.story.journal["trustedCommands"].is_null()
+            && self.story.record.to_string().contains("$RELEASE");
+        let line = if is_foreign { &format!("{UNDO} --install $RELEASE") } else { UNDO };
+        self.complete(line, |it| it.ended.is_none() && it.machine.release != Some(Family::V2026_2));
     }
 
     /// Runs a rollback with a kill after each write. Returns the nodes that it has stopped.
