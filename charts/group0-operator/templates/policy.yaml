@@ -1,6 +1,7 @@
 {{- /*
 The operator acts with its own rights on whatever a Group0Upgrade names. This policy demands the same
-rights of the author. tests/kubernetes/operator/authors.rs tests it on a real API server.
+rights of the author. tests/kubernetes/operator/authors.rs tests it on a real API server, for each field in
+spec-fields.yaml beside it.
 
 A check of the authorizer costs 350,000 units. An expression may cost 1,000,000 and the policy
 10,000,000, so each check has its own expression. A request needs at most 24 of the 28 possible checks.
@@ -43,10 +44,16 @@ spec:
     - name: access
       expression: >-
         variables.old.?clusterRef == variables.spec.?clusterRef ? dyn({}) : variables.spec.clusterRef
+    - name: rollsOut
+      expression: variables.spec.?rollout.?enabled.orValue(false)
+    # rollout.enabled includes roll.enabled. Messages name the field that is on.
+    - name: rollField
+      expression: "variables.rollsOut ? 'rollout' : 'roll'"
     # An earlier approval of the run covers the roll, too.
     - name: rolls
       expression: >-
-        variables.spec.?roll.?enabled.orValue(false) &&
+        variables.rollsOut && !variables.old.?rollout.?enabled.orValue(false) ||
+        (variables.rollsOut || variables.spec.?roll.?enabled.orValue(false)) &&
         (variables.old.?roll != variables.spec.?roll || variables.old.?clusterRef != variables.spec.?clusterRef)
     - name: mayApprove
       expression: >-
@@ -61,12 +68,18 @@ spec:
         variables.spec.?{{ $path }}.hasValue() && variables.spec.?{{ $path }} != variables.old.?{{ $path }}
         ? '{{ $field }}' : '',
         {{- end }}
-        {{- range $field := list "overrides" "recovery.confirmDead" }}
+        {{- range $field := list "overrides" "recovery.confirmDead" "rollout.accept" }}
         {{- $path := replace "." ".?" $field }}
         variables.spec.?{{ $path }}.orValue([]).exists(entry, !(entry in variables.old.?{{ $path }}.orValue([])))
         ? '{{ $field }}' : '',
         {{- end }}
-        variables.rolls && variables.spec.?approvedRunID.hasValue() ? 'roll' : '',
+        variables.rolls && variables.spec.?approvedRunID.hasValue() ? variables.rollField : '',
+        oldObject != null && variables.spec.?rollout.hasValue() &&
+        variables.spec.rollout.?watchSeconds.orValue(15) < variables.old.?rollout.?watchSeconds.orValue(15)
+        ? 'rollout.watchSeconds' : '',
+        oldObject != null && variables.spec.?rollout.?snapshotOnlySystem.orValue(false) &&
+        !variables.old.?rollout.?snapshotOnlySystem.orValue(false)
+        ? 'rollout.snapshotOnlySystem' : '',
         variables.old.?mode.orValue('') == 'Supervised' && variables.spec.?mode.orValue('') != 'Supervised'
         ? 'mode' : '',
         variables.spec.?recovery.?mode.orValue('') == 'Automatic' && variables.old.?recovery.?mode.orValue('') != 'Automatic'
@@ -116,13 +129,15 @@ spec:
         !variables.rolls ||
         authorizer.group('').resource('configmaps').namespace(request.namespace).check('patch').allowed()
       messageExpression: >-
-        variables.who + 'needs the right to patch ConfigMaps' + variables.where + ', because spec.roll changes scylla.yaml'
+        variables.who + 'needs the right to patch ConfigMaps' + variables.where +
+        ', because spec.' + variables.rollField + ' changes scylla.yaml'
       reason: Forbidden
     - expression: >-
         !variables.rolls ||
         authorizer.group('').resource('pods').subresource('eviction').namespace(request.namespace).check('create').allowed()
       messageExpression: >-
-        variables.who + 'needs the right to evict pods' + variables.where + ', because spec.roll restarts them'
+        variables.who + 'needs the right to evict pods' + variables.where +
+        ', because spec.' + variables.rollField + ' restarts them'
       reason: Forbidden
     - expression: size(variables.approvals) == 0 || variables.mayApprove
       messageExpression: >-

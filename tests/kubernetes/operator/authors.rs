@@ -9,12 +9,16 @@ use group0_operator::model::crd;
 use group0_testkit::running::{eventually, until};
 use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use kube::{
-    Api, Client, Config,
+    Api, Client, Config, CustomResourceExt as _,
     api::{ApiResource, DynamicObject, GroupVersionKind, Patch, PatchParams, PostParams},
     config::{KubeConfigOptions, Kubeconfig},
 };
+use serde::Deserialize;
 use serde_json::{Value, json};
-use std::process::Command;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    process::Command,
+};
 
 const APPROVE: &str = "needs the verb \"approve\"";
 
@@ -126,6 +130,7 @@ async fn an_author_needs_the_right_to_each_object_that_the_upgrade_names() {
     let everything = upgrade(&json!({
         "clusterRef": {"statefulSets": sets, "dialect": "ScyllaDB", "tlsSecretRef": "tls", "scylla": scylla},
         "backup": {"configMapName": "copy"}, "recovery": {"carryOut": true}, "roll": {"enabled": true},
+        "rollout": {"enabled": true, "accept": ["crash@run"]},
     }));
     let get = |resource, name: &str| rule("", resource, "get", &[name.into()]);
     let mut rights: Vec<_> = sets
@@ -255,4 +260,124 @@ async fn an_upgrade_older_than_the_policy_completes_and_records_its_true_approve
     let status = scene.until("recorded", |status| !status.history.is_empty()).await;
     assert_eq!(status.history[0].approved_by, "alice");
     operator.terminate().await;
+}
+
+/// A row of `spec-fields.yaml`.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Field {
+    needs: Vec<String>,
+    to: Value,
+    #[serde(default)]
+    from: Value,
+}
+
+fn classified_fields() -> BTreeMap<String, Field> {
+    serde_saphyr::from_str(include_str!("spec-fields.yaml")).unwrap()
+}
+
+/// Returns the path of each field of this schema that has no fields of its own.
+fn leaves(schema: &Value, path: &[&str]) -> BTreeSet<String> {
+    if let Some(item) = schema.get("items").or(schema.get("additionalProperties")) {
+        return leaves(item, path);
+    }
+    let Some(fields) = schema["properties"].as_object() else {
+        return [path.join(".")].into();
+    };
+    fields
+        .iter()
+        .flat_map(|(name, field)| leaves(field, &[path, &[name.as_str()]].concat()))
+        .collect()
+}
+
+fn set_field(object: &mut Value, path: &str, value: Value) {
+    let mut field = &mut object["spec"];
+    for name in path.split('.') {
+        field = if field.is_array() { &mut field[0][name] } else { &mut field[name] };
+    }
+    *field = value;
+}
+
+/// Returns the rule that grants a right of `spec-fields.yaml`, and the refusal without it.
+fn right(name: &str) -> (Value, &'static str) {
+    match name {
+        "patch-sets" => (patch_sets(&[]), "patch the StatefulSet"),
+        "get-secrets" => (rule("", "secrets", "get", &[]), "get the Secret"),
+        "get-configmaps" => (rule("", "configmaps", "get", &[]), "get the ConfigMap"),
+        "patch-configmaps" => (rule("", "configmaps", "patch", &[]), "patch ConfigMaps"),
+        "evict" => (rule("", "pods/eviction", "create", &[]), "evict pods"),
+        "approve" => (approve(), APPROVE),
+        other => panic!("there is no right {other}"),
+    }
+}
+
+#[test]
+fn each_field_of_the_spec_is_classified() {
+    let classified: BTreeSet<_> = classified_fields().into_keys().collect();
+    for version in crd::Group0Upgrade::crd().spec.versions {
+        let fields = leaves(&json!(version.schema)["openAPIV3Schema"]["properties"]["spec"], &[]);
+        let differing = &fields ^ &classified;
+        assert!(differing.is_empty(), "spec-fields.yaml and the CRD differ in {differing:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_change_of_each_field_needs_exactly_its_rights() {
+    let scene = Scene::empty().await;
+    install(&scene).await;
+    let administrator = User(scene.api());
+
+    for (path, field) in classified_fields() {
+        let name = path.to_lowercase().replace('.', "-");
+        let mut object = upgrade(&field.from);
+        object["metadata"]["name"] = json!(name);
+        let creation = Patch::Apply(object.clone());
+        administrator.0.patch(&name, &PatchParams::apply("test"), &creation).await.unwrap();
+        set_field(&mut object, &path, field.to);
+
+        if field.needs == ["immutable"] {
+            administrator.may_not(&name, &object, "cannot be changed").await;
+            continue;
+        }
+
+        let needs = field.needs.iter().map(String::as_str).chain(["patch-sets"]);
+        let (rules, refusals): (Vec<_>, Vec<_>) = needs.map(right).unzip();
+        User::with(&scene, &name, &rules).await.may(&name, &object).await;
+        for (lacking, refusal) in refusals.into_iter().enumerate() {
+            let mut others = rules.clone();
+            others.remove(lacking);
+            let user = User::with(&scene, &format!("{name}-{lacking}"), &others).await;
+            user.may_not(&name, &object, refusal).await;
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_rollout_needs_its_rights_from_the_start_and_none_to_become_stricter() {
+    let scene = Scene::empty().await;
+    install(&scene).await;
+    let rules = ["patch-sets", "patch-configmaps", "evict"].map(|name| right(name).0);
+    let author = User::with(&scene, "author", &rules[..1]).await;
+    let roller = User::with(&scene, "roller", &rules).await;
+    let rollout = |field: Value| upgrade(&json!({"rollout": field}));
+
+    let enabled = rollout(json!({"enabled": true}));
+    author.may_not("new", &enabled, "because spec.rollout changes scylla.yaml").await;
+    roller.may("new", &rollout(json!({"enabled": true, "watchSeconds": 0}))).await;
+    roller.may_not("new", &rollout(json!({"accept": ["crash@a"]})), "spec.rollout.accept").await;
+
+    scene.upgrade(json!({"approvedRunID": "a"})).await;
+    roller.may_not(UPGRADE, &enabled, APPROVE).await;
+
+    scene
+        .edit(json!({"rollout": {"enabled": true, "accept": ["crash@a"], "watchSeconds": 60}}))
+        .await;
+    for field in [
+        json!({"accept": null}),
+        json!({"watchSeconds": 90}),
+        json!({"enabled": false}),
+        Value::Null,
+    ] {
+        author.may(UPGRADE, &rollout(field)).await;
+    }
 }
