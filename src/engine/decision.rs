@@ -283,7 +283,8 @@ impl Decision {
 /// ignore a stale cache entry that still shows the evicted pod.
 fn record_success(journal: &mut Journal, action: &Action) {
     if action.can_be_reverted() {
-        *journal.changes.entry(action.to_string()).or_default() += 1;
+        journal.open_count(action);
+        journal.count_change(action);
     }
     match action {
         Action::Backup { node } => journal.nodes.entry(node.clone()).or_default().backed_up = true,
@@ -314,9 +315,7 @@ fn record_success(journal: &mut Journal, action: &Action) {
             turns.filter(|it| it.node == node.name).for_each(Turn::has_prepared);
         }
         // The planner opens this count only beside another writer.
-        Action::SetTemplate { flag: true, .. } => {
-            journal.changes.entry(action.to_string()).and_modify(|count| *count += 1);
-        }
+        Action::SetTemplate { flag: true, .. } => journal.count_change(action),
         Action::SetTemplate { .. } => journal.changes.clear(),
         Action::TouchSet { set, .. } => {
             journal.intents.retain(|intent| intent.action != Action::lost_template(set));

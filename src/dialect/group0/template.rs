@@ -28,7 +28,7 @@ pub(super) fn defended(input: &PlanInput<'_>, mut plan: Plan) -> Plan {
     for action in
         plan.actions.iter().filter(|it| matches!(it, Action::SetTemplate { flag: true, .. }))
     {
-        plan.journal.changes.entry(action.to_string()).or_default();
+        plan.journal.open_count(action);
     }
     let is_synced = hosting.shared.iter().any(|it| it.switches().is_some());
     plan.report.other_writers = match plan.report.phase {

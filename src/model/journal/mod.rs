@@ -6,6 +6,7 @@
 //! unreadable or lose data. Add new fields with a default.
 
 mod action;
+pub(crate) mod change_key;
 mod comparison;
 mod completion;
 mod database;
@@ -275,7 +276,21 @@ impl Journal {
 
     /// Returns how often this change has succeeded. If it is needed again, somebody has reverted it.
     pub(crate) fn times_made(&self, action: &Action) -> u32 {
-        self.changes.get(&action.to_string()).copied().unwrap_or_default()
+        change_key::of(action).and_then(|key| self.changes.get(&key).copied()).unwrap_or(0)
+    }
+
+    /// Lets [`Self::count_change`] count this action from now on.
+    pub(crate) fn open_count(&mut self, action: &Action) {
+        if let Some(key) = change_key::of(action) {
+            self.changes.entry(key).or_default();
+        }
+    }
+
+    /// Counts a success of this action, if its count is open.
+    pub(crate) fn count_change(&mut self, action: &Action) {
+        if let Some(key) = change_key::of(action) {
+            self.changes.entry(key).and_modify(|count| *count += 1);
+        }
     }
 
     /// Whether this change was reverted so often that a further one would only fight another writer.

@@ -41,7 +41,8 @@ pub(in crate::dialect::scylla) fn report(
     let rolls = input.spec.enabled_roll().is_some()
         && !input.journal.rolls_out()
         && !matches!(report.phase, Phase::Complete | Phase::Cancelled | Phase::Recovering);
-    let is_changed = journal.changes.keys().any(|it| it.contains(key.name()));
+    let is_changed =
+        input.observed.nodes.keys().any(|node| journal.times_made(&key.action(node.clone())) > 0);
     if is_led {
         report.other_writers = input.other_writers(Need::Suspension);
         let lines = report.other_writers.iter().flat_map(|it| {

@@ -13,7 +13,7 @@ use crate::{
     model::{
         blocker::Blocker,
         crd::{Phase, RecoveryMode},
-        journal::{DatabaseRecovery, DatabaseTask, LastTask},
+        journal::{DatabaseRecovery, DatabaseTask, LastTask, change_key},
         observe::{HostId, PodName, Service},
         plan::Plan,
     },
@@ -109,7 +109,7 @@ pub(super) fn plan(input: &PlanInput<'_>, declared: &BTreeSet<Uuid>, mut waiting
         )
     };
     if matches!(last.task, DatabaseTask::RestartPod { .. }) && !plan.actions.is_empty() {
-        *plan.journal.changes.entry(starts(node)).or_default() += 1;
+        *plan.journal.changes.entry(change_key::of_start(node)).or_default() += 1;
     }
     if let Some(recovery) = &mut plan.journal.database_recovery {
         recovery.is_irreversible |= matches!(last.task, DatabaseTask::RestartPod { .. });
@@ -120,11 +120,6 @@ pub(super) fn plan(input: &PlanInput<'_>, declared: &BTreeSet<Uuid>, mut waiting
         }
     }
     plan
-}
-
-/// Names the count of the starts of this survivor.
-fn starts(node: &PodName) -> String {
-    format!("start {node} with {LEADER_KEY}")
 }
 
 fn remedy(
@@ -143,7 +138,11 @@ fn remedy(
     let is_overdue = |it: &LastTask| {
         matches!(it.task, DatabaseTask::RestartPod { .. })
             && it.node == *node
-            && input.journal.changes.get(&starts(node)).is_none_or(|it| *it < STARTS_MAX)
+            && input
+                .journal
+                .changes
+                .get(&change_key::of_start(node))
+                .is_none_or(|it| *it < STARTS_MAX)
             && input.observed.reach.hosting.is_on_machines
             && input.now.duration_since(it.at) >= RESTART_AGAIN_AFTER
     };

@@ -22,7 +22,7 @@ use crate::{
         blocker::Blocker,
         crd::{DueCommand, DueKind, Phase},
         finding::RefusalCode,
-        journal::{Action, Advance, DatabaseRecovery, DatabaseTask, LastTask, Write},
+        journal::{Action, Advance, DatabaseRecovery, DatabaseTask, LastTask, Write, change_key},
         observe::{Claim, Copied, HostId, NodeFacts, PodName},
         plan::Plan,
         setback::Setback,
@@ -165,12 +165,8 @@ fn unsynced(
 ) -> Result<(), Wait> {
     let shared =
         input.observed.reach.hosting.inspection(node).and_then(|it| it.file()?.shared.as_ref());
-    let is_synced = shared.is_some_and(|it| !it.is_suspended())
-        && input
-            .journal
-            .changes
-            .iter()
-            .any(|(change, count)| *count > 1 && change.contains(LEADER_KEY));
+    let is_synced =
+        shared.is_some_and(|it| !it.is_suspended()) && was_leader_reverted(input, recovery);
     let (key, host) = match (task, &recovery.led) {
         (DatabaseTask::Write { write: Write::ForgetMembership, .. }, Some(led)) => {
             (LEADER_KEY, led.leader)
@@ -187,6 +183,19 @@ fn unsynced(
     };
     let change = DatabaseTask::Configure { key: key.into(), value: Some(host.to_string()) };
     if is_synced { Err(Wait::on([input.reverted(action(node, &change))])) } else { Ok(()) }
+}
+
+/// Whether this recovery had to repeat a change of `recovery_leader`, or a start with it.
+fn was_leader_reverted(input: &PlanInput<'_>, recovery: &DatabaseRecovery) -> bool {
+    let leader = recovery.led.as_ref().map(|plan| plan.leader.to_string());
+    let mut keys = input.observed.nodes.keys().flat_map(|node| {
+        [
+            change_key::of_setting(node, LEADER_KEY, leader.as_deref()),
+            change_key::of_setting(node, LEADER_KEY, None),
+            change_key::of_start(node),
+        ]
+    });
+    keys.any(|key| input.journal.changes.get(&key).is_some_and(|count| *count > 1))
 }
 
 pub(super) fn running(step: impl Into<String>) -> Wait {
@@ -460,7 +469,7 @@ pub(super) fn paced(
         DatabaseTask::Exclude { .. } if failure.is_some() => ASK_AGAIN_AFTER,
         // Another writer has reverted it.
         DatabaseTask::Configure { .. }
-            if failure.is_none() && input.journal.changes.contains_key(&action.to_string()) =>
+            if failure.is_none() && input.journal.times_made(&action) > 0 =>
         {
             SignedDuration::ZERO
         }
