@@ -8,7 +8,7 @@ use super::{
         view::View,
     },
     findings::{self, STUCK_AFTER},
-    gate::answer::{LOWER_NEEDS, Objection},
+    gate::answer::Objection,
     roll::{self, terms::Terms},
 };
 use crate::model::{
@@ -184,7 +184,11 @@ impl Eviction<'_> {
             hosts.iter().filter(|it| **it != member.host_id).map(|it| view.name(*it)).collect();
         let first = (!others.is_empty())
             .then(|| format!("The stop of {} is already under way.", listed(&others)));
-        Err(first.into_iter().chain(objections.iter().map(worded)).collect::<Vec<_>>().join(" "))
+        Err(first
+            .into_iter()
+            .chain(objections.iter().map(Objection::in_eviction))
+            .collect::<Vec<_>>()
+            .join(" "))
     }
 
     /// A node that joins keeps its CQL port closed, and the pod of a replacement last had the dead host.
@@ -222,13 +226,6 @@ impl Eviction<'_> {
         };
         Terms { levels, ignored: wanted.ignore_keyspaces, ..usual }
     }
-}
-
-fn worded(objection: &Objection) -> String {
-    objection.while_waiting().replace(
-        LOWER_NEEDS,
-        "spec.eviction.consistency or spec.eviction.ignoreKeyspaces of the Group0Upgrade",
-    )
 }
 
 #[test]

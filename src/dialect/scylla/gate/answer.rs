@@ -1,6 +1,6 @@
 //! The terms of a question to the gate, and of its answer.
 
-use crate::model::quorum::Quorum;
+use crate::model::{finding::Code, quorum::Quorum};
 use serde::Serialize;
 
 pub(crate) use crate::model::request::Consistency;
@@ -50,22 +50,80 @@ pub(crate) enum Ground {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Objection {
     pub code: Ground,
+    /// The cause and the remedies, for the user of a command.
     pub message: String,
+    #[serde(skip)]
+    cause: String,
+    #[serde(skip)]
+    pub remedies: Vec<GateRemedy>,
 }
 
-/// The parts of objections that name options of a command.
-pub(super) const ADD_WAIT: &str = " Add --wait.";
-pub(crate) const LOWER_NEEDS: &str = "--consistency LEVEL or --ignore-keyspace NAME";
+/// A way past an objection that depends on how the gate was asked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum GateRemedy {
+    /// The cause ends by itself.
+    Wait,
+    /// Demand a lower consistency level, or ignore a keyspace. This ends the last sentence of the cause.
+    LowerNeeds,
+    /// Vouch that the stop cures this finding.
+    Allow(Code),
+}
+
+/// The place where a person reads an objection.
+#[derive(Clone, Copy)]
+enum Audience {
+    Command,
+    WaitingCommand,
+    Status,
+    Eviction,
+}
+
+impl GateRemedy {
+    /// Returns the text that follows the cause.
+    fn worded(self, audience: Audience) -> String {
+        match (self, audience) {
+            (Self::Wait, Audience::Command) => " Add --wait.".into(),
+            (Self::Wait, Audience::WaitingCommand | Audience::Status | Audience::Eviction) => {
+                String::new()
+            }
+            (Self::LowerNeeds, Audience::Command | Audience::WaitingCommand) => {
+                ", or accept that with --consistency LEVEL or --ignore-keyspace NAME.".into()
+            }
+            (Self::LowerNeeds, Audience::Status) => {
+                ", or accept that with spec.roll.ignoreKeyspaces.".into()
+            }
+            (Self::LowerNeeds, Audience::Eviction) => {
+                ", or accept that with spec.eviction.consistency or spec.eviction.ignoreKeyspaces \
+                 of the Group0Upgrade."
+                    .into()
+            }
+            (Self::Allow(code), _) => {
+                format!(" If this stop is the remedy, add --allow {}.", code.name())
+            }
+        }
+    }
+}
+
+fn worded(cause: &str, remedies: &[GateRemedy], audience: Audience) -> String {
+    let mut text = cause.to_owned();
+    text.extend(remedies.iter().map(|remedy| remedy.worded(audience)));
+    text
+}
 
 impl Objection {
     /// Returns the message for a reader whose program waits already.
     pub fn while_waiting(&self) -> String {
-        self.message.replace(ADD_WAIT, "")
+        worded(&self.cause, &self.remedies, Audience::WaitingCommand)
     }
 
     /// Returns the message for the status of a `Group0Upgrade`.
     pub fn in_status(&self) -> String {
-        self.while_waiting().replace(LOWER_NEEDS, "spec.roll.ignoreKeyspaces")
+        worded(&self.cause, &self.remedies, Audience::Status)
+    }
+
+    /// Returns the message with which the webhook refuses an eviction.
+    pub fn in_eviction(&self) -> String {
+        worded(&self.cause, &self.remedies, Audience::Eviction)
     }
 }
 
@@ -109,7 +167,12 @@ pub(crate) struct Ruling {
 
 impl Ruling {
     pub fn object(&mut self, code: Ground, message: impl Into<String>) {
-        self.objections.push(Objection { code, message: message.into() });
+        self.object_with(code, message.into(), Vec::new());
+    }
+
+    pub(super) fn object_with(&mut self, code: Ground, cause: String, remedies: Vec<GateRemedy>) {
+        let message = worded(&cause, &remedies, Audience::Command);
+        self.objections.push(Objection { code, message, cause, remedies });
     }
 
     pub(super) fn except(&mut self, code: Gap, message: impl Into<String>) {

@@ -23,7 +23,7 @@ use crate::model::{
     finding::Code,
     text::{counted, listed},
 };
-use answer::{ADD_WAIT, Consistency, Gap, Ground, Ruling};
+use answer::{Consistency, Gap, GateRemedy, Ground, Ruling};
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
@@ -113,6 +113,7 @@ impl Gate<'_> {
             self.unless_allowed(
                 Ground::Unhealthy,
                 finding.described(),
+                Vec::new(),
                 cured.contains(&finding).then_some(finding),
                 &mut ruling,
             );
@@ -123,10 +124,7 @@ impl Gate<'_> {
         let is_hit = |host: Option<Uuid>| host.is_some_and(|host| running.contains(&host));
         let moves = view.moves().iter().filter(|it| is_hit(it.source) || is_hit(it.target)).count();
         let moves = (moves > 0).then(|| {
-            format!(
-                "A stop would interrupt the migration of {}.{ADD_WAIT}",
-                counted(moves, "tablet")
-            )
+            format!("A stop would interrupt the migration of {}.", counted(moves, "tablet"))
         });
         let cause = cured
             .iter()
@@ -134,7 +132,13 @@ impl Gate<'_> {
             .filter(|it| it.cure == Cure::Interrupt)
             .max_by_key(|it| self.allowed.contains(&it.code));
         for message in self.operations(&mut ruling).into_iter().chain(moves) {
-            self.unless_allowed(Ground::Operation, message, cause, &mut ruling);
+            self.unless_allowed(
+                Ground::Operation,
+                message,
+                vec![GateRemedy::Wait],
+                cause,
+                &mut ruling,
+            );
         }
         if let Some(text) = repairs(view).or_else(|| unread_repairs(view, |_| true)) {
             ruling.except(Gap::Repairs, text);
@@ -204,7 +208,7 @@ impl Gate<'_> {
             );
         }
         for message in self.operations(&mut ruling) {
-            ruling.object(Ground::Operation, message);
+            ruling.object_with(Ground::Operation, message, vec![GateRemedy::Wait]);
         }
         let away = view.those(|it| it.host_id != host && !serves(it, &off));
         // ScyllaDB ignores excluded nodes only in a removal and a replacement.
@@ -255,6 +259,7 @@ impl Gate<'_> {
         &self,
         ground: Ground,
         message: String,
+        mut remedies: Vec<GateRemedy>,
         cured: Option<&ExplainedFinding>,
         ruling: &mut Ruling,
     ) {
@@ -267,11 +272,10 @@ impl Gate<'_> {
                     format!("You vouch that this stop is the remedy for {}.", listed(&codes)),
                 );
             }
-            Some(code) => ruling.object(
-                ground,
-                format!("{message} If this stop is the remedy, add --allow {}.", code.name()),
-            ),
-            None => ruling.object(ground, message),
+            code => {
+                remedies.extend(code.map(GateRemedy::Allow));
+                ruling.object_with(ground, message, remedies);
+            }
         }
     }
 
@@ -358,9 +362,7 @@ impl Gate<'_> {
             );
         }
         let all = self.view.operations().into_iter().filter(|it| it.work() != Work::Tablets);
-        all.map(|it| {
-            format!("An operation runs ({}), and needs every node.{ADD_WAIT}", it.description)
-        })
-        .collect()
+        all.map(|it| format!("An operation runs ({}), and needs every node.", it.description))
+            .collect()
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{
     Gate,
-    answer::{Consistency, Gap, Ground, LOWER_NEEDS, Ruling},
+    answer::{Consistency, Gap, GateRemedy, Ground, Ruling},
     names, serves,
 };
 use crate::{
@@ -149,12 +149,10 @@ impl Gate<'_> {
             } else {
                 ""
             };
-            ruling.object(
+            ruling.object_with(
                 Ground::Replicas,
-                format!(
-                    "{}{logins} {way}, or accept that with {LOWER_NEEDS}.",
-                    described(&caused, "would fail")
-                ),
+                format!("{}{logins} {way}", described(&caused, "would fail")),
+                vec![GateRemedy::LowerNeeds],
             );
         }
         if !earlier.is_empty() {
