@@ -23,6 +23,9 @@ pub(crate) enum Event {
     },
     Refused {
         text: String,
+        /// The text without its title, if it ends a run that the machines may have recorded.
+        #[serde(skip)]
+        reasons: Option<String>,
     },
     Question {
         text: String,

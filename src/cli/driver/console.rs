@@ -3,7 +3,7 @@
 use crate::{
     cli::terminal::{self, Output, text_width, wrapped},
     model::{
-        outline::{Entry, Section},
+        outline::{Entry, Line, Section},
         progress::{Event, Events},
         text::{printable, printable_json, span},
     },
@@ -35,7 +35,7 @@ impl Console {
         self.events = Events(Arc::new(move |event| {
             let text = match &event {
                 Event::Message { text } | Event::Todo { text, .. } => Some(text.as_str()),
-                Event::Refused { text } => text.split_once("- ").map(|it| it.1),
+                Event::Refused { reasons, .. } => reasons.as_deref(),
                 _ => None,
             };
             *shared.lock().unwrap_or_else(PoisonError::into_inner) =
@@ -83,8 +83,22 @@ impl Console {
 
     fn end_with(&self, title: &str, reasons: Vec<Entry>) {
         let lines = Section::lines(&[Section::new(title, reasons)]);
-        self.events.emit(Event::Refused { text: terminal::plan(&lines, "", text_width()) });
+        let text = terminal::plan(&lines, "", text_width());
+        self.events.emit(Event::Refused { text, reasons: from_first_item(&lines) });
     }
+}
+
+/// Returns the lines of an outline from its first item on, without the bullet of that item.
+fn from_first_item(lines: &[String]) -> Option<String> {
+    for (index, line) in lines.iter().enumerate() {
+        if let Line::Item(first) = Line::read(line) {
+            return Some(format!(
+                "{first}\n{}",
+                terminal::plan(&lines[index + 1..], "", text_width())
+            ));
+        }
+    }
+    None
 }
 
 /// Returns the receiver that prints in this form.
@@ -120,7 +134,7 @@ fn as_text(event: &Event) -> String {
         Event::Message { text } => timed(text, &[]),
         Event::Todo { text, commands } => timed(text, commands),
         Event::Plan { lines, .. } => terminal::plan(lines, "", text_width()),
-        Event::Refused { text } => text.clone(),
+        Event::Refused { text, .. } => text.clone(),
         Event::Result(_) => String::new(),
         Event::Question { text } => format!("\n{text} Type yes to go on: "),
         Event::Node { node, state, done, total, .. } => {

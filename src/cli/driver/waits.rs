@@ -70,9 +70,7 @@ impl Waits {
             self.advance = Some((it.clone(), now));
         }
         let text = plan.report.blockers.first().map(|blocker| match blocker {
-            Blocker::RecoveryStepRunning { step } => {
-                advance.map_or_else(|| step.clone(), |it| step.replace(&format!(": {it}"), ""))
-            }
+            Blocker::RecoveryStepRunning { step } => step.clone(),
             other => other.to_string(),
         });
         let same =

@@ -209,7 +209,7 @@ async fn plan_recovery(
 
 /// Prints a refusal. If no recovery is needed, also prints what the last one has left to do.
 fn refuse(events: &Events, (code, text): (u8, String), stored: Option<&Group0Upgrade>) -> End {
-    events.emit(Event::Refused { text });
+    events.emit(Event::Refused { text, reasons: None });
     let ended = stored.and_then(last_recovery).filter(|_| code == 1);
     if let Some((ended, led)) = ended.and_then(|it| Some((it, it.led.as_ref()?))) {
         events.say("The last recovery is complete. It left this to do:");

@@ -15,6 +15,7 @@ use super::{
 };
 use crate::{
     cli::terminal::{self, text_width},
+    dialect::scylla::recovery::pods::is_isolation,
     model::{
         blocker::{BlockerKind, STEP_RUNS},
         crd::{DueCommand, Group0Upgrade, OtherWriter},
@@ -257,13 +258,12 @@ impl Run<'_> {
         let shown = change
             .shown
             .iter()
-            .filter(|it| {
-                it.contains("NetworkPolicy")
-                    || self
-                        .other_writers()
-                        .flat_map(|it| &it.command)
-                        .any(|command| it.contains(command))
-                    || !matches!(outline::Line::read(it), outline::Line::Command(_))
+            .filter(|line| match outline::Line::read(line) {
+                outline::Line::Command(command) => {
+                    let mut suspensions = self.other_writers().flat_map(|writer| &writer.command);
+                    is_isolation(command) || suspensions.any(|suspension| suspension == command)
+                }
+                outline::Line::Text(_) | outline::Line::Item(_) => true,
             })
             .cloned()
             .collect();

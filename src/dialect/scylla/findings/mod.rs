@@ -139,31 +139,38 @@ fn about(members: &[&Member], code: Code, message: &str) -> Option<ExplainedFind
     if_named(ExplainedFinding { hosts: members.iter().map(|it| it.host_id).collect(), ..finding })
 }
 
-/// Returns a text about the first few members. The signs that all of them share, separated by semicolons, stand once.
-fn each(members: &[&Member], text: impl Fn(&Member) -> String) -> String {
+/// Returns a text about the first few members, each of which has one sign.
+fn each(members: &[&Member], sign: impl Fn(&Member) -> String) -> String {
+    each_with_signs(members, |member| vec![sign(member)])
+}
+
+/// Returns a text about the first few members. The signs that all of them share stand once.
+fn each_with_signs(members: &[&Member], signs: impl Fn(&Member) -> Vec<String>) -> String {
     const SHOWN_MAX: usize = 3;
-    if let [only] = members {
-        return text(only);
+    let (first, others) = match members {
+        [] => return String::new(),
+        [only] => return signs(only).join("; "),
+        [first, others @ ..] => (first, others),
+    };
+
+    // The error of a connection names its node, and is otherwise the same for all.
+    let unnamed = |sign: &str, member: &Member| sign.replace(&member.node, "NODE");
+    let mut shared: Vec<_> = signs(first).iter().map(|sign| unnamed(sign, first)).collect();
+    for member in others {
+        let own: Vec<_> = signs(member).iter().map(|sign| unnamed(sign, member)).collect();
+        shared.retain(|sign| own.contains(sign));
     }
-    let texts: Vec<_> = members.iter().map(|it| text(it)).collect();
-    let signs: Vec<Vec<_>> = members
-        .iter()
-        .zip(&texts)
-        .map(|(member, text)| {
-            text.split("; ").map(|sign| (sign, sign.replace(&member.node, "NODE"))).collect()
-        })
-        .collect();
-    let is_shared = |sign: &String| signs.iter().all(|own| own.iter().any(|it| it.1 == *sign));
-    let shared: Vec<_> = signs
-        .iter()
-        .take(1)
-        .flatten()
-        .filter(|it| is_shared(&it.1))
-        .map(|it| it.1.as_str())
-        .collect();
-    let own = members.iter().zip(&signs).take(SHOWN_MAX).map(|(member, own)| {
-        (member.node.as_str(), own.iter().filter(|it| !is_shared(&it.1)).map(|it| it.0).collect())
-    });
-    let all = [("each", shared)].into_iter().chain(own).filter(|it| !it.1.is_empty());
-    all.map(|(who, signs)| format!("{who}: {}", signs.join("; "))).collect::<Vec<_>>().join(". ")
+
+    let mut sentences = Vec::new();
+    if !shared.is_empty() {
+        sentences.push(format!("each: {}", shared.join("; ")));
+    }
+    for member in members.iter().take(SHOWN_MAX) {
+        let mut own = signs(member);
+        own.retain(|sign| !shared.contains(&unnamed(sign, member)));
+        if !own.is_empty() {
+            sentences.push(format!("{}: {}", member.node, own.join("; ")));
+        }
+    }
+    sentences.join(". ")
 }

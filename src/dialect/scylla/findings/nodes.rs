@@ -1,7 +1,7 @@
 //! Findings about nodes that are away, or do not serve in full.
 
 use super::{
-    Cluster, about, each,
+    Cluster, about, each, each_with_signs,
     finding::{Cure, ExplainedFinding, Grade, Remedy},
     if_named, named,
 };
@@ -73,7 +73,7 @@ impl Cluster<'_> {
     }
 
     /// Describes how this program and the other nodes see a member that does not answer.
-    fn absence(&self, member: &Member) -> String {
+    fn absence(&self, member: &Member) -> Vec<String> {
         let (survey, host) = (self.survey, member.host_id);
         let mut signs: Vec<_> = member.failure.iter().map(ToString::to_string).collect();
         signs.extend(survey.crash(&member.node).cloned());
@@ -97,7 +97,7 @@ impl Cluster<'_> {
                 .filter(|_| stopped.is_none())
                 .map(|at| format!("last heard {} ago", self.ago(at))),
         );
-        signs.join("; ")
+        signs
     }
 
     /// Returns the findings about members that are down or excluded, one for each kind of advice.
@@ -151,7 +151,7 @@ impl Cluster<'_> {
             let finding = about(members, Code::NodeDown, &format!("{message}{effect}"))?;
             Some(
                 finding
-                    .shown_by(each(members, |it| self.absence(it)))
+                    .shown_by(each_with_signs(members, |it| self.absence(it)))
                     .remedy(format!("{remedy}{repair}"))
                     .on_each(&operation),
             )
@@ -256,7 +256,7 @@ impl Cluster<'_> {
                        or its disk or its memory holds it up.";
         let remedy = "End that cause, or kill and start the node. It then replays its commit log.";
         let finding = about(&frozen, Code::NodeFrozen, message)?;
-        let finding = finding.shown_by(each(&frozen, |it| self.absence(it)));
+        let finding = finding.shown_by(each_with_signs(&frozen, |it| self.absence(it)));
         if frozen.iter().any(|it| self.survey.is_held(it.host_id)) {
             return Some(finding.remedy(
                 "It belongs to an unfinished run. Leave it to that run, or to its rollback.",
@@ -274,7 +274,8 @@ impl Cluster<'_> {
         let remedy = "If it has just died, the others notice within half a minute. Otherwise open \
                       its CQL port, add --ssh, or give an address at which it answers.";
         let finding = about(&unread, Code::NoAnswer, message)?;
-        let finding = finding.shown_by(each(&unread, |it| self.absence(it))).remedy(remedy);
+        let finding =
+            finding.shown_by(each_with_signs(&unread, |it| self.absence(it))).remedy(remedy);
         Some(finding.graded(Grade::Doubt))
     }
 
@@ -285,7 +286,8 @@ impl Cluster<'_> {
         let remedy =
             "Add --ssh, or run `nodetool status` on a node. Stop and replace nothing before that.";
         let finding = about(&unknown, Code::NoAnswer, message)?;
-        let finding = finding.shown_by(each(&unknown, |it| self.absence(it))).remedy(remedy);
+        let finding =
+            finding.shown_by(each_with_signs(&unknown, |it| self.absence(it))).remedy(remedy);
         Some(finding.graded(Grade::Doubt))
     }
 

@@ -28,6 +28,14 @@ pub(crate) fn restart_script(has_leader: Option<bool>, drain: &str) -> String {
     format!("{}{drain}; kill 1", wait.unwrap_or_default())
 }
 
+/// The first fields of the manifest that isolates a pod.
+const POLICY_TYPE: &str = r#""apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy""#;
+
+/// Whether this command of a stored plan applies that manifest.
+pub(crate) fn is_isolation(command: &str) -> bool {
+    command.contains(POLICY_TYPE)
+}
+
 /// Returns the name of the NetworkPolicy that isolates a pod.
 pub(crate) fn policy_of(pod: &str) -> String {
     format!("lost-{pod}")
@@ -56,10 +64,10 @@ pub(crate) fn isolation_by(kubectl: &str, namespace: &str, pod: &str, claims: &[
     let owners =
         if claims.is_empty() { String::new() } else { format!(r#", "ownerReferences": {owners}"#) };
     let name = policy_of(pod);
-    let kind = r#""apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy""#;
     let pods = format!(r#"{{"matchLabels": {{"{NAME_LABEL}": "{pod}"}}}}"#);
     let spec = format!(r#"{{"podSelector": {pods}, "policyTypes": ["Ingress", "Egress"]}}"#);
-    let policy = format!(r#"{{{kind}, "metadata": {{"name": "{name}"{owners}}}, "spec": {spec}}}"#);
+    let policy =
+        format!(r#"{{{POLICY_TYPE}, "metadata": {{"name": "{name}"{owners}}}, "spec": {spec}}}"#);
     format!("{kubectl} apply -n {namespace} -f - <<<'{policy}'")
 }
 

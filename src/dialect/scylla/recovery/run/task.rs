@@ -202,6 +202,15 @@ pub(super) fn running(step: impl Into<String>) -> Wait {
     Wait::on([Blocker::RecoveryStepRunning { step: step.into() }])
 }
 
+/// Describes a long step. A command on machines prints the progress apart, as an event.
+fn with_advance(input: &PlanInput<'_>, step: &str, advance: &Advance) -> String {
+    if input.observed.reach.hosting.is_on_machines {
+        step.to_owned()
+    } else {
+        format!("{step}: {advance}")
+    }
+}
+
 pub(super) fn by_a_person(why: &'static str) -> Wait {
     Wait::on([Blocker::RecoveryNeedsCommand { why }])
 }
@@ -385,7 +394,7 @@ impl Observed<'_> {
                 "{node} has served during this recovery, and does not answer now. Start it. If it \
                  is lost, too, declare that"
             ),
-            (_, Some(advance)) => format!("{title}: {advance}"),
+            (_, Some(advance)) => with_advance(self.input, title, advance),
             _ => format!("{title}. {note}"),
         })
     }
@@ -480,7 +489,7 @@ pub(super) fn paced(
         (Some(it), _) => {
             Wait::on([Blocker::NotDone { action: action.clone(), why: it.error.clone() }])
         }
-        (_, Some(advance)) => running(format!("{action}: {advance}")),
+        (_, Some(advance)) => running(with_advance(input, &action.to_string(), advance)),
         _ => running(action.to_string()),
     };
     let last = recovery.last.as_ref().filter(|it| it.node == *node && it.task == *task);
