@@ -9,6 +9,7 @@ use super::{
     finding::{Finding, RefusalCode},
     journal::{Action, ReplanEvent, ReplanReason},
     observe::{HostId, PodName, UpgradeState},
+    runbook::{Deployment, Runbook},
     setback::Setback,
 };
 use k8s_openapi::jiff::Timestamp;
@@ -62,7 +63,7 @@ impl<'a> Row<'a> {
         self
     }
 
-    /// Sets the page of the manual that says how to end the wait.
+    /// Sets the page of the manual that says how to end the wait. The reasons of ScyllaDB have a [`Runbook`] instead.
     const fn how_to(mut self, page: &'static str) -> Self {
         self.how_to = Some(page);
         self
@@ -153,11 +154,9 @@ blockers! {
     /// carry out a recovery plan. Ends when `spec.approvedRunID` or `recovery.approvedPlanHash` is
     /// set to the value in the message.
     AwaitingApproval { of: Approval }: ByDecision => match of {
-        Approval::Run { .. } | Approval::Topology { .. } | Approval::Roll { .. } | Approval::Schema { .. } | Approval::Release { .. } => row(of.to_string()),
+        Approval::Run { .. } | Approval::Topology { .. } | Approval::Roll { .. } | Approval::Schema { .. } | Approval::Release { .. }
+        | Approval::DatabaseRecovery { .. } => row(of.to_string()),
         Approval::Plan { .. } => row(of.to_string()).page("Approve"),
-        Approval::DatabaseRecovery { .. } => {
-            row(of.to_string()).how_to("scylladb/recover")
-        }
     },
     /// `spec.cancel` was set after the point of no return, and the upgrade continues. Ends when
     /// `spec.cancel` is unset.
@@ -174,60 +173,60 @@ blockers! {
         finding.message.clone()
     } else {
         format!("{}: {}", finding.nodes.join(", "), finding.message)
-    }).how_to("scylladb/findings"),
+    }),
     /// Some pods of a StatefulSet do not have its present pod template yet. Ends when the rolling
     /// restart that replaces them is finished.
     RollUnderWay { set: String }: ByItself => row(format!(
         "some pods of the StatefulSet {set} do not have its present pod template yet: wait until a \
          rolling restart has recreated them, or recreate them yourself"
-    )).how_to("scylladb/upgrade"),
+    )),
     /// A ScyllaDB pod that `spec.roll` has evicted is not back yet. Ends when it serves, all nodes see it
     /// up, and it has caught up in group 0.
-    RollWaits { why: String }: ByItself => row(format!("the roll waits for {why}")).how_to("scylladb/upgrade"),
+    RollWaits { why: String }: ByItself => row(format!("the roll waits for {why}")),
     /// Another writer has reverted the same change of `scylla.yaml` or of a pod template again and again, so the
     /// operator no longer repeats it. Ends when the object has the change, or when that writer is
     /// [suspended](gitops.md#if-a-change-is-reverted).
     ChangeReverted { action: Action, cure: String }: ByRepair => row(format!(
         "another writer keeps reverting this change: {action}. {cure}. Restart no node until then"
-    )).how_to("operator/gitops"),
+    )),
     /// The next step depends on the `scylla.yaml` with which a ScyllaDB node would start. Ends when its
     /// ConfigMap can be read.
     ConfigurationUnread { node: PodName, why: String }: ByItself => row(format!(
         "the next step needs scylla.yaml of {node}, which cannot be read: {why}"
     )).of(node),
     /// The next ScyllaDB pod of `spec.roll` must not stop. Ends when the cause in the message does.
-    StopRefused { why: String }: ByItself => row(format!("the next pod must not stop now: {why}")).how_to("scylladb/upgrade"),
+    StopRefused { why: String }: ByItself => row(format!("the next pod must not stop now: {why}")),
     /// No ScyllaDB pod of `spec.roll` may stop, although all nodes are up. Ends when a person has made the change
     /// in the message.
-    StopNeedsChange { why: String }: ByRepair => row(format!("the next pod must not stop: {why}")).how_to("scylladb/upgrade"),
+    StopNeedsChange { why: String }: ByRepair => row(format!("the next pod must not stop: {why}")),
     /// A ScyllaDB pod that `spec.roll` has evicted is not back after 30 minutes, or still forces gossip. Ends
     /// when it serves without that key.
     RollFailed { pod: String, why: String }: ByRepair => row(format!(
         "{pod} has failed after its restart, so no further pod stops: {why}. Read its log with \
          `kubectl logs --all-containers {pod}`, also with --previous, and fix the cause. Then delete the pod once \
          `kubectl group0 ok-to-stop {pod}` says yes"
-    )).how_to("scylladb/upgrade"),
+    )),
     /// With `spec.rollout`, a pod starts, clients are counted, or `spec.pacing` applies. Ends by itself, or with
     /// `RolloutHalted`.
     RolloutWaits { why: String }: AsSpecified => row(format!("the rollout waits for {why}")),
     /// The new image or `scylla.yaml` must reach no further pod. Ends with the commit that the message names.
-    RolloutRefused { why: String }: ByRepair => row(format!("no pod gets the change: {why}")).how_to("scylladb/rollout"),
+    RolloutRefused { why: String }: ByRepair => row(format!("no pod gets the change: {why}")),
     /// `spec.rollout` is on, but the StatefulSet lacks `OnDelete`, or the `ScyllaCluster` lacks the readiness gate. Ends when
     /// it has that.
-    RolloutUnguarded { why: String }: ByRepair => row(format!("spec.rollout guards nothing yet: {why}")).how_to("scylladb/rollout"),
+    RolloutUnguarded { why: String }: ByRepair => row(format!("spec.rollout guards nothing yet: {why}")),
     /// A pod has failed with the new image or `scylla.yaml`. Ends when the change is reverted or corrected.
     RolloutHalted { pod: String, why: String, way: String }: ByRepair => row(format!(
         "the rollout has halted at {pod}: {why}. {way}"
-    )).how_to("scylladb/rollout"),
+    )),
     /// scylla-operator may replace a node by itself. If it did so during the upgrade, both the
     /// replacement and the upgrade would hang. Ends when automatic replacement is turned off.
     NodesReplaced { set: String, remedy: String }: ByRepair => row(format!(
         "scylla-operator may replace nodes of the StatefulSet {set} by itself: {remedy}"
-    )).how_to("scylladb/upgrade"),
+    )),
     /// A repair or a topology change is under way on a node. Ends when it is finished.
     WorkUnderWay { node: PodName, what: String }: ByItself => row(format!(
         "{node} reports that {what}: wait until this is finished"
-    )).of(node).how_to("scylladb/upgrade"),
+    )).of(node),
     /// Too few nodes have received recent heartbeats from the members listed in the message. Before
     /// the topology moves to Raft, heartbeats must prove that every member is alive. Ends by itself
     /// if the listed members are alive.
@@ -235,7 +234,7 @@ blockers! {
         "waiting for heartbeats to prove that these hosts are alive: {}. If one of them is down, \
          start it",
         hosts.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
-    )).how_to("scylladb/upgrade"),
+    )),
     /// The operator has asked a node to move the topology to Raft, but no node reports the move
     /// yet. Ends by itself, when a node reports the move. If no node does so by the time in the
     /// message, the operator repeats the request.
@@ -262,27 +261,27 @@ blockers! {
         why.clone()
     } else {
         format!("{}: {why}", nodes.join(", "))
-    }).how_to("scylladb/recover"),
+    }),
     /// A ScyllaDB cluster has permanently lost the majority of its voters, and people must carry
     /// out the recovery plan. Ends when they have done so. Also ends when `recovery.carryOut` is
     /// set, provided that the operator is able to carry out the plan itself.
     RecoveryByHand { why: &'static str }: ByRepair => row(format!(
         "group 0 has lost its majority and needs a recovery: run group0-operator recovery-plan and \
          follow the steps that it prints; {why}"
-    )).how_to("scylladb/recover"),
+    )),
     /// The operator carries out the recovery of a ScyllaDB cluster, but leaves the command in
     /// `status.recovery.due` to a person. Ends when the nodes show its effect.
     RecoveryNeedsCommand { why: &'static str }: ByRepair => row(format!(
         "the recovery waits for a person: {why}"
-    )).how_to("scylladb/recover"),
+    )),
     /// A step in the recovery of a ScyllaDB cluster has failed, and is not repeated. Ends when a person
     /// has done what the message says.
-    RecoveryStepFailed { setback: Setback }: ByRepair => row(setback.to_string()).how_to("scylladb/recover"),
+    RecoveryStepFailed { setback: Setback }: ByRepair => row(setback.to_string()),
     /// The operator waits for the effect of a step in the recovery of a ScyllaDB cluster. Removing
     /// a node or starting a node may take hours. Ends when the nodes show the effect.
     RecoveryStepRunning { step: String }: AsSpecified => row(format!(
         "{STEP_RUNS}{step}"
-    )).how_to("scylladb/recover"),
+    )),
 
     /// A node reports that another operator process with a newer epoch has taken over, so this
     /// process has stopped acting. Ends by itself, when an operator process takes over again with
@@ -714,7 +713,24 @@ impl Blocker {
     /// Returns the page of the manual that says how to end the wait, for
     /// [`manual::link`](crate::model::manual::link).
     pub fn how_to(&self) -> Option<&'static str> {
-        self.row().how_to
+        self.how_to_on(Deployment::Pods)
+    }
+
+    pub(crate) fn how_to_on(&self, deployment: Deployment) -> Option<&'static str> {
+        let runbook = match self {
+            // These waits are short, and leave nothing to do.
+            Self::RolloutWaits { .. }
+            | Self::TopologyRequested { .. }
+            | Self::TopologySettling { .. } => None,
+            Self::AwaitingApproval { of: Approval::DatabaseRecovery { .. } } => {
+                Some(Runbook::Recovery)
+            }
+            Self::ClusterNotReady { finding } => {
+                Runbook::of(finding.code.name()).or(Runbook::of(self.code()))
+            }
+            _ => Runbook::of(self.code()),
+        };
+        runbook.map(|runbook| runbook.page(deployment)).or_else(|| self.row().how_to)
     }
 
     /// Whether the reason is part of a recovery.

@@ -4,8 +4,6 @@ use std::sync::OnceLock;
 
 /// The page with the findings of `check`.
 pub(crate) const SCYLLA_FINDINGS: &str = "scylladb/findings";
-/// The page on a ScyllaDB cluster that has lost its majority.
-pub(crate) const SCYLLA_RECOVERY: &str = "scylladb/recover";
 
 /// Stands for the path of a page in the URL.
 const PAGE: &str = "{page}";

@@ -25,6 +25,7 @@ pub mod quorum;
 pub(crate) mod report;
 pub(crate) mod request;
 pub(crate) mod rules;
+pub(crate) mod runbook;
 pub mod setback;
 pub(crate) mod short_plan;
 pub(crate) mod text;

@@ -20,6 +20,7 @@ use crate::{
     model::{
         finding::{Finding, Outcome},
         quorum::Quorum,
+        runbook::{Deployment, Runbook},
         text::printable,
     },
 };
@@ -86,7 +87,9 @@ impl CheckReport {
             && verdict.findings.iter().all(|it| it.code.is_ended_by_upgrade())
             && nodes.iter().flat_map(|it| &it.answer).all(|it| !it.is_group0_node());
         let may_go_on = verdict.outcome == Outcome::Ready || is_curable;
-        let page = if matches!(shell, Shell::Machine) { "upgrade" } else { "upgrade-kubernetes" };
+        let deployment =
+            if matches!(shell, Shell::Machine) { Deployment::Machines } else { Deployment::Pods };
+        let page = Runbook::Upgrade.page(deployment);
         let answers = nodes.iter().filter_map(|it| it.answer.as_ref().ok()).filter(|_| may_go_on);
         Self {
             cluster: nodes.iter().find_map(|node| Some(node.answer.as_ref().ok()?.cluster.clone())),
@@ -99,7 +102,7 @@ impl CheckReport {
             next,
             route: route::of(answers, USUAL_END, !matches!(shell, Shell::Machine)),
             route_command: None,
-            command: is_curable.then(|| format!("group0-operator explain scylladb/{page}")),
+            command: is_curable.then(|| format!("group0-operator explain {page}")),
         }
     }
 

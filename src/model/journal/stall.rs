@@ -1,6 +1,6 @@
 //! The kinds of stalls, by the names that status, metrics and the manual use.
 
-use crate::model::manual::{SCYLLA_FINDINGS, SCYLLA_RECOVERY};
+use crate::model::runbook::{Deployment, Runbook};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -13,6 +13,10 @@ macro_rules! stall_classes {
         impl StallClass {
             /// Every class.
             pub const ALL: &[Self] = &[$(Self::$name),+];
+
+            const fn name(self) -> &'static str {
+                match self { $(Self::$name => stringify!($name),)+ }
+            }
         }
     };
 }
@@ -67,13 +71,10 @@ impl StallClass {
 
     /// Returns the page of the manual about a class that only ScyllaDB clusters have.
     pub const fn scylla_page(self) -> Option<&'static str> {
-        match self {
-            Self::NodeUnreachable
-            | Self::MoveBlocked
-            | Self::MoveStuck
-            | Self::ClusterUnhealthy => Some(SCYLLA_FINDINGS),
-            Self::RecoveryStuck => Some(SCYLLA_RECOVERY),
-            _ => None,
+        match (self, Runbook::of(self.name())) {
+            // Both dialects can lose their quorum.
+            (Self::QuorumLost, _) | (_, None) => None,
+            (_, Some(runbook)) => Some(runbook.page(Deployment::Pods)),
         }
     }
 

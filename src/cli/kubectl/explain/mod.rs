@@ -18,6 +18,7 @@ use crate::{
         journal::{StallClass, Step},
         manual::{SCYLLA_FINDINGS, is_for_scylla},
         plan::runbook,
+        runbook::Deployment,
     },
 };
 use pages::{PAGES, page};
@@ -92,6 +93,15 @@ pub(super) fn explain_for(
     dialect: Option<Dialect>,
     layout: Layout,
 ) -> Result<String, String> {
+    explain_on(Deployment::Pods, topic, dialect, layout)
+}
+
+fn explain_on(
+    deployment: Deployment,
+    topic: &str,
+    dialect: Option<Dialect>,
+    layout: Layout,
+) -> Result<String, String> {
     let named = topics().into_iter().find(|name| name.eq_ignore_ascii_case(topic));
     let section =
         || Some(pages::moved(topic).unwrap_or(topic).to_owned()).filter(|it| page(it).is_some());
@@ -135,7 +145,7 @@ pub(super) fn explain_for(
         }
         Some(Dialect::ScyllaDb) => {
             let meaning = scylla::meaning(&name);
-            let path = scylla::page_about(&name);
+            let path = scylla::page_about(&name, deployment);
             if path == SCYLLA_FINDINGS && !meaning.is_empty() {
                 // The rest of that page is about other findings.
                 let _ = write!(text, "{meaning}\nAll findings: `{NAME} explain {path}`\n");
@@ -171,12 +181,14 @@ pub(super) fn for_machines(
     let code = scylla::codes()
         .find(|it| it.0.eq_ignore_ascii_case(topic) && dialect != Some(Dialect::Group0));
     let Some((name, ..)) = code else {
-        return explain_for(topic, dialect, layout).map(renamed).map_err(renamed);
+        return explain_on(Deployment::Machines, topic, dialect, layout)
+            .map(renamed)
+            .map_err(renamed);
     };
     let mut text = format!(
         "# {name}\n{}\nMore: `{OWN} {}`\n",
         scylla::meaning(name),
-        scylla::page_about(name)
+        scylla::page_about(name, Deployment::Machines)
     );
     if dialect.is_none() && has_topic(Dialect::Group0, name) {
         let _ = write!(
@@ -320,6 +332,19 @@ mod tests {
             let text = for_machines(topic, None, LAYOUT).unwrap_or_else(|error| error);
             assert!(!text.contains("kubectl"), "{text}");
         }
+    }
+
+    #[test]
+    fn each_platform_gets_its_own_runbook() {
+        for topic in ["QuorumLost", "RecoveryStuck", "RecoveryRefused"] {
+            let in_pods = explain_for(topic, Some(Dialect::ScyllaDb), LAYOUT).unwrap();
+            assert!(in_pods.contains("kubectl group0 recover"), "{in_pods}");
+            assert!(!in_pods.contains("--ssh"), "{in_pods}");
+        }
+        assert!(for_machines(Some("RecoveryRefused"), None, LAYOUT).unwrap().contains("--ssh"));
+
+        let refusal = Blocker::StopRefused { why: String::new() };
+        assert_eq!(refusal.how_to(), Some("scylladb/upgrade-kubernetes"));
     }
 
     #[test]

@@ -3,34 +3,12 @@
 
 use super::pages::page;
 use crate::model::{
-    journal::StallClass,
-    manual::{SCYLLA_FINDINGS, SCYLLA_RECOVERY},
+    manual::SCYLLA_FINDINGS,
+    runbook::{Deployment, Runbook},
 };
 
-/// The reasons that only the upgrade of a ScyllaDB cluster has, each with its page.
-const REASONS: [(&str, &str); 17] = [
-    ("ClusterNotReady", SCYLLA_FINDINGS),
-    ("NodeNeeded", OVERVIEW),
-    ("NodesReplaced", OVERVIEW),
-    ("NoProofOfLife", OVERVIEW),
-    ("RecoveryByHand", IN_PODS),
-    ("RecoveryNeedsCommand", IN_PODS),
-    ("RecoveryRefused", IN_PODS),
-    ("RecoveryStepFailed", IN_PODS),
-    ("RecoveryStepRunning", IN_PODS),
-    ("RollUnderWay", OVERVIEW),
-    ("RolloutHalted", ROLLOUT),
-    ("RolloutRefused", ROLLOUT),
-    ("RolloutUnguarded", ROLLOUT),
-    ("RolloutWaits", ROLLOUT),
-    ("TopologyRequested", OVERVIEW),
-    ("TopologySettling", OVERVIEW),
-    ("WorkUnderWay", OVERVIEW),
-];
-/// The page for every other topic.
-const OVERVIEW: &str = "scylladb/upgrade-kubernetes";
-const ROLLOUT: &str = "scylladb/rollout";
-const IN_PODS: &str = "scylladb/recover-kubernetes";
+/// The reasons with a runbook that `group0-node` has, too.
+const OF_BOTH_DIALECTS: [&str; 2] = ["ChangeReverted", "QuorumLost"];
 
 /// Returns the codes of `check` and `recovery-plan`, each with its meaning and its page. They are
 /// the first cells of the tables whose first heading is `code`.
@@ -48,11 +26,7 @@ pub fn codes() -> impl Iterator<Item = (&'static str, &'static str, &'static str
 
 /// Whether this reason or stall class occurs only in ScyllaDB clusters.
 pub fn is_own_reason(name: &str) -> bool {
-    REASONS.iter().any(|(reason, _)| *reason == name) || stall_page(name).is_some()
-}
-
-fn stall_page(name: &str) -> Option<&'static str> {
-    StallClass::named(name)?.scylla_page()
+    Runbook::of(name).is_some() && !OF_BOTH_DIALECTS.contains(&name)
 }
 
 /// Returns what a code means, as paragraphs. Empty for other topics.
@@ -66,25 +40,28 @@ pub fn meaning(name: &str) -> String {
 }
 
 /// Returns the page about a topic.
-pub fn page_about(name: &str) -> &'static str {
-    let of_reason = REASONS.iter().find(|(reason, _)| *reason == name).map(|(_, page)| *page);
-    let of_code = || codes().find(|(code, ..)| *code == name).map(|(.., page)| page);
-    if name == "QuorumLost" {
-        SCYLLA_RECOVERY
-    } else {
-        of_reason.or(stall_page(name)).or_else(of_code).unwrap_or(OVERVIEW)
+pub fn page_about(name: &str, deployment: Deployment) -> &'static str {
+    if let Some(runbook) = Runbook::of(name) {
+        return runbook.page(deployment);
+    }
+    match codes().find(|(code, ..)| *code == name) {
+        Some((.., page)) => page,
+        None => Runbook::Upgrade.page(deployment),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::blocker::Blocker;
+    use crate::model::{blocker::Blocker, journal::StallClass, runbook::BY_REASON};
 
     #[test]
     fn each_reason_of_a_rollout_leads_to_its_runbook() {
         let reasons = Blocker::REFERENCE.iter().filter(|it| it.0.starts_with("Rollout"));
-        assert_eq!(reasons.map(|it| page_about(it.0)).collect::<Vec<_>>(), [ROLLOUT; 4]);
+        assert_eq!(
+            reasons.map(|it| page_about(it.0, Deployment::Pods)).collect::<Vec<_>>(),
+            ["scylladb/rollout"; 4]
+        );
     }
 
     #[test]
@@ -101,6 +78,16 @@ mod tests {
             told.sort_unstable();
             assert_eq!(told, variants, "{path}");
         }
-        assert!(REASONS.iter().all(|(name, _)| Blocker::REFERENCE.iter().any(|it| it.0 == *name)));
+    }
+
+    #[test]
+    fn each_row_of_the_runbooks_has_a_reason_and_its_pages() {
+        for (name, runbook) in BY_REASON {
+            let is_blocker = Blocker::REFERENCE.iter().any(|(code, ..)| code == name);
+            assert!(is_blocker || StallClass::named(name).is_some(), "{name}");
+            for deployment in [Deployment::Machines, Deployment::Pods] {
+                assert!(page(runbook.page(deployment)).is_some(), "{name}");
+            }
+        }
     }
 }

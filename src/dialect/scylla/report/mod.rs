@@ -22,11 +22,11 @@ use crate::model::{
     crd::{NodeRaft, Run},
     finding::Code,
     journal::{DatabaseRecovery, TurnStage},
-    manual::SCYLLA_RECOVERY,
     observe::{NodeFacts, Part, PodName},
     plan::Plan,
     quorum::Quorum,
     report::{ClusterReport, NodeAnswer, NodeReport, Preparation, RecoveryReport, recovery_id},
+    runbook::Deployment,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use std::collections::BTreeSet;
@@ -69,19 +69,16 @@ pub(super) fn report(plan: &Plan, observed: &Observation) -> ClusterReport {
         is_degraded: observed.is_degraded(ScyllaNode::is_normal),
         eta: plan.journal.roll.as_ref().and_then(crate::model::journal::Roll::estimated_end),
         synchronize_window_millis: None,
-        page: plan.report.blockers.iter().find_map(page).map(str::to_owned),
+        page: page(plan, observed).map(str::to_owned),
         recovery: recovery(plan),
         preparation: Some(preparation(plan, observed)),
     }
 }
 
-fn page(why: &Blocker) -> Option<&'static str> {
-    match why {
-        Blocker::ClusterNotReady { finding } if finding.code == Code::QuorumLost => {
-            Some(SCYLLA_RECOVERY)
-        }
-        other => other.how_to(),
-    }
+fn page(plan: &Plan, observed: &Observation) -> Option<&'static str> {
+    let deployment =
+        if observed.reach.hosting.is_on_machines { Deployment::Machines } else { Deployment::Pods };
+    plan.report.blockers.iter().find_map(|blocker| blocker.how_to_on(deployment))
 }
 
 /// A voter that the operator cannot read counts if a node sees it up.
