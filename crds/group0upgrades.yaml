@@ -1420,6 +1420,11 @@ spec:
                       spec.recovery.approvedPlanHash.
                     maxLength: 128
                     type: string
+                  running:
+                    description: "For ScyllaDB clusters only: the work whose end the recovery waits for."
+                    maxLength: 1024
+                    nullable: true
+                    type: string
                   startedAt:
                     description: When the plan was made.
                     format: date-time

@@ -17,10 +17,6 @@ use std::fmt;
 
 pub use super::approval::Approval;
 
-/// The start of the message of `RecoveryStepRunning`.
-pub(crate) const STEP_RUNS: &str =
-    "the recovery of group 0 waits for the end of this step, which may take hours: ";
-
 /// The way in which a wait ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Ends {
@@ -280,7 +276,7 @@ blockers! {
     /// The operator waits for the effect of a step in the recovery of a ScyllaDB cluster. Removing
     /// a node or starting a node may take hours. Ends when the nodes show the effect.
     RecoveryStepRunning { step: String }: AsSpecified => row(format!(
-        "{STEP_RUNS}{step}"
+        "the recovery of group 0 waits for the end of this step, which may take hours: {step}"
     )),
 
     /// A node reports that another operator process with a newer epoch has taken over, so this

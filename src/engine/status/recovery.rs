@@ -16,6 +16,7 @@ const MAX_LINES: usize = 256;
 const MAX_LINE_CHARS: usize = 512;
 const MAX_DUE: usize = 100;
 const MAX_TABLES: usize = 1000;
+const MAX_RUNNING_CHARS: usize = 1024;
 const MAX_BLOCKED: usize = 32;
 
 /// The status of the present or the last recovery, or of one that is refused. `None` if there was
@@ -32,7 +33,12 @@ pub(super) fn shown(plan: &Plan, cluster: &ClusterReport) -> Option<RecoveryStat
                 .into(),
         );
     }
+    let running = match plan.report.blockers.first() {
+        Some(Blocker::RecoveryStepRunning { step }) => Some(cut(step, MAX_RUNNING_CHARS)),
+        _ => None,
+    };
     Some(RecoveryStatus {
+        running,
         step: recovery.step.clone(),
         plan: lines,
         plan_hash: recovery.hash.clone(),

@@ -202,6 +202,10 @@ pub struct RecoveryStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 1000), inner(length(max = 512)))]
     pub to_restore: Vec<String>,
+    /// For ScyllaDB clusters only: the work whose end the recovery waits for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 1024))]
+    pub running: Option<String>,
 }
 
 /// A command that the operator leaves to a person.

@@ -17,7 +17,7 @@ use crate::{
     cli::terminal::{self, text_width},
     dialect::scylla::recovery::pods::is_isolation,
     model::{
-        blocker::{BlockerKind, STEP_RUNS},
+        blocker::BlockerKind,
         crd::{DueCommand, Group0Upgrade, OtherWriter},
         error::Error,
         outline,
@@ -145,12 +145,7 @@ impl Run<'_> {
                 Next::Follow => self.say(&format!(
                     "{}: {}",
                     recovery.step,
-                    status
-                        .message
-                        .trim_start_matches(STEP_RUNS)
-                        .split("; see ")
-                        .next()
-                        .unwrap_or_default()
+                    recovery.running.as_ref().unwrap_or(&status.message)
                 )),
                 // The command of an outdated failure would delete the disk of the next attempt.
                 Next::Failed if !has_followed && patient_since.elapsed() < STATUS_LAG => {

@@ -191,6 +191,10 @@ fn a_survivor_that_answers_while_its_pod_ends_is_reported_as_restarting() {
     });
     world.story.ending = Some(restarted.unwrap());
     assert_eq!(world.go_on(), (0, "RecoveryStepRunning".into()));
+    let status = world.api.object.status.unwrap();
+    let running = status.recovery.unwrap().running.unwrap();
+    assert!(running.starts_with("restart db-"), "{running}");
+    assert!(status.message.contains("see scylladb/recover-kubernetes"), "{}", status.message);
 }
 
 #[test]
