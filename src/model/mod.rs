@@ -7,6 +7,8 @@
 pub mod act;
 mod approval;
 pub mod blocker;
+#[cfg(feature = "simulation")]
+pub mod builders;
 pub mod crd;
 pub mod error;
 pub mod finding;

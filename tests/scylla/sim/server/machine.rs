@@ -2,9 +2,9 @@
 //! server again. As with ScyllaDB's own unit, a server that refuses to start stays down.
 
 use super::{Cluster, FORMER, Family, Host, Millis, Role, SECOND, Topology, leader};
-use group0_operator::model::observe::{Configuration, Inspection};
+use group0_operator::model::{builders, observe::Inspection};
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, fmt::Display, sync::Arc};
+use std::{collections::BTreeMap, fmt::Display};
 
 pub const GOSSIP_KEY: &str = "force_gossip_topology_changes";
 
@@ -49,10 +49,7 @@ impl Machine {
 pub fn inspection(file: &BTreeMap<String, impl Display>) -> Inspection {
     let text =
         file.iter().flat_map(|(key, value)| format!("{key}: {value}\n").into_bytes()).collect();
-    Inspection {
-        configuration: Some(Ok(Arc::new(Configuration::new("scylla.yaml".into(), text)))),
-        ..Inspection::default()
-    }
+    builders::inspection(text).build()
 }
 
 pub fn disables_raft(file: &File, release: Option<Family>) -> bool {

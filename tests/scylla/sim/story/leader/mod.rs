@@ -21,9 +21,10 @@ use group0_operator::{
     engine::{act::Platform as _, reconcile::Reconciled},
     model::{
         act::{Failure, Stored},
+        builders,
         crd::DueKind,
         journal::Action,
-        observe::{Fence, Home, HostId, Hosting, Part, PodState, Reach, Seeding, Traces},
+        observe::{Fence, HostId, Part, PodState, Reach, Seeding},
     },
 };
 use group0_testkit::{dice::Dice, observed::known};
@@ -264,31 +265,20 @@ impl Story for Leader {
         });
         let home = |(of, host): (usize, &Host)| {
             let claims = vec![tasks::claim(of, host.id)];
-            let traces = Traces {
-                noted: Some(HostId(host.id)),
-                addresses: vec![host.address().parse().unwrap()],
-            };
-            let creation = (world.story.deleted == Some(of)).then(|| "kubectl create".into());
-            (
-                pod_name(of),
-                Home {
-                    claims,
-                    inspection: Some(inspection(&world.cluster.settings)),
-                    traces,
-                    creation,
-                    fence: world.story.fence.clone().filter(|_| world.is_lost(of)),
-                    seeding: (world.story.seed == Some(of)).then_some(Seeding::InTemplate),
-                    is_managed: world.story.is_managed,
-                    ..Home::default()
-                },
-            )
+            let home = builders::home()
+                .claims(claims)
+                .inspection(inspection(&world.cluster.settings))
+                .traces(HostId(host.id), host.address().parse().unwrap())
+                .creation((world.story.deleted == Some(of)).then(|| "kubectl create".to_owned()))
+                .fence(world.story.fence.clone().filter(|_| world.is_lost(of)))
+                .seeding((world.story.seed == Some(of)).then_some(Seeding::InTemplate))
+                .is_managed(world.story.is_managed);
+            (pod_name(of), home.build())
         };
-        let hosting = Hosting {
-            job_pods: world.story.job_pods.clone(),
-            refused_write: world.story.refused_write.clone(),
-            homes: hosts().map(home).collect(),
-            ..Hosting::default()
-        };
+        let hosting = builders::hosting(hosts().map(home))
+            .job_pods(world.story.job_pods.clone())
+            .refused_write(world.story.refused_write.clone())
+            .build();
         world.api.observe(pods, Reach { hosting, ..Reach::default() }, "v1")
     }
 

@@ -18,8 +18,9 @@ use group0_operator::{
     engine::act::Platform as _,
     model::{
         act::Failure,
+        builders::{self, Builder},
         journal::{Action, DatabaseTask, MaintenanceTask, Write},
-        observe::{Home, HostId, InEffect, Inspection, Mishap, Part, PodName, Service, Traffic},
+        observe::{Home, HostId, Inspection, Part, PodName, Service},
     },
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -45,22 +46,16 @@ impl simulation::World for World<Upgrade> {
         let is_stranded =
             self.survivors().any(|it| it.group().is_none() && it.machine.error.is_some());
         self.arm([(Trap::Stranded, is_stranded)]);
-        let home = |it: &Host| Home {
-            host: Some(HostId(it.id)),
-            wants_replacement: self.lost.contains(&it.id),
-            traffic: Some(self.story.errors.ok_or_else(|| "no metrics".into()).map(|errors| {
-                Traffic {
-                    millis: 5_000,
-                    requests: 100,
-                    errors: [(
-                        "invalid".into(),
-                        if it.machine.loaded.contains_key(SETTING) { errors } else { 2 },
-                    )]
-                    .into(),
-                    ..Traffic::default()
-                }
-            })),
-            ..Home::default()
+        let home = |host: &Host| {
+            let traffic = self.story.errors.map(|errors| {
+                let errors = if host.machine.loaded.contains_key(SETTING) { errors } else { 2 };
+                builders::traffic(5_000, 100, [("invalid", errors)])
+            });
+            builders::home()
+                .host(HostId(host.id))
+                .wants_replacement(self.lost.contains(&host.id))
+                .traffic(traffic.ok_or_else(|| "no metrics".to_owned()))
+                .build()
         };
         self.cluster
             .hosts
@@ -75,11 +70,7 @@ impl simulation::World for World<Upgrade> {
         let of = node.ordinal as usize;
         let host @ Host { machine, .. } = &self.cluster.hosts[of];
         if self.is_lost(of) {
-            return Inspection {
-                fault: Some("no route".into()),
-                configuration: Some(Err("no route".into())),
-                ..Inspection::default()
-            };
+            return builders::failed_inspection("no route");
         }
         let service = match &machine.error {
             Some(error) => Service::Ended(error.into()),
@@ -90,23 +81,15 @@ impl simulation::World for World<Upgrade> {
             .loaded
             .get(SETTING)
             .map_or(["default", "float", "0"], |it| ["config", "float", it]);
-        let in_effect = host.is_normal(self.now).then(|| InEffect {
-            started: self.started(of),
-            rows: [(SETTING.into(), row.map(Into::into))].into(),
-        });
-        let mishap = machine.crashed_at.map(|at| Mishap {
-            at: self.now() - SignedDuration::from_millis(self.now - at),
-            is_crash: true,
-            text: "it has crashed".into(),
-        });
-        Inspection {
-            service: Some(service),
-            in_effect,
-            mishap,
-            shows_crashes_since: machine.booted_at.or(Some(Timestamp::MIN)),
-            claim: Some(self.claim(of)),
-            ..machine::inspection(&machine.file)
+        let mut inspection = Builder::extending(machine::inspection(&machine.file))
+            .service(service)
+            .crashed_at(self.crashed_at(host))
+            .shows_crashes_since(machine.booted_at.unwrap_or(Timestamp::MIN))
+            .claim(self.claim(of));
+        if host.is_normal(self.now) {
+            inspection = inspection.in_effect(self.started(of), SETTING, row);
         }
+        inspection.build()
     }
 
     async fn apply(&mut self, action: &Action) -> Result<(), Failure> {
@@ -171,6 +154,10 @@ impl simulation::World for World<Upgrade> {
 }
 
 impl World<Upgrade> {
+    pub(super) fn crashed_at(&self, host: &Host) -> Option<Timestamp> {
+        host.machine.crashed_at.map(|at| self.now() - SignedDuration::from_millis(self.now - at))
+    }
+
     /// Never returns if the program is killed after this write.
     async fn survive(&mut self, write: impl FnOnce() -> String) {
         self.note_checkpoint();

@@ -13,30 +13,27 @@ use group0_operator::{
     dialect::Observed,
     model::{
         act::Failure,
+        builders,
         crd::{Group0UpgradeStatus, Phase},
         journal::Action,
-        observe::{Home, Hosting, PodState, Reach},
+        observe::{PodState, Reach},
     },
 };
 use serde_json::json;
+use std::net::IpAddr;
 
 impl World<Upgrade> {
     pub(super) fn observe_pods(&mut self) -> Observed {
         self.note_returns();
         let hosts = || self.cluster.hosts.iter().enumerate();
-        let homes = hosts()
-            .map(|(of, it)| {
-                (
-                    pod_name(of),
-                    Home {
-                        inspection: Some(inspection(&it.machine.file)),
-                        pod_ip: it.address().parse().ok().filter(|_| self.story.broadcasts_pod_ips),
-                        ..Home::default()
-                    },
-                )
-            })
-            .collect();
-        let reach = Reach { hosting: Hosting { homes, ..Hosting::default() }, ..Reach::default() };
+        let homes = hosts().map(|(of, host)| {
+            let mut home = builders::home().inspection(inspection(&host.machine.file));
+            if self.story.broadcasts_pod_ips {
+                home = home.pod_ip(host.address().parse::<IpAddr>().unwrap());
+            }
+            (pod_name(of), home.build())
+        });
+        let reach = Reach { hosting: builders::hosting(homes).build(), ..Reach::default() };
         let pod = |of| {
             let mut pod = self.api.pod(of);
             if self.story.ending == Some(of) {

@@ -10,12 +10,12 @@ use group0_operator::{
     dialect::Observed,
     model::{
         act::Failure,
+        builders::{self, Builder},
         crd::Group0UpgradeStatus,
         journal::{Action, MaintenanceTask},
-        observe::{Image, InEffect, Mishap, Part, PodState, Traffic},
+        observe::{Part, PodState},
     },
 };
-use k8s_openapi::jiff::SignedDuration;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::collections::BTreeSet;
@@ -68,28 +68,17 @@ impl World<Upgrade> {
                     value.state = PodState::Broken("ErrImagePull".into());
                 }
             }
-            home.image = Image {
-                changes: own != next,
-                release: Some(own.into()),
-                next_release: Some(next.into()),
-            };
             let errors = self.story.errors.filter(|_| machine.loaded.contains_key(SETTING));
-            home.traffic = Some(Ok(Traffic {
-                millis: 8_000,
-                requests: 4_000,
-                errors: errors.map(|it| ("write_timeout".into(), 40 * it)).into_iter().collect(),
-                ..Traffic::default()
-            }));
-            let seen = home.inspection.as_mut().unwrap();
-            seen.in_effect = Some(InEffect {
-                started: self.now(),
-                rows: [(SETTING.into(), ["default", "float", "0"].map(Into::into))].into(),
-            });
-            seen.mishap = machine.crashed_at.map(|at| Mishap {
-                at: self.now() - SignedDuration::from_millis(self.now - at),
-                is_crash: true,
-                text: "it has crashed".into(),
-            });
+            let traffic =
+                builders::traffic(8_000, 4_000, errors.map(|it| ("write_timeout", 40 * it)));
+            let inspection = Builder::extending(home.inspection.take().unwrap())
+                .in_effect(self.now(), SETTING, ["default", "float", "0"])
+                .crashed_at(self.crashed_at(host));
+            *home = Builder::extending(home.clone())
+                .images(own, next)
+                .traffic(Some(Ok(traffic)))
+                .inspection(inspection.build())
+                .build();
         }
         observed
     }
