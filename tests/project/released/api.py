@@ -2,11 +2,12 @@
 """Lists the public Rust API of the workspace, and compares it with that of former releases.
 
     api.py record [--paths]    prints the API of the workspace in the current folder
-    api.py check RELEASE...    compares it with api.txt in each of these folders
+    api.py check RELEASE...    compares it with api.txt in each of these folders, and with api-additions.txt
     api.py uses RELEASE        prints Rust code that imports each path of its api.txt
 
 A line of api.txt is `PATH` or `PATH: SIGNATURE`. In a signature, one of our types is `{PATH}`. Two
 such paths are equal if they lead to the same type today, so a type may move or be renamed.
+`PATH: exhaustive` says that a user can write a literal of the type, or a pattern without `..` or `_`.
 
 The source is the JSON of rustdoc, which includes hidden items and those that macros define.
 """
@@ -30,6 +31,11 @@ TRAITS = set(
     "Clone Copy Debug Default Deserialize Display Eq Error From FromStr Hash Ord PartialEq Send "
     "Serialize Sync TryFrom".split()
 )
+# The structs that this type shows in its schema may gain public fields.
+CRD = "group0_operator::model::crd::Group0Upgrade"
+ADDITIONS = "api-additions.txt"
+# A longer list is a new API, which needs a decision of its own.
+ADDITIONS_MAX = 10
 # Only rustdoc gets RUSTC_BOOTSTRAP. If Cargo saw it, it would build all dependencies again.
 RUSTDOC = """#!/bin/sh
 RUSTC_BOOTSTRAP=1 exec rustdoc "$@" -Zunstable-options --output-format json --document-hidden-items
@@ -145,11 +151,50 @@ class Api:
             case _:
                 return kind
 
+    def is_exhaustive(self, key: Key) -> bool:
+        """Whether a type or a variant shows all its members, and reserves no right to gain more."""
+        item, kind = self.item(key), self.kind(key)
+        if kind not in ("struct", "enum", "variant") or "non_exhaustive" in item["attrs"]:
+            return False
+        match item["inner"][kind].get("kind"):
+            case {"tuple": fields}:
+                return None not in fields
+            case {"plain": shape} | {"struct": shape}:
+                return not shape["has_stripped_fields"]
+            case _:
+                return True
+
+    def crd_fields(self, path: str = CRD) -> Iterator[str]:
+        """Returns the path of each field of the CRD. The journal lies outside its module, and has no schema."""
+        key = self.types.get(path)
+        if not key or self.kind(key) != "struct":
+            return
+        if "crd" not in self.crates[key[0]]["paths"][str(key[1])]["path"]:
+            return
+        match self.item(key)["inner"]["struct"]["kind"]:
+            case {"plain": {"fields": numbers}}:
+                for number in numbers:
+                    field = self.item((key[0], number))
+                    yield f"{self.names[key]}::{field['name']}"
+                    for inner in re.findall(r"\{([\w:]+)\}", self.show(key[0], field["inner"]["struct_field"])):
+                        yield from self.crd_fields(inner)
+
+    def identity(self, path: str) -> str:
+        """Returns the same path for a name, by whichever path its module or its type is reached."""
+        parent, _, name = path.rpartition("::")
+        if not parent:
+            return path
+        if parent in self.types:
+            return f"{self.names[self.types[parent]]}::{name}"
+        return f"{self.identity(parent)}::{name}"
+
     def signatures(self, path: str, key: Key) -> Iterator[str]:
         """Returns the lines of an item and of its members."""
         crate, kind = key[0], self.kind(key)
         value = self.item(key)["inner"][kind]
         members = []
+        if self.is_exhaustive(key):
+            yield f"{path}: exhaustive"
         match kind:
             case "function":
                 inputs = self.show(crate, {"tuple": [it for _, it in value["sig"]["inputs"]]})
@@ -209,17 +254,59 @@ def unpacked(line: str) -> list[str]:
     return [f"{path}: impl {name}" for name in names.split(" & ")] if names else [line]
 
 
+def recorded_lines(release: Path) -> list[str]:
+    return [line for entry in entries(release / "api.txt") for line in unpacked(entry)]
+
+
 def complaints(api: Api, release: Path) -> Iterator[str]:
-    today = api.lines(only_paths=False)
-    recorded = [line for entry in entries(release / "api.txt") for line in unpacked(entry)]
+    recorded = recorded_lines(release)
     if not recorded:
         yield f"{release.name} has no api.txt"
     imports = release.parent / f"paths/r{release.name}.rs"
     if not imports.exists() or imports.read_text() != uses(release) or f"mod {imports.stem};" not in imports.with_stem("mod").read_text():
         yield f"{imports} must be the output of `api.py uses`, and a module of its mod.rs"
+    yield from losses(api, recorded, release.name)
+
+
+def losses(api: Api, recorded: list[str], release: str) -> Iterator[str]:
+    today = api.lines(only_paths=False)
     for line in recorded:
-        if api.normal(line) not in today:
-            yield f"{line} of {release.name} is gone or has changed: keep it in the crate's compat.rs"
+        if api.normal(line) in today:
+            continue
+        path, _, signature = line.partition(": ")
+        if signature == "exhaustive" and path in today:
+            yield f"{path} of {release} has gained a private field or #[non_exhaustive], which breaks literals and patterns"
+        else:
+            yield f"{line} of {release} is gone or has changed: keep it in the crate's compat.rs"
+
+
+def functions(lines: set[str]) -> set[str]:
+    return {line.split(": ")[0] for line in lines if re.search(r": (async )?fn\(", line)}
+
+
+def additions(api: Api, recorded: list[str], listed: list[str]) -> Iterator[str]:
+    """Complains of each path that no release had, unless it is listed or a field of the CRD."""
+    released = {line.split(": ")[0] for line in recorded}
+    today = api.lines(only_paths=False)
+    paths = {line.split(": ")[0] for line in today} - released
+    # A new function may have the name of a released field or module.
+    paths |= functions(today) - functions(set(recorded))
+    # The members of a new item are part of that addition.
+    new = {api.identity(path) for path in paths if path.rpartition("::")[0] not in paths}
+    new -= set(api.crd_fields())
+
+    if len(listed) > ADDITIONS_MAX:
+        yield f"{ADDITIONS} has more than {ADDITIONS_MAX} entries"
+    for entry in listed:
+        path, _, reason = entry.partition(": ")
+        if not reason.strip():
+            yield f"{path} has no reason in {ADDITIONS}"
+        elif api.identity(path) not in new:
+            yield f"{path} is no addition: remove it from {ADDITIONS}"
+        new.discard(api.identity(path))
+
+    for path in sorted(new):
+        yield f"{path} is new in the public API: make it pub(crate), or justify it in {ADDITIONS}"
 
 
 def uses(release: Path) -> str:
@@ -253,6 +340,8 @@ def main() -> int:
         case ["check", *releases] if releases:
             api = Api(documented())
             found = [line for release in releases for line in complaints(api, Path(release))]
+            recorded = [line for release in releases for line in recorded_lines(Path(release))]
+            found += additions(api, recorded, entries(Path(__file__).with_name(ADDITIONS)))
             print("\n".join(found))
             return 1 if found else 0
         case _:

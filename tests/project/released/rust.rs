@@ -10,7 +10,7 @@ use group0_testkit::{
 use std::process::Command;
 
 #[test]
-fn every_released_rust_path_resolves_with_its_signature() {
+fn every_released_rust_path_keeps_its_signature_and_none_is_added() {
     // The script runs Cargo, which needs the same environment as outside a test.
     let (cargo, mut check) = (cargo(), Command::new("python3"));
     for (name, _) in cargo.get_envs() {
@@ -23,6 +23,13 @@ fn every_released_rust_path_resolves_with_its_signature() {
         .expect("python3 runs");
     let text = [output.stdout, output.stderr].concat();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&text));
+}
+
+#[test]
+fn the_check_of_the_api_notices_each_planted_addition() {
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/project/released/api_test.py");
+    let output = Command::new("python3").args(["-B", script]).output().expect("python3 runs");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
 }
 
 #[tokio::test]
