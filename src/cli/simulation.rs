@@ -92,6 +92,11 @@ pub fn reopened(journal: Value) -> Result<Value, Error> {
     Ok(json!(serde_json::from_value::<RollJournal>(journal).map_err(wrong)?))
 }
 
+/// Reads a record of the machines, or null, and returns it as this release writes it.
+pub fn reopened_record(record: Value) -> Result<Value, Error> {
+    Ok(json!(serde_json::from_value::<Option<Record>>(record).map_err(wrong)?))
+}
+
 /// Runs a command line with this journal, and returns the exit code. Nobody answers a question but `--yes`.
 pub async fn run(
     line: &[&str],

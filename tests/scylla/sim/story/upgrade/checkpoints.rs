@@ -301,6 +301,8 @@ fn the_operator_finishes_each_released_rollout_as_its_release_did() {
 fn each_released_journal_is_written_back_unchanged() {
     for checkpoint in scenarios().flat_map(|scenario| scenario.recordings()).flatten() {
         let record = &checkpoint["story"]["record"];
+        assert_eq!(&simulation::reopened_record(record.clone()).unwrap(), record);
+
         let journals = runs(record).map(|run| &run["journal"]);
         for stored in journals.chain([&checkpoint["api"]["object"]]) {
             if stored.get("spec").is_some() {
