@@ -63,8 +63,11 @@ fn the_journal_of_each_step_opens_whole() {
     .map(|it| serde_json::from_str(it).unwrap());
     let simulated: Vec<Vec<Value>> = recorded("simulated");
     assert!(simulated.len() >= 10 && simulated.iter().all(|steps| steps.len() > 1));
-    for stored in runs().into_iter().map(|run| run.journals).chain(simulated).flatten().chain(first)
+    for mut stored in
+        runs().into_iter().map(|run| run.journals).chain(simulated).flatten().chain(first)
     {
+        // The mark of the record is no part of a journal. The checkpoints of the simulator cover its format.
+        stored.as_object_mut().unwrap().remove("record");
         let today = match stored.get("group0Roll") {
             Some(_) => simulation::reopened(stored.clone()).unwrap(),
             None => serde_json::to_value(Group0Upgrade::deserialize(&stored).unwrap()).unwrap(),
