@@ -11,4 +11,5 @@ mod kubernetes;
 mod recorder;
 mod server;
 mod story;
+mod trace;
 mod world;

@@ -14,6 +14,7 @@ thread_local! {
 
 /// Adds a journal or an object to the recording, if there is one.
 pub fn keep(stored: &impl Serialize) {
+    super::trace::line(|| format!("stored {}", serde_json::to_string(stored).unwrap()));
     KEPT.with_borrow_mut(|kept| {
         if let Some(kept) = kept {
             kept.push(serde_json::to_value(stored).unwrap());

@@ -4,6 +4,7 @@ use crate::sim::{
     kubernetes::Kubernetes,
     server::{Cluster, Host, Millis},
     story::Story,
+    trace,
 };
 use group0_operator::{
     dialect::Observed,
@@ -211,6 +212,7 @@ impl<S: Story> Platform for World<S> {
 
     async fn act(&mut self, action: &Action, _: &Order) -> Result<(), Failure> {
         self.live().await;
+        trace::line(|| format!("action {} {action:?}", self.now));
         let Some(outcome) = S::act(self, action) else {
             self.cluster.harm.extend(self.api.act(action));
             return Ok(());

@@ -9,6 +9,7 @@ use crate::sim::{
         leader::KEY,
         machine::{self, GOSSIP_KEY, RAFT_KEY},
     },
+    trace,
     world::World,
 };
 use futures::FutureExt as _;
@@ -95,6 +96,7 @@ impl simulation::World for World<Upgrade> {
     async fn apply(&mut self, action: &Action) -> Result<(), Failure> {
         let of = action.pod().unwrap().ordinal as usize;
         self.story.actions += 1;
+        trace::line(|| format!("action {} {action:?}", self.now));
         match action {
             Action::RemoveForcedGossip { .. } => self.configure(of, GOSSIP_KEY, None),
             Action::EnableRaftSchema { .. } => self.configure(of, RAFT_KEY, Some(&"true".into())),
@@ -268,7 +270,9 @@ impl World<Upgrade> {
         let code = Box::pin(simulation::run(&words, journal, self, sender))
             .now_or_never()
             .map(Result::unwrap);
-        (code, events.try_iter().map(|it| it.to_string()).collect::<Vec<_>>().join("\n"))
+        let events = events.try_iter().map(|it| it.to_string()).collect::<Vec<_>>().join("\n");
+        trace::line(|| format!("command {line}: {code:?}\n{events}"));
+        (code, events)
     }
 
     /// Runs a command until it says that it is complete, and demands that every member shows its effect then.
