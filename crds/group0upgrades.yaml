@@ -234,8 +234,8 @@ spec:
                   podReady:
                     default: 300s
                     description: >-
-                      How long a restarted node may take to become ready. A ScyllaDB pod gets at
-                      least 30 minutes.
+                      How long a restarted node may take to become ready. ScyllaDB gets at least 30
+                      minutes to serve.
                     maxLength: 32
                     pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                     type: string

@@ -87,6 +87,7 @@ impl Builder<Home> {
         creation: Option<String>,
         inspection: Option<Inspection>,
         traffic: Option<Result<Traffic, String>>,
+        check: Option<Result<(), String>>,
     }
 
     /// Kubernetes remembers that this host has run here.

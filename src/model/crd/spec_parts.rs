@@ -230,7 +230,7 @@ pub enum Weekday {
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct Deadlines {
-    /// How long a restarted node may take to become ready. A ScyllaDB pod gets at least 30 minutes.
+    /// How long a restarted node may take to become ready. ScyllaDB gets at least 30 minutes to serve.
     #[serde(default = "pod_ready")]
     #[x_kube(validation = Rule::new("duration(self) >= duration('1s')").message("must be at least 1s"))]
     #[schemars(with = "String", regex(pattern = DURATION), length(max = 32))]

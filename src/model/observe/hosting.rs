@@ -100,7 +100,8 @@ pub struct Home {
     pub inspection: Option<Inspection>,
     /// The requests of its clients just before this observation, or why they cannot be counted.
     pub traffic: Option<Result<super::Traffic, String>>,
-    /// The result of the user's check, if it has run for this observation.
+    /// The result of the user's check, if it has run for this observation. In a pod, the readiness
+    /// probes are that check.
     pub check: Option<Result<(), String>>,
     /// Why ssh does not let this program in, although the machine is alive.
     pub lockout: Option<String>,

@@ -8,7 +8,7 @@ use super::{
     network::Network,
     observed::{Cached, REVISION, Reader},
     pod::{address, is_admitted, node_name},
-    scylla_operator,
+    readiness, scylla_operator,
     seeds::{dns_names, seeding},
     settings::source,
     template,
@@ -126,6 +126,7 @@ fn home(reader: &Reader, network: &Network, cluster: &ClusterRef, name: &PodName
     let mut home = Home {
         image: image::of(&set, pod.as_deref(), cluster),
         reads_name: image::reads_name(&set, cluster),
+        check: Some(readiness::of(pod.as_deref())),
         seed_argument: template::seed_argument(&set),
         claims: claims
             .iter()

@@ -33,6 +33,7 @@ pub(crate) mod network;
 pub(crate) mod observed;
 mod platform;
 mod pod;
+mod readiness;
 mod preconditions;
 #[doc(hidden)]
 pub mod replacement;

@@ -16,6 +16,7 @@ class Git:
         self.box, self.spec, self.settings, self.tool, self.replicas = box, spec, settings, tool, 3
         self.lock, self.follows_writes, self.reverts, self.began = threading.RLock(), False, 0, 0.0
         self.began_on = release
+        self.container: Json = {}
         self.seen: dict[str, object] = {}
 
     def file(self) -> str:
@@ -27,7 +28,7 @@ class Git:
             return {"apiVersion": version, "kind": kind, "metadata": {"name": name, "namespace": self.box.name}, **fields}
 
         mounts = [{"name": "settings", "mountPath": "/etc/scylla/scylla.yaml", "subPath": "scylla.yaml"}, {"name": "data", "mountPath": "/var/lib/scylla"}]
-        pod = {"containers": [{"name": "scylla", "image": f"scylla:{self.release}", "volumeMounts": mounts}], "readinessGates": self.gates,
+        pod = {"containers": [{"name": "scylla", "image": f"scylla:{self.release}", "volumeMounts": mounts, **self.container}], "readinessGates": self.gates,
                "volumes": [{"name": "settings", "configMap": {"name": "settings"}}],
                # The schema's move needs addresses that outlast a pod.
                "hostNetwork": self.began_on == "5.4.9"}

@@ -1,6 +1,6 @@
 """Stands in for the scheduler and the kubelets of the pods db-N. Each has its own Kubernetes node and a fixed address.
 
-As in the official image, a container reads scylla.yaml once, and keeps running if its server fails.
+As in the official image, a container reads scylla.yaml once, and keeps running if its server fails. Every readiness probe of a manifest fails.
 """
 import ssl
 import time
@@ -112,7 +112,7 @@ class Kubelet:
         self.report(name, self.running[name])
 
     def report(self, name: str, container: Container) -> None:
-        is_ready = self.servers.is_ready(self.address(name))
+        is_ready = self.servers.is_ready(self.address(name)) and "readinessProbe" not in self.pods[name]["spec"]["containers"][0]
         if is_ready != container.is_ready:
             gates = [it for it in self.pods[name]["status"].get("conditions", []) if "/" in it["type"]]
             status, _ = self.box.plane.request("PATCH", self.box.path(f"pods/{name}/status"), {"metadata": {"uid": container.uid}, "status": {

@@ -97,6 +97,17 @@ def rollout_of_bad_changes(box):
             expect(world.plugin(*command, code=1), words)
 
 
+def rollout_of_a_failing_probe(box):
+    world = World(box, {"rollout": {"enabled": True, "watchSeconds": 0}, "deadlines": {"podReady": "10s"}})
+    complete(world)
+    commit(world, container={"readinessProbe": {"tcpSocket": {"port": 1}}})
+    expect(world.blocked_by("RolloutHalted", 240)["status"]["message"], "the container scylla does not pass its readiness probe")
+    assert len(world.kubelet.starts) == 1
+    commit(world, container={})
+    complete(world)
+    assert len(world.kubelet.starts) == 2
+
+
 def rollout_of_scylla_operator_is_held(box):
     """The story deletes the pods in scylla-operator's place."""
     world, gate = guarded(box, 0), "group0.dev/rollout"
@@ -128,4 +139,4 @@ def rollout_of_scylla_operator_is_held(box):
     assert is_admitted("db-0") and len(world.kubelet.starts) == 4
 
 
-STORIES = [rollout_of_the_whole_route, rollout_after_a_recovery, rollout_of_bad_changes, rollout_of_scylla_operator_is_held]
+STORIES = [rollout_of_the_whole_route, rollout_after_a_recovery, rollout_of_bad_changes, rollout_of_scylla_operator_is_held, rollout_of_a_failing_probe]

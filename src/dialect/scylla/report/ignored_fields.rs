@@ -55,7 +55,9 @@ pub(in crate::dialect::scylla) fn without_effect(spec: &Group0UpgradeSpec) -> Ve
         ("pacing.bakeSeconds", *bake_seconds > 0 && !paces),
         (
             "deadlines.podReady",
-            *pod_ready != usual.deadlines.pod_ready && *pod_ready < RETURN_WITHIN.unsigned_abs(),
+            *pod_ready != usual.deadlines.pod_ready
+                && *pod_ready < RETURN_WITHIN.unsigned_abs()
+                && !paces,
         ),
         ("overrides", !overrides.is_empty()),
         ("backup", backup.enabled && *backup != usual.backup),

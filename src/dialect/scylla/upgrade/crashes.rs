@@ -1,6 +1,6 @@
 //! Notices that a node has crashed since its restart, although its service manager has started it again.
 
-use super::{clients::Clients, step::Context};
+use super::{clients::Clients, readiness, step::Context};
 use crate::{
     dialect::scylla::{
         cluster::view::View,
@@ -96,7 +96,10 @@ pub(super) fn retry_pod(context: Context<'_>, view: &View<'_>, turn: &mut Turn, 
     if turn.pod.as_ref() == Some(&pod.uid) {
         // Its server has crashed while the budget held the eviction back.
         turn.reset();
-    } else if roll::process(view, turn.host).is_some() && effect.miss.is_none() {
+    } else if roll::process(view, turn.host).is_some()
+        && effect.miss.is_none()
+        && readiness::failure(context, turn.host).is_none()
+    {
         turn.watch_again(context.input.now);
     }
 }

@@ -18,6 +18,7 @@ mod logins;
 mod packages;
 mod permission;
 mod preflight;
+mod readiness;
 mod restarts;
 mod rollback;
 mod rollout;

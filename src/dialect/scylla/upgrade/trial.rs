@@ -1,6 +1,6 @@
 //! Lets the [`Clients`] and then the user's check judge a change.
 
-use super::clients::Clients;
+use super::{clients::Clients, readiness};
 use crate::{
     dialect::scylla::{
         procedure::runner::Wait,
@@ -46,6 +46,10 @@ pub(super) fn of(
     clients @ Clients { context, .. }: Clients<'_>,
     turn: &Turn,
 ) -> Result<Option<String>, Fault> {
+    if context.by_spec() {
+        let of_clients = clients.judge(turn)?;
+        return Ok(readiness::trial(context, clients.view, turn)?.or(of_clients));
+    }
     match context.home(turn.host).and_then(|it| it.check.as_ref()) {
         Some(Err(why)) => Err(Fault { why: why.clone(), alarm: None }),
         Some(Ok(())) => Ok(None),

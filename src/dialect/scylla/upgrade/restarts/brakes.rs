@@ -5,7 +5,7 @@ use crate::{
     dialect::scylla::{
         procedure::runner::Wait,
         roll::{Batch, terms::Preference, text},
-        upgrade::{permission, step::UpgradeStep as _, trial},
+        upgrade::{permission, readiness, step::UpgradeStep as _, trial},
     },
     model::{
         guidance::Notice,
@@ -26,6 +26,12 @@ impl Restarts<'_> {
             .and_then(|it| it.orders.get(self.name()))
             .cloned()
             .unwrap_or_default();
+        // The change may be the cure of an unready pod, and OrderedReady recreates no pod after it.
+        let hosts = self.record.turns.iter().map(|it| it.host);
+        let mut unready: Vec<_> =
+            hosts.filter(|it| readiness::failure(self.context, *it).is_some()).collect();
+        unready.sort_by_key(|it| self.context.node(*it));
+        self.terms.order.extend(unready);
         let (request, clients) = (&run.request, self.clients());
         let inside = self
             .view

@@ -8,7 +8,7 @@ use crate::{
         observation::addresses,
         procedure::runner::Wait,
         roll::{self, Batch, Next},
-        upgrade::{permission, step::UpgradeStep as _},
+        upgrade::{permission, readiness, step::UpgradeStep as _},
     },
     model::{
         blocker::{Approval, Blocker},
@@ -179,6 +179,36 @@ impl Restarts<'_> {
         reverted.map_or(Ok(()), |it| Err(Wait::on([context.input.reverted(it)])))
     }
 
+    /// Fails if an unready pod has the change, or would keep the next pod from being recreated.
+    fn others_are_ready(&self, batch: &Batch) -> Result<(), Wait> {
+        let context = self.context;
+        let next = self.node(batch.first())?;
+        let is_parallel = context.input.set_of(next.rack).is_ok_and(|set| set.parallel);
+        let serves = batch.iter().any(|host| roll::process(self.view, *host).is_some());
+        let is_cure = self.record.turns.iter().any(|it| it.is_suspect && batch.contains(&it.host));
+
+        for host in self.view.members.iter().map(|it| it.host_id).filter(|it| !batch.contains(it)) {
+            let Some((pod, why)) = context.node(host).zip(readiness::failure(context, host)) else {
+                continue;
+            };
+            if serves && !is_parallel && pod.rack == next.rack && pod.ordinal < next.ordinal {
+                return Err(refused(format!(
+                    "with OrderedReady, Kubernetes would not recreate {next} while {pod} is not \
+                     Ready: {why}. Remove that cause. If the change is the cure, delete {pod} once \
+                     `kubectl group0 ok-to-stop {pod}` says yes"
+                )));
+            }
+            let is_open = self.order().contains(&host);
+            if !is_open && !is_cure && !context.is_rollback() {
+                return Err(refused(format!(
+                    "{pod} has the change, and is not Ready: {why}. Remove that cause, or commit a \
+                     correction"
+                )));
+            }
+        }
+        Ok(())
+    }
+
     /// Fails unless the pods and the spec permit the next action. The approval is asked for last.
     pub(super) fn permit_pods(&self, next: &Next) -> Result<(), Wait> {
         let (context, input) = (self.context, self.context.input);
@@ -205,6 +235,7 @@ impl Restarts<'_> {
         }
         self.foresee()?;
         if let Next::Prepare(batch) | Next::Stop(batch) = next {
+            self.others_are_ready(batch)?;
             self.approved(batch)?;
         }
         if self.is_urgent() {

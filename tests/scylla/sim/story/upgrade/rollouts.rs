@@ -31,6 +31,8 @@ pub struct Git {
     /// The pods that have had the setting, or 2026.2.
     reached: BTreeSet<usize>,
     approvals: usize,
+    /// Whether a pod with the setting fails its readiness probe.
+    fails_probe: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -68,6 +70,7 @@ impl World<Upgrade> {
                     value.state = PodState::Broken("ErrImagePull".into());
                 }
             }
+            let is_unready = git.fails_probe && machine.loaded.contains_key(SETTING);
             let errors = self.story.errors.filter(|_| machine.loaded.contains_key(SETTING));
             let traffic =
                 builders::traffic(8_000, 4_000, errors.map(|it| ("write_timeout", 40 * it)));
@@ -76,6 +79,7 @@ impl World<Upgrade> {
                 .crashed_at(self.crashed_at(host));
             *home = Builder::extending(home.clone())
                 .images(own, next)
+                .check(if is_unready { Err("its probe fails".into()) } else { Ok(()) })
                 .traffic(Some(Ok(traffic)))
                 .inspection(inspection.build())
                 .build();
@@ -323,4 +327,43 @@ fn a_revert_also_reaches_a_pod_that_somebody_has_deleted() {
         world.expect_former_state();
         assert_eq!(world.story.stopped.len(), 4);
     }
+}
+
+#[test]
+fn an_unready_pod_halts_the_rollout_until_it_is_ready_or_reverted() {
+    for reverts in [true, false] {
+        let mut world = on_raft();
+        world.api.is_ordered = true;
+        world.git().fails_probe = true;
+        world.commit(Commit::Setting);
+
+        for _ in 0..3 {
+            let message = world.settle().message;
+            assert!(message.contains("halted") && message.contains("its probe fails"), "{message}");
+        }
+        assert_eq!(world.story.stopped.len(), 1);
+
+        if reverts {
+            world.revert();
+            world.expect_former_state();
+        } else {
+            world.git().fails_probe = false;
+            assert!(world.settle().completed_release.is_some());
+        }
+        assert_eq!(world.story.stopped.len(), if reverts { 2 } else { 3 });
+    }
+}
+
+#[test]
+fn the_cure_of_unready_pods_reaches_them_in_the_order_of_their_statefulset() {
+    let mut world = on_raft();
+    world.commit(Commit::Setting);
+    world.settle();
+
+    world.api.is_ordered = true;
+    world.story.leader = 0;
+    world.git().fails_probe = true;
+    world.revert();
+    world.expect_former_state();
+    assert_eq!(world.story.stopped[3..], [0, 1, 2]);
 }
