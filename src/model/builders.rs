@@ -96,12 +96,13 @@ impl Builder<Home> {
         self
     }
 
-    /// Sets the releases that the images of the pod and of its template name.
+    /// Sets the tags of the images of the pod and of its template. `latest` names no release.
     pub fn images(mut self, pod: &str, template: &str) -> Self {
+        let release = |tag: &str| (tag != "latest").then(|| tag.to_owned());
         self.0.image = Image {
             changes: pod != template,
-            release: Some(pod.into()),
-            next_release: Some(template.into()),
+            release: release(pod),
+            next_release: release(template),
         };
         self
     }

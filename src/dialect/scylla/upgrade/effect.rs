@@ -8,13 +8,13 @@ use super::{
 };
 use crate::{
     dialect::scylla::{
-        cluster::{gossip_key::GossipKey, liveness::Liveness, view::View},
+        cluster::{gossip_key::GossipKey, liveness::Liveness, release::Release, view::View},
         roll::{self, Effect, Fault},
     },
     model::{
         journal::{Job, Journal, Roll, Turn, TurnStage},
         observe::{Inspection, PodName, Service},
-        request::{Changes, Goal},
+        request::{Changes, Goal, Target},
     },
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -157,28 +157,52 @@ pub(super) fn hidden_by<'a>(
     home.lockout.as_ref().or(fault.filter(|_| member.liveness == Liveness::Alive))
 }
 
+/// Returns the expected release and the running one, if nobody has asked for the latter.
+pub(super) fn unexpected_release(
+    context: Context<'_>,
+    view: &View<'_>,
+    job: &Job,
+    turn: &Turn,
+) -> Option<(Release, Release)> {
+    if matches!(job.goal, Goal::Release(_)) {
+        return None;
+    }
+    let running = roll::release(view, turn.host)?;
+    if context.by_spec() {
+        let tag = context
+            .home(turn.host)
+            .and_then(|it| it.image.release.as_ref()?.parse::<Target>().ok());
+        if tag.is_some_and(|tag| tag.release() == running) {
+            return None;
+        }
+        // The peers still show the former release after a further commit, or the pod's deletion.
+        let oldest = context.releases().min()?;
+        if oldest < running {
+            return Some((oldest, running));
+        }
+    }
+    if job.undoes.is_some() || (context.rolls_out() && job.former_release.is_some()) {
+        return None;
+    }
+    let before: Release = turn.release.as_ref()?.parse().ok()?;
+    (before != running).then_some((before, running))
+}
+
 /// Adds whether the change works.
 fn judged(clients @ Clients { context, view, job, .. }: Clients<'_>, turn: &Turn) -> Effect {
-    let keeps_release = !matches!(job.goal, Goal::Release(_))
-        && turn.stage == TurnStage::Restarting
-        && job.undoes.is_none()
-        && !(context.rolls_out() && job.former_release.is_some());
-    let releases = turn
-        .release
-        .as_ref()
-        .zip(roll::release(view, turn.host))
-        .filter(|(was, is)| keeps_release && **was != is.to_string());
-    let jump = releases.map(|(was, is)| Fault {
-        why: format!(
-            "its restart has changed its release from {was} to {is}. {}",
-            if context.by_spec() {
-                "Give the image a tag that does not move".into()
-            } else {
-                format!("Go on with `upgrade --to {is}`, or back with `upgrade --rollback`")
-            }
-        ),
-        alarm: None,
-    });
+    let mut jump = None;
+    if turn.stage == TurnStage::Restarting
+        && let Some((was, is)) = unexpected_release(context, view, job, turn)
+    {
+        let mut why = format!("its restart has changed its release from {was} to {is}");
+        if !context.by_spec() {
+            why =
+                format!("{why}. Go on with `upgrade --to {is}`, or back with `upgrade --rollback`");
+        } else if context.input.spec.enabled_rollout().is_none() {
+            why += ". Give the image a tag that does not move";
+        }
+        jump = Some(Fault { why, alarm: None });
+    }
     let effect = of(context, view, job, turn);
     match crashes::fault(context, view, turn).or(jump).map_or_else(|| trial::of(clients, turn), Err)
     {
@@ -227,7 +251,9 @@ fn follow(context: Context<'_>) -> (Journal, Vec<String>) {
         let is_read = context.inspection(turn.host).is_some();
         match (turn.stage, &mut journal.maintenance) {
             (TurnStage::Failed, _) if context.by_spec() => {
-                crashes::retry_pod(context, view, turn, &of(context, view, &job, turn));
+                if unexpected_release(context, view, &job, turn).is_none() {
+                    crashes::retry_pod(context, view, turn, &of(context, view, &job, turn));
+                }
             }
             (TurnStage::Failed, Some(run))
                 if is_continued && is_read && run.approved.is_none() && !turn.is_retried =>

@@ -8,7 +8,7 @@ use crate::{
         observation::addresses,
         procedure::runner::Wait,
         roll::{self, Batch, Next},
-        upgrade::{permission, readiness, step::UpgradeStep as _},
+        upgrade::{effect, permission, readiness, step::UpgradeStep as _},
     },
     model::{
         blocker::{Approval, Blocker},
@@ -61,6 +61,12 @@ impl Restarts<'_> {
 
     fn way_on(&self, turn: &Turn) -> String {
         let context = self.context;
+        if let Some((was, is)) = effect::unexpected_release(context, self.view, &self.job, turn) {
+            return format!(
+                "The tag of the image has moved, so a revert does not help. Commit the tag {was} \
+                 to go back, or {is} to go on"
+            );
+        }
         let can_revert = context.rolls_out()
             && !context.is_rollback()
             && context.input.journal.point_of_no_return_at.is_none();

@@ -19,6 +19,7 @@ use group0_operator::{
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::collections::BTreeSet;
+use uuid::Uuid;
 
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -33,6 +34,9 @@ pub struct Git {
     approvals: usize,
     /// Whether a pod with the setting fails its readiness probe.
     fails_probe: bool,
+    /// Whether the template has the tag `latest`, and the pods that have it.
+    is_latest: bool,
+    on_latest: BTreeSet<Uuid>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -53,7 +57,7 @@ impl World<Upgrade> {
         let (Some(git), Observed::Scylla(all)) = (&self.story.git, &mut observed) else {
             return observed;
         };
-        let next = git.image.version();
+        let next = if git.is_latest { "latest" } else { git.image.version() };
         if let Part::Known { value, .. } = &mut all.sets[0] {
             value.template_hash = next.into();
         }
@@ -64,6 +68,7 @@ impl World<Upgrade> {
             .zip(&self.cluster.hosts)
         {
             let (machine, own) = (&host.machine, host.machine.installed.unwrap().version());
+            let own = if git.on_latest.contains(&host.id) { "latest" } else { own };
             if let Part::Known { value, .. } = &mut view.pod {
                 value.template_hash = own.into();
                 if machine.is_broken {
@@ -125,7 +130,12 @@ impl World<Upgrade> {
                             && others().all(|it| it.machine.installed == Some(image)),
                         "nobody has approved the last pod",
                     ),
-                    (upgrades && !self.story.snapshots.contains(&of), "it has no snapshot"),
+                    (
+                        upgrades
+                            && !self.story.git.as_ref()?.is_latest
+                            && !self.story.snapshots.contains(&of),
+                        "it has no snapshot",
+                    ),
                     (
                         cluster.topology == Topology::NotUpgraded && cluster.auth_copies < 3,
                         "that locks users out",
@@ -153,6 +163,10 @@ impl World<Upgrade> {
     }
 
     fn recreate(&mut self, of: usize) {
+        let host = self.cluster.hosts[of].id;
+        if !self.git().is_latest {
+            self.git().on_latest.remove(&host);
+        }
         let (git, machine) =
             (self.story.git.as_mut().unwrap(), &mut self.cluster.hosts[of].machine);
         let is_new = git.image == Family::V2026_2;
@@ -366,4 +380,36 @@ fn the_cure_of_unready_pods_reaches_them_in_the_order_of_their_statefulset() {
     world.revert();
     world.expect_former_state();
     assert_eq!(world.story.stopped[3..], [0, 1, 2]);
+}
+
+#[test]
+fn a_tag_that_has_moved_reaches_one_pod_until_a_commit_names_a_release() {
+    for (pinned, approvals) in [(Family::V2026_1, 0), (Family::V2026_2, 1)] {
+        let mut world = on_raft();
+        world.git().on_latest = world.cluster.hosts.iter().map(|host| host.id).collect();
+        world.git().is_latest = true;
+        world.expect_former_state();
+
+        let expect_halt = |world: &mut World<Upgrade>| {
+            let message = world.settle().message;
+            assert!(message.contains("Commit the tag 2026.1.11"), "{message}");
+            assert_eq!(world.git().reached.len(), 1);
+        };
+        world.git().image = Family::V2026_2;
+        world.commit(Commit::Setting);
+        expect_halt(&mut world);
+
+        // Neither a new pod nor a revert brings the former release back.
+        world.recreate(world.story.stopped[0]);
+        world.pass(90 * SECOND);
+        expect_halt(&mut world);
+        world.write_file(0, &File::new());
+        expect_halt(&mut world);
+
+        world.git().is_latest = false;
+        world.git().image = pinned;
+        let end = world.settle_with_approvals();
+        assert_eq!(end.completed_release.as_deref(), Some(pinned.version()), "{}", end.message);
+        assert_eq!(world.git().approvals, approvals);
+    }
 }
