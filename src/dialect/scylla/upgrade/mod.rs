@@ -1,42 +1,25 @@
 //! Plans the way from gossip to the next release, on machines and in pods. A plain roll is its shortest form.
 //!
-//! [`list`] names the steps. Each [`step`] says from the present observation whether it is done, so the plan
+//! [`steps::list`] names the steps. Each [`step`] says from the present observation whether it is done, so the plan
 //! also fits after a kill, a recovery, a revert or a step by hand. The first open step acts.
 //!
 //! A [`spec`] or a [`command`] gives the orders and the approval. They differ in how they ask and report, not in the steps.
 //! A [`rollout`] gives one object a run for each change and each move.
 
-mod clients;
-mod command;
-mod comparison;
-mod crashes;
-mod effect;
-mod gossip_key;
-mod group0;
-mod list;
-mod logins;
-mod packages;
-mod permission;
-mod preflight;
-mod readiness;
-mod restarts;
-mod rollback;
-mod rollout;
-mod schema;
-mod spec;
+mod checks;
+mod drivers;
 mod step;
-mod topology;
-mod trial;
-mod verify;
-mod views;
+mod steps;
 
 use super::{node::PlanInput, observation::answers, readiness::verdict::Verdict};
 use crate::model::plan::Plan;
+use checks::effect;
+use drivers::{command, rollout, spec};
 use step::Context;
 
 pub(super) use rollout::hold::admit;
 pub(super) use step::REQUEST_EVERY;
-pub(super) use topology::{SETTLING, approved_move};
+pub(super) use steps::topology::{SETTLING, approved_move};
 
 pub(super) fn decide(input: &PlanInput<'_>, verdict: &Verdict) -> Plan {
     let rolls_out = input.spec.enabled_rollout().is_some();

@@ -1,0 +1,5 @@
+//! The drivers of the steps.
+
+pub(super) mod command;
+pub(super) mod rollout;
+pub(super) mod spec;
