@@ -5,9 +5,7 @@ use super::{audit::audit, events, plan::plan, status};
 use crate::model::{
     act::{Event, Failure, Order},
     crd::{Group0Upgrade, Group0UpgradeStatus, Phase},
-    journal::{
-        Action, Comparison, Contradiction, FailedAction, Intent, Journal, MaintenanceTask, Turn,
-    },
+    journal::{Action, Contradiction, FailedAction, Intent, Journal, MaintenanceTask, Turn},
     observe::Observation,
     plan::Plan,
     rules::Rules,
@@ -220,17 +218,9 @@ impl Decision {
             if let Action::Maintain { node, task } = action
                 && *outcome != Err(Failure::Running)
             {
-                let error = outcome.as_ref().err().map(Failure::reason);
-                if *task == MaintenanceTask::CompareMetadata {
-                    journal.comparison = Some(Comparison::of(outcome));
-                } else if let Some(run) = &mut journal.maintenance {
-                    run.settle(journal.roll.as_mut(), node, task, error);
-                } else if let Some(logins) = &mut journal.logins {
-                    logins.settle(task, error);
+                journal.settle_task(node, task, outcome);
+                if journal.logins.is_some() && *task != MaintenanceTask::CompareMetadata {
                     again_after = RETRY_REQUEST_AFTER;
-                }
-                if let (Some(rollout), None) = (&mut journal.rollout, error) {
-                    rollout.settle(journal.roll.as_mut(), node, task);
                 }
             }
             match outcome {

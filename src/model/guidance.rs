@@ -1,4 +1,5 @@
-//! The part of a plan that only a command on machines uses: what to read next, and what to tell the person.
+//! The part of a plan that no status has: what to read next, and what to tell a person at a
+//! terminal.
 
 use super::{
     observe::PodName,
@@ -8,7 +9,7 @@ use super::{
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
-/// Guides a command on machines. The operator ignores it.
+/// Guides the next observation on every platform, and the output of a command.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Guidance {
     pub(crate) needs: Needs,

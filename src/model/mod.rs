@@ -9,6 +9,7 @@ mod approval;
 pub mod blocker;
 #[cfg(feature = "simulation")]
 pub mod builders;
+pub(crate) mod coverage;
 pub mod crd;
 pub mod error;
 pub mod finding;

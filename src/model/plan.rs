@@ -56,7 +56,7 @@ pub struct Report {
     pub without_effect: Vec<&'static str>,
     /// The other tools that write objects of the present or the last procedure.
     pub other_writers: Vec<super::crd::OtherWriter>,
-    /// The part that only a command on machines uses.
+    /// The needs of the next observation, and the output of a command.
     pub guidance: Guidance,
 }
 

@@ -1,6 +1,6 @@
-//! The orders of a run: from the options of `roll` or `upgrade`, or from the spec of a `Group0Upgrade`.
+//! The request of a run: from the options of `roll` or `upgrade`, or from the spec of a `Group0Upgrade`.
 
-use super::finding::Code;
+use super::{coverage::Capability, finding::Code};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,7 +9,6 @@ use uuid::Uuid;
 /// The options of one run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Request {
-    pub source: Source,
     /// `false` for a plain roll.
     pub is_upgrade: bool,
     pub target: Option<Target>,
@@ -26,6 +25,10 @@ pub(crate) struct Request {
     pub is_parallel: bool,
     pub pause: Option<SignedDuration>,
     pub return_within: SignedDuration,
+    /// How long a node may serve while its pod is not Ready.
+    pub ready_within: SignedDuration,
+    /// The least time from one eviction to the next.
+    pub between_stops: SignedDuration,
     /// How long an obstacle may last, if the user has said so.
     pub wait: Option<SignedDuration>,
     pub is_dry_run: bool,
@@ -54,17 +57,6 @@ pub(crate) struct Request {
     pub resumes: bool,
     /// The options on pace and safety, as the user has written them.
     pub options: Vec<String>,
-}
-
-/// The source of the orders. It decides how a step is approved and carried out.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Source {
-    #[default]
-    Command,
-    /// A spec asks for a move to Raft.
-    Spec,
-    /// A spec asks that the pods get their present template and file.
-    Rollout,
 }
 
 /// The part of an approved request with which another person continues its run.
@@ -216,8 +208,8 @@ pub(crate) struct Means {
     pub unit: String,
     /// Whether `scylla.yaml` is copied before its change.
     pub keeps_copy: bool,
-    /// The facts that no route can read, in sentences.
-    pub gaps: Vec<String>,
+    /// The capabilities that neither ssh nor a hook gives.
+    pub missing: BTreeSet<Capability>,
     pub entrance: Entrance,
 }
 

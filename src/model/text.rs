@@ -4,6 +4,11 @@ use console::{Alignment::Left, measure_text_width, pad_str};
 use k8s_openapi::jiff::Timestamp;
 use std::fmt::Write as _;
 
+/// Leaves out the lines of a log that may follow an error.
+pub(crate) fn first_line(text: &str) -> &str {
+    text.lines().next().unwrap_or(text)
+}
+
 /// Whether a terminal would act on this character instead of showing it. Besides control codes,
 /// these are line separators and the marks that reverse the direction of text.
 fn is_active(character: char) -> bool {

@@ -83,9 +83,9 @@ impl Eviction<'_> {
     /// A pod gets a change only in its turn, and only the change of that run.
     pub fn of_change(&self, next: &Successor) -> Result<(), String> {
         let stored = self.journal().and_then(|it| it.rollout.as_ref());
-        let loaded = stored.and_then(|it| it.loaded.values().find(|it| it.pod == next.of));
+        let loaded = stored.and_then(|it| it.ledger.loaded.values().find(|it| it.pod == next.of));
         let is_wanted =
-            |hash: &str| stored.is_some_and(|it| it.wanted.split(' ').any(|it| it == hash));
+            |hash: &str| stored.is_some_and(|it| it.ledger.wanted.split(' ').any(|it| it == hash));
         let keeps_file =
             loaded.map_or_else(|| is_wanted(&next.file), |it| it.file.as_ref() == Some(&next.file));
         let mut away = self

@@ -98,7 +98,7 @@ fn of_report(
     };
     status.release = cluster.release.clone().or_else(|| before.release.clone());
     if status.phase == Phase::Complete
-        && plan.journal.rollout.as_ref().is_some_and(|it| it.work == Work::Nothing)
+        && plan.journal.rollout.as_ref().is_some_and(|it| it.ledger.work == Work::Nothing)
     {
         status.completed_release.clone_from(&cluster.release);
         status.completed_revision = cluster.revision.as_ref().map(|it| cut(it, MAX_NAME_CHARS));
@@ -175,7 +175,7 @@ fn run(plan: &Plan, now: Timestamp) -> Option<Run> {
 }
 
 fn rollout(plan: &Plan) -> Option<Run> {
-    let last = plan.journal.rollout.as_ref()?.ended.as_ref()?;
+    let last = plan.journal.rollout.as_ref()?.ledger.ended.as_ref()?;
     Some(entry(
         &last.run_id,
         last.started_at,

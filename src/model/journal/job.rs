@@ -1,7 +1,7 @@
-//! The purpose of one roll on machines, and the state that a rollback restores.
+//! The purpose of one roll, and the state that a rollback restores.
 
 use super::Watch;
-use crate::model::request::{Changes, Goal, Origin, Settings};
+use crate::model::request::{Changes, Goal, Origin, Settings, Target};
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,7 +14,7 @@ pub(crate) struct Job {
     pub goal: Goal,
     pub changes: Changes,
     pub began_at: Timestamp,
-    /// The hosts that the user has chosen. Empty for all.
+    /// The hosts that the user has chosen, or none for all. In a rollout, the outdated pods.
     pub chosen: BTreeSet<Uuid>,
     /// The path of `scylla.yaml` on each prepared host, and that of its copy.
     pub copies: BTreeMap<Uuid, [String; 2]>,
@@ -35,7 +35,8 @@ pub(crate) struct Job {
     /// The hosts that had a later patch level of that series, with that release.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub former_releases: BTreeMap<Uuid, String>,
-    /// The goal of the roll that this one undoes. `changes.settings` then are the values that must go.
+    /// The goal of the roll that this one undoes. `changes.settings` then are the values that must
+    /// go.
     pub undoes: Option<Goal>,
     #[serde(default)]
     pub watch: Watch,
@@ -43,36 +44,66 @@ pub(crate) struct Job {
 
 impl Job {
     pub fn new(goal: Goal, changes: Changes, began_at: Timestamp) -> Self {
-        let (chosen, copies, snapshots, former, watch) = Default::default();
         Self {
             goal,
             changes,
             began_at,
-            chosen,
-            copies,
-            snapshots,
-            former,
+            chosen: BTreeSet::new(),
+            copies: BTreeMap::new(),
+            snapshots: BTreeSet::new(),
+            former: BTreeMap::new(),
             corrected: Vec::new(),
             early: BTreeSet::new(),
             former_release: None,
             former_releases: BTreeMap::new(),
             undoes: None,
-            watch,
+            watch: Watch::default(),
         }
+    }
+
+    /// Returns the new release that it installs.
+    pub const fn target(&self) -> Option<Target> {
+        match self.goal {
+            Goal::Release(target) => Some(target),
+            Goal::Restart | Goal::WithoutForcedGossip | Goal::WithRaftSchema => None,
+        }
+    }
+
+    pub const fn installs(&self) -> bool {
+        self.target().is_some()
+    }
+
+    /// Returns its goal, or that of the roll that it undoes.
+    pub fn original_goal(&self) -> Goal {
+        self.undoes.unwrap_or(self.goal)
+    }
+
+    /// Whether it installs a new release, or undoes that.
+    pub fn changes_release(&self) -> bool {
+        matches!(self.original_goal(), Goal::Release(_))
     }
 
     /// Returns the values that this host must get.
     pub fn settings(&self, host: Uuid) -> &Settings {
         static NONE: Settings = Settings::new();
+
         if self.undoes.is_none() {
             return &self.changes.settings;
         }
-        self.former.get(&host).and_then(|it| it.settings.as_ref()).unwrap_or(&NONE)
+
+        match self.former.get(&host) {
+            Some(Former { settings: Some(settings), .. }) => settings,
+            // The roll has changed no value there. A rollback of unread values is refused.
+            Some(Former { settings: None, .. }) | None => &NONE,
+        }
     }
 
     /// Returns the release to which a rollback leads.
     pub fn restored_release(&self) -> Option<&str> {
-        self.former_release.as_deref().filter(|_| matches!(self.undoes, Some(Goal::Release(_))))
+        match self.undoes {
+            Some(Goal::Release(_)) => self.former_release.as_deref(),
+            _ => None,
+        }
     }
 
     /// The same for one host, because the nodes may have had different patch levels.
@@ -83,11 +114,7 @@ impl Job {
 
     /// Returns the command that has begun this roll, or the one that it undoes.
     pub fn origin(&self) -> Origin {
-        if self.undoes.unwrap_or(self.goal) == Goal::Restart {
-            Origin::Roll
-        } else {
-            Origin::Upgrade
-        }
+        if self.original_goal() == Goal::Restart { Origin::Roll } else { Origin::Upgrade }
     }
 
     /// Names the copies and the snapshots of this roll.
@@ -102,7 +129,8 @@ impl Job {
 pub(crate) struct Former {
     /// The start of its process.
     pub process: Option<Timestamp>,
-    /// The keys that the roll changes here, with their values. `None` if the file could not be read.
+    /// The keys that the roll changes here, with their values. `None` if the file could not be
+    /// read.
     pub settings: Option<Settings>,
     /// The keys that a rollback leaves, because somebody else has changed them since.
     pub foreign: BTreeSet<String>,

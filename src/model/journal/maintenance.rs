@@ -1,9 +1,9 @@
 //! The record of `roll` and `upgrade`: their intent, and the facts that no later observation shows.
 
-use super::{Job, Roll, TurnStage};
+use super::{ClientPresence, Job, Turn};
 use crate::model::{
     observe::PodName,
-    request::{Goal, Request, Risk, Scope, Settings},
+    request::{Request, Scope, Settings},
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -16,7 +16,8 @@ use std::{
 /// The default of `--wait` once the work has begun.
 const WAIT: SignedDuration = SignedDuration::from_mins(10);
 
-/// One run of `roll` or `upgrade` on machines.
+/// The stored form of one run of `roll` or `upgrade`. The file lacks the skipped fields, which last
+/// as long as the process.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Maintenance {
@@ -43,9 +44,8 @@ pub struct Maintenance {
     /// The restarts that this process has begun, with the second turns of nodes.
     #[serde(skip)]
     pub(crate) own_restarts: usize,
-    /// Whether clients can be watched, or why not. `None` before the first count.
     #[serde(skip)]
-    pub(crate) clients: Option<Result<(), String>>,
+    pub(crate) clients: ClientPresence,
     /// The counts from before the plan, which show the nodes with clients.
     #[serde(skip)]
     pub(crate) probe: super::watch::Tally,
@@ -62,9 +62,9 @@ pub struct Maintenance {
     /// Whether this run has made sure that the schema is saved.
     #[serde(skip)]
     pub(crate) has_saved_schema: bool,
-    /// The error of a request, which ends this run.
+    /// A task with its error, which ends this run.
     #[serde(skip)]
-    pub(crate) failure: Option<String>,
+    pub(crate) failure: Option<(MaintenanceTask, String)>,
 }
 
 impl Hash for Maintenance {
@@ -84,7 +84,8 @@ pub enum MaintenanceTask {
     RepairLogins,
     /// Change the schema without an effect, so that group 0 gives it a version.
     VersionSchema,
-    /// Compare roles, grants, service levels and built views with those before the move. It only reads.
+    /// Compare roles, grants, service levels and built views with those before the move. It only
+    /// reads.
     CompareMetadata,
     /// The same for built views alone.
     CompareViews,
@@ -92,8 +93,8 @@ pub enum MaintenanceTask {
     SaveSchema { file: String },
     /// Prepare a node while it still serves.
     Prepare(Box<Preparation>),
-    /// Restart each of these `nodes` if its precondition still holds. `install` runs while it is stopped. With
-    /// `needs_clean_stop`, a node that does not stop cleanly is only started again.
+    /// Restart each of these `nodes` if its precondition still holds. `install` runs while it is
+    /// stopped. With `needs_clean_stop`, a node that does not stop cleanly is only started again.
     Restart {
         nodes: BTreeMap<PodName, String>,
         install: Option<Box<Install>>,
@@ -161,59 +162,30 @@ impl MaintenanceTask {
 }
 
 impl Maintenance {
-    /// Returns the restarts of this upgrade before that roll. `stored` belongs to the present job.
-    pub(crate) fn restarts_before(&self, job: &Job, stored: Option<&Roll>) -> usize {
-        let precedes =
-            self.job.as_ref().is_some_and(|it| it.goal != job.goal && it.goal != Goal::Restart);
-        let finished =
-            stored.filter(|_| precedes).map_or(0, |it| it.in_stage(TurnStage::Done).count());
-        if job.goal == Goal::Restart { 0 } else { self.earlier_restarts + finished }
-    }
-
-    /// Makes this job the present one.
-    pub(crate) fn take_up(&mut self, job: &Job, stored: Option<&Roll>) {
-        (self.earlier_restarts, self.job) = (self.restarts_before(job, stored), Some(job.clone()));
-    }
-
     /// Returns how long an obstacle may last before the run ends.
-    pub(crate) fn patience(&self) -> SignedDuration {
-        let usual = (self.is_open && !self.request.is_dry_run).then_some(WAIT);
-        self.request.wait.or(usual).unwrap_or_default()
+    pub(crate) const fn patience(&self) -> SignedDuration {
+        match self.request.wait {
+            Some(wait) => wait,
+            None if self.is_open && !self.request.is_dry_run => WAIT,
+            None => SignedDuration::ZERO,
+        }
     }
 
-    /// Records the end of a task. `error` is `None` after a success.
-    pub(crate) fn settle(
+    /// A failed preparation halts at its node, unless a stop of that may still arrive. Any other
+    /// failure ends the run.
+    pub(super) fn record_failure(
         &mut self,
-        roll: Option<&mut Roll>,
-        node: &PodName,
+        turn: Option<&mut Turn>,
         task: &MaintenanceTask,
-        error: Option<&str>,
+        error: &str,
     ) {
-        use MaintenanceTask as Task;
-        let turn = roll.and_then(|it| it.turns.iter_mut().find(|it| it.node == node.name));
-        match (task, error, turn) {
-            (Task::Prepare(_), Some(why), Some(turn)) if turn.process.is_none() => {
-                turn.fail(why.into());
-            }
-            (Task::Prepare(done), None, Some(turn)) => {
-                turn.has_prepared();
-                self.job
-                    .iter_mut()
-                    .for_each(|it| it.snapshots.extend(done.snapshot.then_some(turn.host)));
-            }
-            (Task::CompareViews, Some(why), _) => {
-                self.failure = Some(format!(
-                    "The release is installed, but the check of built views has failed: {why}. \
-                     `nodetool viewbuildstatus` shows their state. Run this command again, or end \
-                     the upgrade without this check by --accept {}.",
-                    Risk::ChangedRoles.name()
-                ));
-            }
-            (Task::CompareViews, ..) => self.owes_views = false,
-            (_, Some(why), _) => self.failure = Some(why.into()),
-            (Task::RepairLogins, ..) => (self.owes_repair, self.has_repaired) = (false, true),
-            (Task::SaveSchema { .. }, ..) => self.has_saved_schema = true,
-            _ => {}
+        if let MaintenanceTask::Prepare(_) = task
+            && let Some(turn) = turn
+            && turn.process.is_none()
+        {
+            turn.fail(error.into());
+        } else {
+            self.failure = Some((task.clone(), error.into()));
         }
     }
 }
@@ -228,17 +200,4 @@ pub struct Logins {
     /// Why a node has refused to add replicas.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) refusal: Option<String>,
-}
-
-impl Logins {
-    /// Records the end of a task. `error` is `None` after a success.
-    pub(crate) fn settle(&mut self, task: &MaintenanceTask, error: Option<&str>) {
-        match (task, error) {
-            (MaintenanceTask::RaiseLogins { .. }, _) => self.refusal = error.map(Into::into),
-            (MaintenanceTask::RepairLogins, None) => {
-                (self.owes_repair, self.has_repaired) = (false, true);
-            }
-            _ => {}
-        }
-    }
 }

@@ -16,6 +16,7 @@ mod maintenance;
 mod recovery;
 mod roll;
 mod rollout;
+mod run_state;
 mod stall;
 pub(crate) mod watch;
 
@@ -38,9 +39,10 @@ pub use recovery::{
 pub use roll::Roll;
 pub(crate) use roll::{Turn, TurnStage};
 pub use rollout::Rollout;
-pub(crate) use rollout::{Ended, Loaded, Work};
+pub(crate) use rollout::{Ended, Ledger, Work};
+pub(crate) use run_state::{AuthVeto, RunState};
 pub use stall::StallClass;
-pub(crate) use watch::Watch;
+pub(crate) use watch::{ClientPresence, Watch};
 
 use super::observe::{GroupId, HostId, PodName};
 use k8s_openapi::jiff::Timestamp;
@@ -301,7 +303,7 @@ impl Journal {
 
     /// Whether the present run gives pods a new template or file.
     pub(crate) fn rolls_out(&self) -> bool {
-        self.rollout.as_ref().is_some_and(|it| it.work == Work::Change)
+        self.rollout.as_ref().is_some_and(|rollout| rollout.ledger.work == Work::Change)
     }
 
     /// Returns the record of this node, or an empty record if there is none.

@@ -1,6 +1,6 @@
 //! The record of a rolling restart of ScyllaDB nodes, on machines and in pods.
 
-use crate::model::request::Risk;
+use crate::model::{observe::PodName, request::Risk};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;
@@ -84,8 +84,12 @@ impl TurnStage {
 
 impl Turn {
     pub fn fail(&mut self, error: String) {
-        (self.stage, self.error) = (TurnStage::Failed, Some(error));
-        self.away_since = self.away_since.or(self.requested_at.filter(|_| self.returned.is_none()));
+        self.stage = TurnStage::Failed;
+        self.error = Some(error);
+
+        if self.away_since.is_none() && self.returned.is_none() {
+            self.away_since = self.requested_at;
+        }
     }
 
     pub fn has_prepared(&mut self) {
@@ -96,7 +100,7 @@ impl Turn {
 
     /// Lets the node have its turn again.
     pub fn reset(&mut self) {
-        let is_suspect = self.is_suspect || (self.stage == TurnStage::Failed && self.was_stopped());
+        let is_suspect = self.has_failed_with_change();
         *self = Self {
             host: self.host,
             node: std::mem::take(&mut self.node),
@@ -105,6 +109,25 @@ impl Turn {
             is_retried: self.is_retried,
             ..Self::default()
         };
+    }
+
+    /// The same, but the halt returns if the node serves with this change again without that turn.
+    pub fn reset_keeping_alarm(&mut self) {
+        let failed = self.clone();
+        self.reset();
+
+        self.alarm = failed.alarm;
+        self.error = failed.error;
+        self.watched_from = failed.watched_from.or(failed.requested_at);
+    }
+
+    /// Whether it has failed after its stop, in this turn or an earlier one.
+    pub fn has_failed_with_change(&self) -> bool {
+        self.is_suspect || (self.stage == TurnStage::Failed && self.was_stopped())
+    }
+
+    pub const fn awaits_stop(&self) -> bool {
+        matches!(self.stage, TurnStage::Waiting | TurnStage::Prepared)
     }
 
     pub const fn was_stopped(&self) -> bool {
@@ -119,51 +142,82 @@ impl Turn {
     /// Lets a node that has the change prove itself again, without a restart.
     pub fn watch_again(&mut self, now: Timestamp) {
         self.reset();
-        (self.stage, self.requested_at, self.watched_from) =
-            (TurnStage::Restarting, Some(now), Some(now));
+        self.stage = TurnStage::Restarting;
+        self.requested_at = Some(now);
+        self.watched_from = Some(now);
     }
 }
 
 impl Roll {
     pub(crate) fn in_stage(&self, stage: TurnStage) -> impl Iterator<Item = &Turn> {
-        self.turns.iter().filter(move |it| it.stage == stage)
+        self.turns.iter().filter(move |turn| turn.stage == stage)
     }
 
     pub(crate) fn turn(&mut self, host: Uuid) -> Option<&mut Turn> {
-        self.turns.iter_mut().find(|it| it.host == host)
+        self.turns.iter_mut().find(|turn| turn.host == host)
+    }
+
+    pub(crate) fn turn_of(&mut self, node: &PodName) -> Option<&mut Turn> {
+        self.turns.iter_mut().find(|turn| turn.node == node.name)
+    }
+
+    pub(crate) fn hosts(&self) -> impl Iterator<Item = Uuid> {
+        self.turns.iter().map(|turn| turn.host)
+    }
+
+    pub(crate) fn hosts_in(&self, stage: TurnStage) -> BTreeSet<Uuid> {
+        self.in_stage(stage).map(|turn| turn.host).collect()
+    }
+
+    pub(crate) fn count(&self, stage: TurnStage) -> usize {
+        self.in_stage(stage).count()
+    }
+
+    pub(crate) fn has(&self, stage: TurnStage) -> bool {
+        self.in_stage(stage).next().is_some()
+    }
+
+    /// Whether any node may have run with the change.
+    pub(crate) fn is_touched(&self) -> bool {
+        self.turns.iter().any(Turn::is_touched)
     }
 
     pub(crate) fn is_done(&self) -> bool {
-        self.turns.iter().all(|it| it.stage == TurnStage::Done)
+        self.turns.iter().all(|turn| turn.stage == TurnStage::Done)
     }
 
-    /// Estimates the rest of the roll from its finished nodes. The median ignores a pause between two runs.
+    /// Estimates the rest of the roll from its finished nodes. The median ignores a pause between
+    /// two runs.
     pub(crate) fn time_left(&self, now: Timestamp) -> Option<SignedDuration> {
         let mut stops: Vec<_> =
-            self.in_stage(TurnStage::Done).filter_map(|it| it.requested_at).collect();
-        let (finished, left) =
-            (stops.len(), self.turns.len() - self.in_stage(TurnStage::Done).count());
-        stops.push(
-            self.in_stage(TurnStage::Restarting).find_map(|it| it.requested_at).unwrap_or(now),
-        );
+            self.in_stage(TurnStage::Done).filter_map(|turn| turn.requested_at).collect();
+        let finished = stops.len();
+        let left = self.turns.len() - self.count(TurnStage::Done);
+
+        // Nodes that have stopped together are one batch, which lasts until the next stop.
+        let present_stop = self.in_stage(TurnStage::Restarting).find_map(|turn| turn.requested_at);
+        stops.push(present_stop.unwrap_or(now));
         stops.sort_unstable();
-        // Nodes that have stopped together are one batch.
         stops.dedup();
-        let mut times: Vec<_> = stops.windows(2).map(|it| it[1].duration_since(it[0])).collect();
+
+        let mut times: Vec<_> =
+            stops.windows(2).map(|pair| pair[1].duration_since(pair[0])).collect();
         times.sort_unstable();
-        let usual = times.get(times.len().checked_sub(1)? / 2)?;
-        usual.checked_mul((left * times.len()).div_ceil(finished).try_into().ok()?)
+        let median = times.get(times.len().checked_sub(1)? / 2)?;
+
+        let batches_left = (left * times.len()).div_ceil(finished);
+        median.checked_mul(batches_left.try_into().ok()?)
     }
 
     /// Changes only with the next stop, so a status that shows it needs no further write.
     pub(crate) fn estimated_end(&self) -> Option<Timestamp> {
-        let stopped = self.in_stage(TurnStage::Restarting).find_map(|it| it.requested_at)?;
+        let stopped = self.in_stage(TurnStage::Restarting).find_map(|turn| turn.requested_at)?;
         stopped.checked_add(self.time_left(stopped)?).ok()
     }
 
     /// Whether all other nodes are done.
     pub(crate) fn ends_with(&self, hosts: &BTreeSet<Uuid>) -> bool {
-        self.turns.iter().all(|it| it.stage == TurnStage::Done || hosts.contains(&it.host))
+        self.turns.iter().all(|turn| turn.stage == TurnStage::Done || hosts.contains(&turn.host))
     }
 
     /// Continues after a person has run the command again.

@@ -1,10 +1,10 @@
 //! The memory of `spec.rollout`. It outlasts each run, and has no value of a setting.
 
 use super::{
-    Job, Maintenance, MaintenanceTask, Roll,
+    Job,
     watch::{Tally, Trial},
 };
-use crate::model::{observe::PodName, request::Request};
+use crate::model::observe::PodName;
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_with_macros::skip_serializing_none;
@@ -14,36 +14,44 @@ use std::{
 };
 use uuid::Uuid;
 
-/// Which state the pods have, and which one the present run gives them.
+/// The stored form of a rollout.
 #[skip_serializing_none]
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Rollout {
-    pub(crate) work: Work,
-    /// The hashes of all templates and files. Another value ends the run, and so its approval.
-    pub(crate) wanted: String,
-    /// The same when all pods last had them. To return there is a rollback.
-    pub(crate) former: String,
-    /// Each key of those files, as `KEY=HASH`.
-    pub(crate) former_keys: BTreeSet<String>,
-    /// The hash of each rack's file in the last reconcile.
-    pub(crate) files: Vec<String>,
-    pub(crate) loaded: BTreeMap<PodName, Loaded>,
-    /// The hosts that the last run has left failed or on trial, until they have a turn in this one.
-    pub(crate) suspects: BTreeSet<Uuid>,
-    pub(crate) has_checked_settings: bool,
-    /// The generation of the spec. A new one gives a halted pod another trial.
-    pub(crate) generation: i64,
-    pub(crate) ended: Option<Ended>,
-    /// The tag of the last snapshots.
-    pub(crate) snapshot_tag: Option<String>,
+    #[serde(flatten)]
+    pub(crate) ledger: Ledger,
 
-    // The parts of a `Maintenance` that a command keeps in its memory.
-    pub(crate) job: Option<Job>,
-    pub(crate) trial: Option<Trial>,
-    pub(crate) probe: Tally,
-    pub(crate) clients: Option<Result<(), String>>,
-    pub(crate) owes_views: bool,
+    // Only `RunState` reads and writes these.
+    pub(super) snapshot_tag: Option<String>,
+    pub(super) job: Option<Job>,
+    pub(super) trial: Option<Trial>,
+    pub(super) probe: Tally,
+    pub(super) clients: Option<Result<(), String>>,
+    pub(super) owes_views: bool,
+}
+
+/// Which state the pods have, and which one the present run gives them.
+#[skip_serializing_none]
+#[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq)]
+#[serde(rename_all = "camelCase", default)]
+pub(crate) struct Ledger {
+    pub work: Work,
+    /// The hashes of all templates and files. Another value ends the run, and so its approval.
+    pub wanted: String,
+    /// The same when all pods last had them. To return there is a rollback.
+    pub former: String,
+    /// Each key of those files, as `KEY=HASH`.
+    pub former_keys: BTreeSet<String>,
+    /// The hash of each rack's file in the last reconcile.
+    pub files: Vec<String>,
+    pub loaded: BTreeMap<PodName, Loaded>,
+    /// The hosts that the last run has left failed or on trial, until they have a turn in this one.
+    pub suspects: BTreeSet<Uuid>,
+    pub has_checked_settings: bool,
+    /// The generation of the spec. A new one gives a halted pod another trial.
+    pub generation: i64,
+    pub ended: Option<Ended>,
 }
 
 /// The subject of a run.
@@ -77,44 +85,35 @@ pub(crate) struct Ended {
 
 impl Hash for Rollout {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        (self.work, &self.wanted).hash(state);
+        (self.ledger.work, &self.ledger.wanted).hash(state);
     }
 }
 
-impl Rollout {
-    /// Returns the memory that the steps use during one reconcile.
-    pub(crate) fn lend(&self, request: Request) -> Maintenance {
-        let Self { mut job, trial, probe, clients, owes_views, .. } = self.clone();
-        if let Some(job) = &mut job {
-            job.watch.trial = trial;
-        }
-        Maintenance {
-            job,
-            probe,
-            clients,
-            owes_views,
-            request,
-            has_saved_schema: true,
-            ..Maintenance::default()
-        }
-    }
-
-    pub(crate) fn take_back(&mut self, memory: Maintenance) {
-        let Maintenance { mut job, probe, clients, owes_views, mut snapshot_tags, .. } = memory;
-        self.trial = job.as_mut().and_then(|it| it.watch.trial.take());
-        self.snapshot_tag = snapshot_tags.pop_last().or(self.snapshot_tag.take());
-        (self.job, self.probe, self.clients, self.owes_views) = (job, probe, clients, owes_views);
-    }
-
-    /// Records the success of a task. The operator repeats one that has failed.
-    pub(crate) fn settle(
+impl Ledger {
+    /// Records the server of a pod, while its rack has the file with this hash. Returns the hash of
+    /// the file that the server has read, if that is known.
+    pub fn record_server(
         &mut self,
-        roll: Option<&mut Roll>,
-        node: &PodName,
-        task: &MaintenanceTask,
-    ) {
-        let mut memory = self.lend(Request::default());
-        memory.settle(roll, node, task, None);
-        self.take_back(memory);
+        name: &PodName,
+        uid: &str,
+        process: Option<Timestamp>,
+        hash: &str,
+    ) -> Option<&String> {
+        // In the first reconcile, the pods are taken to run with the present file.
+        let is_steady = self.files.get(name.rack).is_none_or(|last| last == hash);
+        let loaded = self.loaded.entry(name.clone()).or_default();
+
+        if loaded.pod != uid {
+            // A new pod has the file that was there before and after its creation.
+            *loaded = Loaded { pod: uid.into(), process, file: is_steady.then(|| hash.into()) };
+        } else if process.is_some() && loaded.process != process {
+            // A server that starts again in its pod may read either file, depending on the mount.
+            loaded.process = process;
+            if loaded.file.as_deref() != Some(hash) {
+                loaded.file = None;
+            }
+        }
+
+        loaded.file.as_ref()
     }
 }

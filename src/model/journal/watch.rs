@@ -8,6 +8,39 @@ use uuid::Uuid;
 
 pub(crate) type Tally = BTreeMap<Uuid, Traffic>;
 
+/// Whether the cluster has clients that can judge a change.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) enum ClientPresence {
+    #[default]
+    Uncounted,
+    Present,
+    Idle,
+    /// No node shows its metrics. The text has the error.
+    Unreadable(String),
+}
+
+impl ClientPresence {
+    pub const IDLE: &str = "no client sends CQL statements now";
+
+    pub(super) fn load(stored: Option<&Result<(), String>>, probe: &Tally) -> Self {
+        match stored {
+            None => Self::Uncounted,
+            Some(Ok(())) => Self::Present,
+            Some(Err(error)) if probe.is_empty() => Self::Unreadable(error.clone()),
+            Some(Err(_)) => Self::Idle,
+        }
+    }
+
+    pub(super) fn stored(self) -> Option<Result<(), String>> {
+        match self {
+            Self::Uncounted => None,
+            Self::Present => Some(Ok(())),
+            Self::Idle => Some(Err(Self::IDLE.into())),
+            Self::Unreadable(error) => Some(Err(error)),
+        }
+    }
+}
+
 /// The clients of the nodes during one roll.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
@@ -15,7 +48,8 @@ pub(crate) struct Watch {
     /// The baseline: the traffic of each host before the first stop.
     pub before: Tally,
     pub before_at: Option<Timestamp>,
-    /// Whether only statements count as requests. The baseline decides, because a new release may bring that counter.
+    /// Whether only statements count as requests. The baseline decides, because a new release may
+    /// bring that counter.
     pub counts_statements: bool,
     /// The fewest requests a minute with which each data centre has passed.
     pub quietest: BTreeMap<String, u64>,
@@ -25,7 +59,8 @@ pub(crate) struct Watch {
     /// The harm of the last halt, until the watch passes or the user accepts it.
     pub seen: Option<Harm>,
     pub accepted: Harm,
-    /// The last rise of wrong statements on untouched nodes. It stands in for them once none is left.
+    /// The last rise of wrong statements on untouched nodes. It stands in for them once none is
+    /// left.
     pub drift: u64,
     /// Only a former release reads this.
     pub is_proven: bool,

@@ -33,8 +33,8 @@ pub(crate) mod network;
 pub(crate) mod observed;
 mod platform;
 mod pod;
-mod readiness;
 mod preconditions;
+mod readiness;
 #[doc(hidden)]
 pub mod replacement;
 pub mod requests;

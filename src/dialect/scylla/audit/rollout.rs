@@ -19,8 +19,8 @@ pub(super) fn permits(
 ) -> bool {
     let is_approved = spec.approved_run_id.as_ref() == Some(&before.run_id);
     let is_same_change = before.rolls_out()
-        && before.rollout.as_ref().map(|it| &it.wanted)
-            == plan.journal.rollout.as_ref().map(|it| &it.wanted);
+        && before.rollout.as_ref().map(|it| &it.ledger.wanted)
+            == plan.journal.rollout.as_ref().map(|it| &it.ledger.wanted);
     let owes_repair = |it: &Journal| it.logins.as_ref().is_some_and(|it| it.owes_repair);
     match &plan.actions[..] {
         [Action::Maintain { task: Task::Admit { .. }, .. }] => true,

@@ -6,10 +6,9 @@ use crate::{
     model::{
         blocker::Blocker,
         crd::{DueCommand, Phase},
-        guidance::{Guidance, Notice},
+        guidance::Guidance,
         journal::{Action, Advance},
         observe::PodName,
-        outline::Entry,
         plan::{Plan, RECONCILE_EVERY},
         setback::Setback,
     },
@@ -70,7 +69,7 @@ pub(crate) struct Begun {
 /// Why nothing is done now, and for how long at most.
 pub(crate) struct Wait {
     pub blockers: Vec<Blocker>,
-    pause: SignedDuration,
+    pub pause: SignedDuration,
     /// The command by which a person ends the wait.
     pub due: Option<DueCommand>,
     pub guidance: Box<Guidance>,
@@ -93,36 +92,6 @@ impl Wait {
 
     pub fn needing(mut self, machines: impl IntoIterator<Item = PodName>) -> Self {
         self.guidance.needs.machines.extend(machines);
-        self
-    }
-
-    pub fn telling(notice: Notice) -> Self {
-        let guidance = Box::new(Guidance { notice: Some(notice), ..Guidance::default() });
-        Self { guidance, ..Self::on([]).lasting(SignedDuration::from_secs(1)) }
-    }
-
-    /// Adds the obstacles of a further check. An inspection that this check lacks comes first.
-    pub fn and(mut self, other: Option<Self>) -> Self {
-        let (Some(Notice::Held(all) | Notice::Refused(all)), Some(other)) =
-            (&mut self.guidance.notice, other)
-        else {
-            return self;
-        };
-        match &other.guidance.notice {
-            Some(Notice::Held(more) | Notice::Refused(more)) => {
-                for reason in more.chunk_by(|_, next| matches!(next, Entry::Command(_))) {
-                    if !all.contains(&reason[0]) {
-                        all.extend_from_slice(reason);
-                    }
-                }
-            }
-            None if other.guidance.needs.traffic.is_none()
-                && !other.guidance.needs.machines.is_empty() =>
-            {
-                return other;
-            }
-            _ => {}
-        }
         self
     }
 
@@ -161,11 +130,7 @@ pub(crate) fn next<S: Step>(
 }
 
 /// Returns the action of an open step.
-pub(crate) fn turn(
-    step: &(impl Step + ?Sized),
-    advance: Option<&Advance>,
-    now: Timestamp,
-) -> Result<Action, Wait> {
+fn turn(step: &impl Step, advance: Option<&Advance>, now: Timestamp) -> Result<Action, Wait> {
     if let Some(setback) = step.failure() {
         return Err(Wait::failed(setback));
     }

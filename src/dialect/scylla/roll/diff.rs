@@ -1,7 +1,7 @@
 //! Shows a change of `scylla.yaml` as a diff of values, without secrets.
 
 use crate::{
-    dialect::scylla::settings::values::{self, Keys},
+    dialect::scylla::settings::{values, values::Keys},
     model::request::Settings,
 };
 use serde_json::Value;
@@ -11,21 +11,29 @@ const MASK: &str = "***";
 
 fn is_secret(key: &str) -> bool {
     let key = key.to_lowercase();
-    ["pass", "secret", "credential", "pwd"].iter().any(|it| key.replace("bypass", "").contains(it))
-        || ["token", "key", "key_id"].iter().any(|it| key.ends_with(it))
+    let without_bypass = key.replace("bypass", "");
+
+    ["pass", "secret", "credential", "pwd"].iter().any(|part| without_bypass.contains(part))
+        || ["token", "key", "key_id"].iter().any(|end| key.ends_with(end))
 }
 
 fn masked(key: &str, value: &Value) -> Value {
+    if is_secret(key) {
+        return MASK.into();
+    }
+
+    // A URL may have a login.
+    if let Value::String(text) = value
+        && let Some((scheme, rest)) = text.split_once("://")
+        && let Some((_, place)) = rest.rsplit_once('@')
+    {
+        return format!("{scheme}://{MASK}@{place}").into();
+    }
+
     match value {
-        _ if is_secret(key) => MASK.into(),
-        Value::Array(all) => all.iter().map(|it| masked("", it)).collect(),
-        Value::Object(all) => all.iter().map(|(key, it)| (key.clone(), masked(key, it))).collect(),
-        // The login of a URL.
-        Value::String(text)
-            if let Some((scheme, rest)) = text.split_once("://")
-                && let Some((_, place)) = rest.rsplit_once('@') =>
-        {
-            format!("{scheme}://{MASK}@{place}").into()
+        Value::Array(items) => items.iter().map(|item| masked("", item)).collect(),
+        Value::Object(map) => {
+            map.iter().map(|(key, value)| (key.clone(), masked(key, value))).collect()
         }
         _ => value.clone(),
     }
@@ -33,49 +41,60 @@ fn masked(key: &str, value: &Value) -> Value {
 
 /// Returns each value that is no map, by its key with dots.
 pub(super) fn leaves(keys: &Keys) -> BTreeMap<String, &Value> {
-    let mut all = BTreeMap::new();
+    let mut found = BTreeMap::new();
     for (key, value) in keys {
-        match value.as_object().filter(|it| !it.is_empty()) {
-            Some(inner) => all
-                .extend(leaves(inner).into_iter().map(|(name, it)| (format!("{key}.{name}"), it))),
-            None => all.extend([(key.clone(), value)]),
+        if let Value::Object(map) = value
+            && !map.is_empty()
+        {
+            for (inner, leaf) in leaves(map) {
+                found.insert(format!("{key}.{inner}"), leaf);
+            }
+        } else {
+            found.insert(key.clone(), value);
         }
     }
-    all
+
+    found
 }
 
 /// The editor refuses a key that cannot be set, so it is left out here.
-pub(super) fn applied(before: &Keys, settings: &Settings) -> Keys {
+pub(crate) fn applied(before: &Keys, settings: &Settings) -> Keys {
     let mut after = before.clone();
     for (key, value) in settings {
         values::set(&mut after, key, value.as_deref());
     }
+
     after
 }
 
-/// `before` is `None` if the file cannot be read.
-pub(crate) fn lines(before: Option<&Keys>, settings: &Settings) -> Vec<String> {
-    let unknown: Keys = settings
-        .iter()
-        .filter(|it| it.1.is_none())
-        .map(|it| (it.0.clone(), "(not read)".into()))
-        .collect();
-    let after = applied(before.unwrap_or(&Keys::new()), settings);
-    let sides = [('-', leaves(before.unwrap_or(&unknown))), ('+', leaves(&after))];
-    let value = |side: usize, key| sides[side].1.get(key).map(|it| values::unquoted(it));
-    let changed: BTreeSet<_> = sides
-        .iter()
-        .flat_map(|it| it.1.keys())
-        .filter(|it| value(0, *it) != value(1, *it))
-        .collect();
-    changed
-        .into_iter()
-        .flat_map(|key| {
-            sides.iter().filter_map(move |(sign, all)| {
-                Some(format!("{sign} {key}: {}", masked(key, all.get(key)?)))
-            })
-        })
-        .collect()
+/// `file` is `None` if it cannot be read.
+pub(crate) fn lines(file: Option<&Keys>, settings: &Settings) -> Vec<String> {
+    if let Some(before) = file {
+        return between(before, &applied(before, settings));
+    }
+
+    // An unread file may have each key to remove, and may lack each new value.
+    let removed = settings.iter().filter(|(_, value)| value.is_none());
+    let before = removed.map(|(key, _)| (key.clone(), "(not read)".into())).collect();
+    between(&before, &applied(&Keys::new(), settings))
+}
+
+fn between(before: &Keys, after: &Keys) -> Vec<String> {
+    let before = leaves(before);
+    let after = leaves(after);
+    let mut lines = Vec::new();
+
+    for key in before.keys().chain(after.keys()).collect::<BTreeSet<_>>() {
+        let old = before.get(key).copied();
+        let new = after.get(key).copied();
+
+        if old.map(values::unquoted) != new.map(values::unquoted) {
+            lines.extend(old.map(|value| format!("- {key}: {}", masked(key, value))));
+            lines.extend(new.map(|value| format!("+ {key}: {}", masked(key, value))));
+        }
+    }
+
+    lines
 }
 
 #[test]

@@ -1,10 +1,10 @@
-//! Words the end of a run: the states of its nodes, a failure, and the ways on.
+//! Words the end of a command: the states of its nodes, a failure, and the ways on.
 
 use crate::model::{
     guidance::Advice,
     journal::{Job, Maintenance, Roll, Turn, TurnStage},
     request::{Goal, Risk},
-    text::listed,
+    text::{first_line, listed},
 };
 
 /// The folder in which the scripts of `packaging/install` keep former packages.
@@ -18,73 +18,116 @@ pub(crate) fn states(roll: &Roll) -> String {
         TurnStage::Prepared,
         TurnStage::Waiting,
     ];
-    let each = stages.into_iter().filter_map(|stage| {
-        let nodes: Vec<_> = roll.in_stage(stage).map(|it| &it.node).collect();
-        (!nodes.is_empty()).then(|| format!("{}: {}", stage.name(), listed(&nodes)))
-    });
-    format!("The nodes of the roll are {}.", each.collect::<Vec<_>>().join("; "))
+
+    let mut parts = Vec::new();
+    for stage in stages {
+        let nodes: Vec<_> = roll.in_stage(stage).map(|turn| &turn.node).collect();
+        if !nodes.is_empty() {
+            parts.push(format!("{}: {}", stage.name(), listed(&nodes)));
+        }
+    }
+
+    format!("The nodes of the roll are {}.", parts.join("; "))
 }
 
 /// Returns the commands that free the space of the snapshots and the former packages.
 pub(crate) fn clean_up(run: &Maintenance) -> Option<Advice> {
-    (!run.snapshot_tags.is_empty()).then(|| Advice {
-        text: "The snapshots take more and more space. Once the upgrade or its rollback is \
-               complete, and you trust the result, run on every node:"
-            .into(),
-        commands: run
-            .snapshot_tags
-            .iter()
-            .map(|it| format!("nodetool clearsnapshot -t group0-{it}"))
-            .chain(run.has_kept_packages.then(|| format!("sudo rm -rf {STORE} /var/cache/group0")))
-            .collect(),
-        rollback: None,
-    })
+    if run.snapshot_tags.is_empty() {
+        return None;
+    }
+
+    let mut commands = Vec::new();
+    for tag in &run.snapshot_tags {
+        commands.push(format!("nodetool clearsnapshot -t group0-{tag}"));
+    }
+    if run.has_kept_packages {
+        commands.push(format!("sudo rm -rf {STORE} /var/cache/group0"));
+    }
+
+    let text = "The snapshots take more and more space. Once the upgrade or its rollback is \
+                complete, and you trust the result, run on every node:";
+    Some(Advice { text: text.into(), commands, rollback: None })
 }
 
-/// Adds the way back to a text, if the roll has changed anything. The rollback itself checks that it is not too late.
+/// Adds the rollback to a text, if the roll has changed anything. The rollback itself checks that
+/// it is not too late.
 pub(crate) fn with_way_back(text: &str, job: &Job, roll: &Roll) -> Advice {
-    let installs = matches!(job.goal, Goal::Release(_));
-    let has_changed = if installs {
-        roll.turns.iter().any(Turn::is_touched)
-    } else {
-        job.former.values().any(|it| it.settings.as_ref().is_some_and(|it| !it.is_empty()))
-    };
-    let is_past = job.goal != Goal::Restart && roll.turns.iter().all(|it| it.returned.is_some());
-    let can = has_changed && job.undoes.is_none() && !is_past;
-    let parts = [
-        (true, text),
-        (
-            job.changes.prepare.is_some() && job.undoes.is_none(),
+    let mut sentences = vec![text];
+    if job.changes.prepare.is_some() && job.undoes.is_none() {
+        sentences.push(
             "Nothing undoes what your --prepare has done, unless you give --rollback a --prepare \
              of its own.",
-        ),
-        (is_past, "Every node has started with the change, so there is no rollback."),
-        (
-            can && job.goal != Goal::Restart && roll.turns.iter().all(Turn::is_touched),
-            "This is the last node. If it has started with the change, a rollback is refused.",
-        ),
-        (
-            can && installs && job.changes.reinstall().is_none(),
-            "A rollback needs --install with a command that installs the former release, which it \
-             gets as $RELEASE.",
-        ),
-        (can, "To roll back, run:"),
-    ];
-    let parts: Vec<_> = parts.into_iter().filter(|it| it.0).map(|it| it.1).collect();
-    Advice { text: parts.join(" "), commands: Vec::new(), rollback: can.then(|| job.origin()) }
+        );
+    }
+
+    let is_irreversible = job.goal != Goal::Restart;
+    let mut rollback = None;
+    if is_irreversible && roll.turns.iter().all(|turn| turn.returned.is_some()) {
+        sentences.push("Every node has started with the change, so there is no rollback.");
+    } else if job.undoes.is_none() && has_change_to_undo(job, roll) {
+        if is_irreversible && roll.turns.iter().all(Turn::is_touched) {
+            sentences.push(
+                "This is the last node. If it has started with the change, a rollback is refused.",
+            );
+        }
+        if job.installs() && job.changes.reinstall().is_none() {
+            sentences.push(
+                "A rollback needs --install with a command that installs the former release, \
+                 which it gets as $RELEASE.",
+            );
+        }
+
+        sentences.push("To roll back, run:");
+        rollback = Some(job.origin());
+    }
+
+    Advice { text: sentences.join(" "), commands: Vec::new(), rollback }
+}
+
+fn has_change_to_undo(job: &Job, roll: &Roll) -> bool {
+    if job.installs() {
+        return roll.is_touched();
+    }
+
+    // No rollback can restore values that were not read.
+    let mut known = job.former.values().filter_map(|former| former.settings.as_ref());
+    known.any(|settings| !settings.is_empty())
 }
 
 /// Returns the log of a failed node, and then its error with the ways on.
-pub(crate) fn failure(job: &Job, roll: &Roll, turn: &Turn) -> impl Iterator<Item = Advice> {
-    let (node, mut lines) = (&turn.node, turn.error.as_deref().unwrap_or_default().lines());
-    let error = lines.next().unwrap_or_default().trim_end_matches('.');
+pub(crate) fn failure(job: &Job, roll: &Roll, turn: &Turn) -> Vec<Advice> {
+    let node = &turn.node;
+    let error = turn.error.as_deref().unwrap_or("the journal has no cause");
+    let mut advice = Vec::new();
+
     // As comments, these lines do nothing in a shell.
-    let log = Advice {
-        text: format!("The log of {node} has:"),
-        commands: lines.map(|it| format!("# {it}")).collect(),
-        rollback: None,
-    };
-    let way = if !turn.was_stopped() && turn.is_suspect {
+    let log: Vec<_> = error.lines().skip(1).map(|line| format!("# {line}")).collect();
+    if !log.is_empty() {
+        advice.push(Advice {
+            text: format!("The log of {node} has:"),
+            commands: log,
+            rollback: None,
+        });
+    }
+
+    let cause = first_line(error).trim_end_matches('.');
+    let mut sentences = vec![
+        format!("{node} has failed: {cause}. No further node stops."),
+        remedy(job, turn).into(),
+    ];
+    sentences.extend(turn.alarm.map(consent));
+    if !job.changes.settings.is_empty()
+        && let Some([_, copy]) = job.copies.get(&turn.host)
+    {
+        sentences.push(format!("Its former file is {copy}."));
+    }
+
+    advice.push(with_way_back(&sentences.join(" "), job, roll));
+    advice
+}
+
+fn remedy(job: &Job, turn: &Turn) -> &'static str {
+    if !turn.was_stopped() && turn.is_suspect {
         "It may still be down. Remove the cause, and run this command or a corrected one."
     } else if !turn.was_stopped() {
         "It was not stopped. Remove the cause, and run this command or a corrected one."
@@ -94,26 +137,14 @@ pub(crate) fn failure(job: &Job, roll: &Roll, turn: &Turn) -> impl Iterator<Item
         "If it is down, this command installs on it again, also with a corrected --install."
     } else {
         "Once it serves, this command or a corrected one goes on."
+    }
+}
+
+fn consent(risk: Risk) -> String {
+    let purpose = match risk {
+        Risk::ClientErrors => "It counts the clients again. To tolerate this much",
+        _ => "To go on although it keeps the change",
     };
-    let consent = match turn.alarm {
-        Some(Risk::ClientErrors) => {
-            " It counts the clients again. To tolerate this much, add --accept client-errors."
-                .into()
-        }
-        Some(risk) => {
-            format!(" To go on although it keeps the change, add --accept {}.", risk.name())
-        }
-        None => String::new(),
-    };
-    let copy = job
-        .copies
-        .get(&turn.host)
-        .filter(|_| !job.changes.settings.is_empty())
-        .map(|[_, it]| format!(" Its former file is {it}."))
-        .unwrap_or_default();
-    let text = format!("{node} has failed: {error}. No further node stops. {way}{consent}{copy}");
-    Some(log)
-        .filter(|it| !it.commands.is_empty())
-        .into_iter()
-        .chain([with_way_back(&text, job, roll)])
+
+    format!("{purpose}, add --accept {}.", risk.name())
 }

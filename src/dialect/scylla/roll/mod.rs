@@ -1,5 +1,5 @@
-//! Decides a rolling restart: which nodes stop next, and when a node is back. The step of an upgrade
-//! calls [`follow`] and [`next`] for each reading, and [`begin`] before each stop.
+//! Decides a rolling restart: which nodes stop next, and when a node is back. An upgrade calls
+//! [`follow`] and [`next`] for each reading, and [`begin`] before each stop.
 //!
 //! A request to stop names the process that it means, so a late or a repeated one hits no other. No
 //! further node stops until that process has a successor.
@@ -7,10 +7,10 @@
 pub(super) mod diff;
 pub(crate) mod ending;
 pub(super) mod hazards;
+pub(super) mod lack;
 mod order;
 mod returned;
 pub(crate) mod terms;
-pub(super) mod text;
 
 use super::{audit, cluster::view::View, gate::answer::Objection};
 use crate::model::journal::{Roll, Turn, TurnStage};
@@ -42,9 +42,11 @@ pub(crate) enum Next {
 }
 
 /// Gives a turn to each of these members that has none, and gives every turn its present name.
-pub(crate) fn include(roll: &mut Roll, view: &View<'_>, hosts: &BTreeSet<Uuid>) {
+pub(crate) fn include(roll: &mut Roll, view: &View<'_>, hosts: &Batch) {
     for member in &view.members {
-        let (host, node) = (member.host_id, member.node.clone());
+        let host = member.host_id;
+        let node = member.node.clone();
+
         match roll.turn(host) {
             Some(turn) if member.failure.is_none() => turn.node = node,
             None if hosts.contains(&host) => {
@@ -57,38 +59,45 @@ pub(crate) fn include(roll: &mut Roll, view: &View<'_>, hosts: &BTreeSet<Uuid>) 
 
 /// Returns the hosts whose stop was requested a while ago, but whose process still serves.
 pub(crate) fn unstopped(roll: &Roll, view: &View<'_>) -> Batch {
-    let is_due = |it: &&Turn| {
-        it.process.is_some()
-            && it.process == returned::process(view, it.host)
-            && it.requested_at.is_none_or(|at| view.age(at).abs() >= REPEAT_AFTER)
+    let is_due = |turn: &&Turn| {
+        let still_serves = turn.process.is_some() && turn.process == process(view, turn.host);
+        still_serves && turn.requested_at.is_none_or(|at| view.age(at).abs() >= REPEAT_AFTER)
     };
-    roll.in_stage(TurnStage::Restarting).filter(is_due).map(|it| it.host).collect()
+
+    roll.in_stage(TurnStage::Restarting).filter(is_due).map(|turn| turn.host).collect()
 }
 
-pub(crate) fn next(roll: &Roll, view: &View<'_>, terms: &Terms) -> Next {
-    if roll.in_stage(TurnStage::Failed).next().is_some() {
+pub(crate) fn next(roll: &Roll, view: &View<'_>, options: &Terms) -> Next {
+    if roll.has(TurnStage::Failed) {
         return Next::Failed;
-    } else if roll.is_done() {
+    }
+    if roll.is_done() {
         return Next::Done;
     }
-    let away: Batch = roll.in_stage(TurnStage::Restarting).map(|it| it.host).collect();
+
+    let away = roll.hosts_in(TurnStage::Restarting);
     if !away.is_empty() {
         let again = unstopped(roll, view);
         if again.is_empty() {
             return Next::Wait;
         }
-        return Chooser::new(roll, view, terms)
-            .permit(&away)
-            .map_or_else(Next::Refused, |()| Next::Stop(again));
+
+        return match Chooser::new(roll, view, options).permit(&away) {
+            Ok(()) => Next::Stop(again),
+            Err(objections) => Next::Refused(objections),
+        };
     }
-    match Chooser::new(roll, view, terms).batch() {
-        Err(objections) => Next::Refused(objections),
-        Ok(batch) => {
-            let waiting = roll.in_stage(TurnStage::Waiting).map(|it| it.host);
-            let unprepared: Batch =
-                waiting.filter(|it| terms.prepares && batch.contains(it)).collect();
-            if unprepared.is_empty() { Next::Stop(batch) } else { Next::Prepare(unprepared) }
-        }
+
+    let batch = match Chooser::new(roll, view, options).batch() {
+        Ok(batch) => batch,
+        Err(objections) => return Next::Refused(objections),
+    };
+
+    let unprepared = &batch & &roll.hosts_in(TurnStage::Waiting);
+    if options.prepares && !unprepared.is_empty() {
+        Next::Prepare(unprepared)
+    } else {
+        Next::Stop(batch)
     }
 }
 
@@ -96,44 +105,59 @@ pub(crate) fn next(roll: &Roll, view: &View<'_>, terms: &Terms) -> Next {
 pub(crate) fn begin(
     roll: &mut Roll,
     view: &View<'_>,
-    terms: &Terms,
+    options: &Terms,
     batch: &Batch,
 ) -> Result<(), &'static str> {
     let limits = audit::roll::Limits {
-        levels: &terms.levels,
-        ignored: &terms.ignored,
-        is_parallel: terms.is_parallel,
-        stranded: &terms.stranded,
+        levels: &options.levels,
+        ignored: &options.ignored,
+        is_parallel: options.is_parallel,
+        stranded: &options.stranded,
     };
     audit::roll::stop(roll, view, &limits, batch)?;
-    for turn in roll.turns.iter_mut().filter(|it| batch.contains(&it.host)) {
+
+    for turn in roll.turns.iter_mut().filter(|turn| batch.contains(&turn.host)) {
+        // A new stop ends the halt that the turn has kept.
         if turn.alarm.take().is_some() {
-            (turn.error, turn.watched_from) = (None, None);
+            turn.error = None;
+            turn.watched_from = None;
         }
+
         turn.stage = TurnStage::Restarting;
-        turn.process = returned::process(view, turn.host);
+        turn.process = process(view, turn.host);
         turn.requested_at = Some(view.survey.at);
         turn.watched_from.get_or_insert(view.survey.at);
-        turn.release = returned::release(view, turn.host).map(|it| it.to_string());
+        turn.release = release(view, turn.host).map(|release| release.to_string());
         turn.was_reverted = false;
     }
+
     Ok(())
 }
 
-/// Returns the stops that are left, if the cluster stays as it is. Fails if the gate refuses any of them.
+/// Returns the stops that are left, if the cluster stays as it is. Fails if the gate refuses any of
+/// them.
 pub(crate) fn preview(
     roll: &Roll,
     view: &View<'_>,
-    terms: &Terms,
+    options: &Terms,
 ) -> Result<Vec<Batch>, Vec<Objection>> {
-    let mut chooser = Chooser::new(roll, view, terms);
-    if !terms.stranded.is_empty() {
-        // The gate can judge the others only when these are back.
-        let others = upcoming(roll, view, terms)
-            .into_iter()
-            .map(|it| it.host_id)
-            .filter(|it| !terms.stranded.contains(it));
-        return Ok([chooser.batch()?].into_iter().chain(others.map(|it| [it].into())).collect());
+    let mut chooser = Chooser::new(roll, view, options);
+    let mut batches = Vec::new();
+
+    if options.stranded.is_empty() {
+        while chooser.has_more() {
+            batches.push(chooser.batch()?);
+        }
+        return Ok(batches);
     }
-    std::iter::from_fn(|| chooser.has_more().then(|| chooser.batch())).collect()
+
+    // The gate can judge the others only when the stranded nodes are back.
+    batches.push(chooser.batch()?);
+    for member in upcoming(roll, view, options) {
+        if !options.stranded.contains(&member.host_id) {
+            batches.push([member.host_id].into());
+        }
+    }
+
+    Ok(batches)
 }

@@ -1,15 +1,16 @@
-//! Chooses the nodes that stop next: rack after rack, with the leader of group 0 last, because its stop
-//! costs an election. A node that has failed goes first, and an approved order holds. Otherwise the first node
-//! is one with clients.
+//! Chooses the nodes that stop next: rack after rack, with the leader of group 0 last, because its
+//! stop costs an election. A node that has failed goes first, and an approved order holds.
+//! Otherwise the first node is one with clients.
 
 use super::{
-    returned,
+    Batch, returned,
     terms::{Preference, Terms},
 };
 use crate::{
     dialect::scylla::{
         cluster::{members::Member, view::View, voters::rack},
-        findings::{self, STUCK_AFTER, finding::ExplainedFinding},
+        findings,
+        findings::{STUCK_AFTER, finding::ExplainedFinding},
         gate::answer::{Ground, Objection, Ruling},
     },
     model::{
@@ -21,59 +22,84 @@ use crate::{
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
+/// The place of a node in the order. Each field counts more than the next, and `false` goes first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    has_not_failed: bool,
+    approved_position: usize,
+    is_outside_limit: bool,
+    lacks_earlier_change: bool,
+    is_no_canary: bool,
+    is_leader: bool,
+    is_unprepared: bool,
+    is_in_idle_data_center: bool,
+    is_in_rack_of_leader: bool,
+}
+
 /// Returns the members that are still to stop, in their order.
-pub(crate) fn upcoming<'a>(roll: &Roll, view: &'a View<'_>, terms: &Terms) -> Vec<&'a Member> {
-    let open = roll.turns.iter().filter(|it| it.stage != TurnStage::Done);
-    let mut left: Vec<_> = open.filter_map(|it| Some((it, view.member(it.host)?))).collect();
-    let last_rack = left.iter().find(|it| it.1.leader == Some(true)).map(|it| rack(it.1));
-    let Preference { inside, stale, first, busy } = &terms.preference;
-    let used: BTreeSet<_> =
-        busy.iter().filter_map(|it| Some(&view.member(*it)?.data_center)).collect();
-    let rank = |turn: &Turn, it: &Member, pioneer: Option<Uuid>| {
-        (
-            !turn.is_suspect,
-            terms.order.iter().position(|host| *host == turn.host).unwrap_or(usize::MAX),
-            !inside.contains(&turn.host),
-            !stale.contains(&turn.host),
-            pioneer != Some(turn.host),
-            it.leader == Some(true),
-            turn.stage == TurnStage::Waiting,
-            !used.contains(&it.data_center),
-            Some(rack(it)) == last_rack,
-        )
+pub(crate) fn upcoming<'a>(roll: &Roll, view: &'a View<'_>, options: &Terms) -> Vec<&'a Member> {
+    let Preference { inside, stale, first, busy } = &options.preference;
+
+    let open = roll.turns.iter().filter(|turn| turn.stage != TurnStage::Done);
+    let mut left: Vec<_> = open.filter_map(|turn| Some((turn, view.member(turn.host)?))).collect();
+
+    let leader = left.iter().find(|(_, member)| member.leader == Some(true));
+    let rack_of_leader = leader.map(|(_, member)| rack(member));
+    let busy_data_centers: BTreeSet<_> =
+        busy.iter().filter_map(|host| Some(&view.member(*host)?.data_center)).collect();
+    let rank = |turn: &Turn, member: &Member, canary: Option<Uuid>| Rank {
+        has_not_failed: !turn.is_suspect,
+        approved_position: options.order.iter().take_while(|host| **host != turn.host).count(),
+        is_outside_limit: !inside.contains(&turn.host),
+        lacks_earlier_change: !stale.contains(&turn.host),
+        is_no_canary: canary != Some(turn.host),
+        is_leader: member.leader == Some(true),
+        is_unprepared: turn.stage == TurnStage::Waiting,
+        is_in_idle_data_center: !busy_data_centers.contains(&member.data_center),
+        is_in_rack_of_leader: Some(rack(member)) == rack_of_leader,
     };
-    let is_tried = roll.in_stage(TurnStage::Done).any(|it| busy.contains(&it.host));
-    let candidates = left.iter().filter(|it| !is_tried && busy.contains(&it.0.host));
-    let pioneer =
-        first.or_else(|| candidates.min_by_key(|it| rank(it.0, it.1, None)).map(|it| it.0.host));
-    left.sort_by_cached_key(|it| rank(it.0, it.1, pioneer));
-    left.into_iter().map(|it| it.1).collect()
+
+    // Until a node with clients has passed, one of them goes next.
+    let mut canary = *first;
+    if canary.is_none() && roll.hosts_in(TurnStage::Done).is_disjoint(busy) {
+        canary = left
+            .iter()
+            .filter(|(turn, _)| busy.contains(&turn.host))
+            .min_by_key(|(turn, member)| rank(turn, member, None))
+            .map(|(turn, _)| turn.host);
+    }
+
+    left.sort_by_cached_key(|(turn, member)| rank(turn, member, canary));
+    left.into_iter().map(|(_, member)| member).collect()
 }
 
 pub(super) struct Chooser<'a> {
     roll: &'a Roll,
     view: &'a View<'a>,
-    terms: &'a Terms,
+    options: &'a Terms,
     findings: Vec<ExplainedFinding>,
     /// The members that are still to stop, in their order.
     left: Vec<&'a Member>,
-    /// The data centres in which a node has returned with the change. The first one of each goes alone.
+    /// The data centres in which a node has returned with the change. The first one of each goes
+    /// alone.
     proven: BTreeSet<&'a String>,
 }
 
 impl<'a> Chooser<'a> {
-    pub fn new(roll: &'a Roll, view: &'a View<'a>, terms: &'a Terms) -> Self {
+    pub fn new(roll: &'a Roll, view: &'a View<'a>, options: &'a Terms) -> Self {
+        let proven = roll
+            .in_stage(TurnStage::Done)
+            .filter(|turn| turn.was_stopped())
+            .filter_map(|turn| Some(&view.member(turn.host)?.data_center))
+            .collect();
+
         Self {
-            findings: findings::of(view, STUCK_AFTER),
-            left: upcoming(roll, view, terms),
-            proven: roll
-                .in_stage(TurnStage::Done)
-                .filter(|it| it.was_stopped())
-                .filter_map(|it| Some(&view.member(it.host)?.data_center))
-                .collect(),
             roll,
             view,
-            terms,
+            options,
+            findings: findings::of(view, STUCK_AFTER),
+            left: upcoming(roll, view, options),
+            proven,
         }
     }
 
@@ -82,95 +108,123 @@ impl<'a> Chooser<'a> {
     }
 
     /// Takes the next hosts that may stop together.
-    pub fn batch(&mut self) -> Result<BTreeSet<Uuid>, Vec<Objection>> {
-        if !self.terms.stranded.is_empty() {
-            return self.permit_stranded().map(|()| self.terms.stranded.clone());
+    pub fn batch(&mut self) -> Result<Batch, Vec<Objection>> {
+        if !self.options.stranded.is_empty() {
+            self.permit_stranded()?;
+            return Ok(self.options.stranded.clone());
         }
-        let room = self.terms.limit.saturating_sub(self.roll.turns.len() - self.left.len());
-        let mut batch: BTreeSet<_> = self.left.iter().take(1).map(|it| it.host_id).collect();
+
+        let first = self.left.first().copied();
+        let mut batch: Batch = first.iter().map(|member| member.host_id).collect();
         self.permit(&batch)?;
-        let is_proven = self.left.first().is_some_and(|it| !self.proven.insert(&it.data_center));
-        let own =
-            self.left.first().map(|it| rack(it)).filter(|_| self.terms.is_parallel && is_proven);
-        for other in self.left.iter().skip(1).filter(|it| Some(rack(it)) == own) {
-            let is_early = other.leader == Some(true) && batch.len() + 1 < self.left.len();
-            batch.insert(other.host_id);
-            if is_early || batch.len() > room || self.permit(&batch).is_err() {
-                batch.remove(&other.host_id);
+
+        if let Some(first) = first {
+            if self.options.is_parallel && self.proven.contains(&first.data_center) {
+                self.add_rack(first, &mut batch);
             }
+            self.proven.insert(&first.data_center);
         }
-        self.left.retain(|it| !batch.contains(&it.host_id));
+
+        self.left.retain(|member| !batch.contains(&member.host_id));
         Ok(batch)
     }
 
-    /// A node that its peers see down serves nobody. Of any other, only votes and replicas count, because its
-    /// findings are the reason for the restart.
+    /// Adds as many nodes of the same rack as the gate and the user's limit permit.
+    fn add_rack(&self, first: &Member, batch: &mut Batch) {
+        let finished = self.roll.turns.len() - self.left.len();
+
+        for member in self.left.iter().skip(1).filter(|member| rack(member) == rack(first)) {
+            batch.insert(member.host_id);
+
+            let is_early_leader = member.leader == Some(true) && batch.len() < self.left.len();
+            let exceeds_limit =
+                self.options.limit.is_some_and(|limit| finished + batch.len() > limit);
+            if is_early_leader || exceeds_limit || self.permit(batch).is_err() {
+                batch.remove(&member.host_id);
+            }
+        }
+    }
+
+    /// A node that its peers see down serves nobody. Of any other, only votes and replicas count,
+    /// because its findings are the reason for the restart.
     fn permit_stranded(&self) -> Result<(), Vec<Objection>> {
-        let hosts = &self.terms.stranded;
-        let witnesses = self.view.those(|it| it.is_witness).len().max(1);
-        let is_off = |it: &Member| {
-            it.failure.is_some() && (it.state.is_dead() || it.unseen_by.len() >= witnesses)
+        let hosts = &self.options.stranded;
+        let witnesses = self.view.those(|member| member.is_witness).len().max(1);
+        let is_down = |member: &Member| {
+            member.failure.is_some()
+                && (member.state.is_dead() || member.unseen_by.len() >= witnesses)
         };
-        if hosts.iter().all(|it| self.view.member(*it).is_some_and(is_off)) {
+        if hosts.iter().all(|host| self.view.member(*host).is_some_and(is_down)) {
             return Ok(());
         }
-        let objections = self.terms.gate(self.view, &[]).stop(hosts).objections;
+
+        let objections = self.options.gate(self.view, &[]).stop(hosts).objections;
         if objections.is_empty() { Ok(()) } else { Err(objections) }
+    }
+
+    /// Asks the gate, after the roll's own rules.
+    pub fn permit(&self, hosts: &Batch) -> Result<(), Vec<Objection>> {
+        let mut ruling = Ruling::default();
+        self.demand_all_nodes(&mut ruling);
+
+        match self.options.goal {
+            Goal::WithRaftSchema => {
+                self.demand_one_schema(&mut ruling);
+                self.demand_readiness(&[Code::MixedReleases, Code::SchemaNotOnRaft], &mut ruling);
+            }
+            Goal::Release(_) => self.demand_readiness(&[Code::MixedReleases], &mut ruling),
+            Goal::Restart | Goal::WithoutForcedGossip => {}
+        }
+
+        let gate = self.options.gate(self.view, &self.findings);
+        ruling.objections.extend(gate.stop(hosts).objections);
+
+        if ruling.objections.is_empty() { Ok(()) } else { Err(ruling.objections) }
+    }
+
+    /// A node that has ended after its restart may have ended because of the change.
+    fn demand_all_nodes(&self, ruling: &mut Ruling) {
+        for turn in self.roll.turns.iter().filter(|turn| turn.stage != TurnStage::Restarting) {
+            let member = self.view.member(turn.host);
+            if member.is_some() && returned::process(self.view, turn.host).is_some() {
+                continue;
+            }
+
+            let cause = match member.and_then(|member| member.failure.as_ref()) {
+                Some(failure) => format!(" ({failure})"),
+                None => String::new(),
+            };
+            let message = format!(
+                "{} belongs to the roll, and cannot be read{cause}. Bring it back: a roll starts \
+                 no node that is down.",
+                turn.node
+            );
+            ruling.object(Ground::Unhealthy, message);
+        }
     }
 
     /// The move of the schema cannot end while two nodes disagree, and the last restart begins it.
     fn demand_one_schema(&self, ruling: &mut Ruling) {
-        let (view, first) = (self.view, self.view.reference);
-        if let Some(other) = view.facts().find(|it| it.schema_version != first.schema_version) {
-            ruling.object(
-                Ground::Unhealthy,
-                format!(
-                    "{} and {} have different schema versions. Stop all schema changes, and wait \
-                     until `nodetool describecluster` shows one version.",
-                    view.name(first.host_id),
-                    view.name(other.host_id)
-                ),
+        let view = self.view;
+        let version = view.reference.schema_version;
+
+        if let Some(other) = view.facts().find(|facts| facts.schema_version != version) {
+            let message = format!(
+                "{} and {} have different schema versions. Stop all schema changes, and wait \
+                 until `nodetool describecluster` shows one version.",
+                view.name(view.reference.host_id),
+                view.name(other.host_id)
             );
+            ruling.object(Ground::Unhealthy, message);
         }
     }
 
-    /// Asks the gate, after the roll's own rules.
-    pub fn permit(&self, hosts: &BTreeSet<Uuid>) -> Result<(), Vec<Objection>> {
-        let mut ruling = Ruling::default();
-        // A node that has ended after its restart may have ended because of the change.
-        for turn in self.roll.turns.iter().filter(|it| it.stage != TurnStage::Restarting) {
-            let member = self.view.member(turn.host);
-            if member.is_none() || returned::process(self.view, turn.host).is_none() {
-                let why = member
-                    .and_then(|it| it.failure.as_ref())
-                    .map(|it| format!(" ({it})"))
-                    .unwrap_or_default();
-                ruling.object(
-                    Ground::Unhealthy,
-                    format!(
-                        "{} belongs to the roll, and cannot be read{why}. Bring it back: a roll \
-                         starts no node that is down.",
-                        turn.node
-                    ),
-                );
+    /// Objects to each finding that forbids an upgrade, unless it is `expected` during this roll.
+    fn demand_readiness(&self, expected: &[Code], ruling: &mut Ruling) {
+        for finding in self.findings.iter().filter(|finding| finding.forbids_upgrade()) {
+            if !expected.contains(&finding.code) && !self.options.allowed.contains(&finding.code) {
+                ruling.object(Ground::Unhealthy, finding.described());
             }
         }
-        let enables_raft = self.terms.goal == Goal::WithRaftSchema;
-        if enables_raft {
-            self.demand_one_schema(&mut ruling);
-        }
-        if enables_raft || matches!(self.terms.goal, Goal::Release(_)) {
-            for it in self
-                .findings
-                .iter()
-                .filter(|it| it.forbids_upgrade() && it.code != Code::MixedReleases)
-                .filter(|it| !self.terms.allowed.contains(&it.code))
-                .filter(|it| !enables_raft || it.code != Code::SchemaNotOnRaft)
-            {
-                ruling.object(Ground::Unhealthy, it.described());
-            }
-        }
-        ruling.objections.extend(self.terms.gate(self.view, &self.findings).stop(hosts).objections);
-        if ruling.objections.is_empty() { Ok(()) } else { Err(ruling.objections) }
     }
 }

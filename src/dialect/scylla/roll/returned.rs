@@ -1,20 +1,16 @@
-//! Says whether a restarted node is back. Its own word is not enough: peers send it no requests until they
-//! see it up.
+//! Moves each turn of a roll on, from the evidence of one observation.
 
-use super::terms::Terms;
+use super::{
+    lack::{Lack, Returning},
+    terms::Terms,
+};
 use crate::{
     dialect::scylla::cluster::{
-        answer::ReadFailure,
-        members::{HINT_WINDOW, State},
-        release::Release,
-        states::Mode,
-        survey::{Barrier, Vitals},
-        view::View,
+        answer::ReadFailure, members::HINT_WINDOW, release::Release, view::View,
     },
     model::{
         journal::{Roll, Turn, TurnStage},
         request::{Goal, Risk},
-        text::listed,
     },
 };
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -22,6 +18,7 @@ use uuid::Uuid;
 
 /// A start that keeps advancing fails after this time all the same.
 const ADVANCE_MAX: SignedDuration = SignedDuration::from_hours(24);
+
 /// A node may refuse logins for a moment after its start.
 const REFUSAL_MAX: SignedDuration = SignedDuration::from_mins(1);
 
@@ -32,22 +29,25 @@ pub(crate) fn process(view: &View<'_>, host: Uuid) -> Option<Timestamp> {
 
 /// Returns the release that this host runs.
 pub(crate) fn release(view: &View<'_>, host: Uuid) -> Option<Release> {
-    view.facts().find(|it| it.host_id == host)?.version.parse().ok()
+    view.facts().find(|facts| facts.host_id == host)?.version.parse().ok()
 }
 
 /// Returns the advice for a node that was away for longer than its peers keep hints.
 pub(crate) fn missed_writes(turn: &Turn, started: Option<Timestamp>) -> Option<String> {
     let away = started?.duration_since(turn.away_since.or(turn.requested_at)?);
-    (away >= HINT_WINDOW).then(|| {
-        format!(
-            "it was away for {} hours, which hints do not cover. Repair it after this run",
-            away.as_hours()
-        )
-    })
+    if away < HINT_WINDOW {
+        return None;
+    }
+
+    Some(format!(
+        "it was away for {} hours, which hints do not cover. Repair it after this run",
+        away.as_hours()
+    ))
 }
 
 /// A sign that the change does not work on a node.
 pub(crate) struct Fault {
+    /// The journal keeps it for people.
     pub why: String,
     pub alarm: Option<Risk>,
 }
@@ -65,170 +65,195 @@ pub(crate) struct Effect {
     pub ended: Option<String>,
     pub fault: Option<Fault>,
     /// The trial that it must still pass once it is back.
-    pub trial: Option<String>,
+    pub trial: Option<Lack>,
     /// Changes while its start advances.
     pub advance: Option<String>,
     /// Whether it is done without a restart.
     pub is_settled: bool,
-    /// Whether a fault of ssh hides it, so that its silence proves nothing.
+    /// Whether a fault of ssh hides it, so that a missing answer proves nothing.
     pub is_hidden: bool,
 }
 
-/// Records which nodes are done, have failed, or need another turn. Returns what each restarting node still lacks.
+/// Records which nodes are done, have failed, or need another turn. Returns what each restarting
+/// node still lacks.
 pub(crate) fn follow(
     roll: &mut Roll,
     view: &View<'_>,
-    terms: &Terms,
-    effect: impl Fn(&Turn) -> Effect,
-) -> Vec<String> {
+    options: &Terms,
+    evidence: impl Fn(&Turn) -> Effect,
+) -> Vec<Returning> {
     // A host that has left the cluster needs no restart. A single node may list too few hosts.
-    let is_whole = view.members.iter().all(|it| it.failure.is_none())
-        && view.facts().all(|it| it.unread.is_empty());
-    roll.turns.retain(|it| {
-        !is_whole
-            || view.listed.contains_key(&Some(it.host))
-            || view.reference.in_group().any(|host| *host == it.host)
-    });
-    roll.turns
-        .iter_mut()
-        .filter_map(|it| {
-            let effect = effect(it);
-            update(it, view, terms, effect).map(|why| format!("{}: {why}", it.node))
-        })
-        .collect()
+    let is_whole = view.members.iter().all(|member| member.failure.is_none())
+        && view.facts().all(|facts| facts.unread.is_empty());
+    if is_whole {
+        roll.turns.retain(|turn| {
+            view.listed.contains_key(&Some(turn.host))
+                || view.reference.in_group().any(|host| *host == turn.host)
+        });
+    }
+
+    let mut returning = Vec::new();
+    for turn in &mut roll.turns {
+        let observed = Observed { view, options, effect: evidence(turn) };
+
+        match turn.stage {
+            TurnStage::Waiting | TurnStage::Prepared => observed.before_stop(turn),
+            TurnStage::Restarting => {
+                if let Some(lack) = observed.during_restart(turn) {
+                    returning.push(Returning { node: turn.node.clone(), lack });
+                }
+            }
+            TurnStage::Done => observed.after_trial(turn),
+            TurnStage::Failed => {}
+        }
+    }
+
+    returning
 }
 
-fn update(turn: &mut Turn, view: &View<'_>, terms: &Terms, effect: Effect) -> Option<String> {
-    let is_new = process(view, turn.host).is_some_and(|it| Some(it) != turn.process);
-    turn.was_reverted |= effect.is_reverted && turn.stage == TurnStage::Restarting;
-    let lack =
-        lack(turn, view).or(effect.is_unread.then(|| "its settings are not read yet".into()));
-    // A process does not show every value, so a plain roll believes only one whose file has kept the change.
-    let is_doubtful = terms.goal == Goal::Restart && (effect.is_reverted || turn.was_reverted);
-    match (turn.stage, effect.miss, lack) {
-        (TurnStage::Restarting | TurnStage::Done, ..) if let Some(fault) = &effect.fault => {
-            turn.fail(fault.why.clone());
-            turn.alarm = fault.alarm;
+/// One node in one observation.
+struct Observed<'a> {
+    view: &'a View<'a>,
+    options: &'a Terms,
+    effect: Effect,
+}
+
+impl Observed<'_> {
+    fn lack(&self, turn: &Turn) -> Option<Lack> {
+        Lack::of(turn, self.view).or(self.effect.is_unread.then_some(Lack::RunningValues))
+    }
+
+    /// A process does not show every value, so a plain roll believes only one whose file has kept
+    /// the change.
+    fn needs_another_turn(&self, turn: &Turn) -> bool {
+        let is_doubtful =
+            self.options.goal == Goal::Restart && (self.effect.is_reverted || turn.was_reverted);
+        self.effect.miss.is_some() || is_doubtful
+    }
+
+    fn before_stop(&self, turn: &mut Turn) {
+        if self.effect.miss.is_some() {
+            return;
         }
-        (TurnStage::Restarting, ..)
-            if let Some(error) = effect.ended.as_ref().filter(|_| !is_new) =>
-        {
-            turn.fail(error.clone());
+        if self.effect.is_settled {
+            turn.stage = TurnStage::Done;
+            return;
         }
-        (TurnStage::Restarting, Some(miss), _)
-            if is_new && !turn.was_reverted && !effect.is_unread =>
-        {
-            turn.fail(miss);
+        if self.options.goal == Goal::Restart || self.lack(turn).is_some() {
+            return;
         }
-        (TurnStage::Restarting, miss, None) | (TurnStage::Done, miss, _)
-            if miss.is_some() || is_doubtful =>
-        {
-            turn.reset();
-        }
-        (TurnStage::Restarting, _, None) => {
-            if view.age(*turn.back_at.get_or_insert(view.survey.at)).abs() < terms.pause {
-                return Some(format!("it is back, and must stay so for {:#}", terms.pause));
-            } else if effect.trial.is_some() {
-                return effect.trial;
-            }
-            (turn.stage, turn.is_suspect) = (TurnStage::Done, false);
-        }
-        (TurnStage::Restarting, _, Some(lack)) => {
-            turn.back_at = None;
-            let is_stopped = turn.process.is_none() || process(view, turn.host) != turn.process;
-            let Some(patience) = (is_stopped && !effect.is_hidden)
-                .then(|| overdue(turn, view, terms, effect.advance))
-                .flatten()
-            else {
-                return Some(lack);
-            };
-            turn.fail(format!("it is not back after {patience:#} without an advance: {lack}"));
-        }
-        (TurnStage::Waiting | TurnStage::Prepared, None, _) if effect.is_settled => {
+
+        // It shows the goal, so somebody else has restarted or repaired it.
+        if turn.alarm.is_some() {
+            turn.stage = TurnStage::Failed;
+            turn.requested_at = turn.watched_from;
+        } else if turn.is_suspect {
+            turn.watch_again(self.view.survey.at);
+        } else {
             turn.stage = TurnStage::Done;
         }
-        // Somebody else has restarted or repaired it.
-        (TurnStage::Waiting | TurnStage::Prepared, None, None) if terms.goal != Goal::Restart => {
-            if turn.alarm.is_some() {
-                (turn.stage, turn.requested_at) = (TurnStage::Failed, turn.watched_from);
-            } else if turn.is_suspect {
-                turn.watch_again(view.survey.at);
-            } else {
-                turn.stage = TurnStage::Done;
-            }
+    }
+
+    fn during_restart(&self, turn: &mut Turn) -> Option<Lack> {
+        turn.was_reverted |= self.effect.is_reverted;
+
+        if let Some(fault) = &self.effect.fault {
+            fault.halt(turn);
+            return None;
         }
-        _ => {}
+        if let Some(error) = self.failed_start(turn) {
+            turn.fail(error.clone());
+            return None;
+        }
+
+        if let Some(lack) = self.lack(turn) {
+            turn.back_at = None;
+            let Some(patience) = self.exceeded_patience(turn) else {
+                return Some(lack);
+            };
+
+            turn.fail(format!("it is not back after {patience:#} without an advance: {lack}"));
+            return None;
+        }
+        if self.needs_another_turn(turn) {
+            turn.reset();
+            return None;
+        }
+
+        let back_at = *turn.back_at.get_or_insert(self.view.survey.at);
+        if self.view.age(back_at).abs() < self.options.pause {
+            return Some(Lack::BakeTime(self.options.pause));
+        }
+        if let Some(trial) = &self.effect.trial {
+            return Some(trial.clone());
+        }
+
+        turn.stage = TurnStage::Done;
+        turn.is_suspect = false;
+        None
     }
-    None
-}
 
-/// Records the advance of a start. Returns the limit that the node has exceeded.
-fn overdue(
-    turn: &mut Turn,
-    view: &View<'_>,
-    terms: &Terms,
-    advance: Option<String>,
-) -> Option<SignedDuration> {
-    let failure = view.member(turn.host).and_then(|it| it.failure.as_ref());
-    // The log of a server that has finished its start grows, too.
-    let (sign, patience) = match failure {
-        Some(ReadFailure::Other(_)) => (advance, terms.patience),
-        Some(_) if advance.is_some() => (Some(String::new()), terms.patience.min(REFUSAL_MAX)),
-        _ => (None, terms.patience),
-    };
-    let requested = turn.requested_at?;
-    if let Some(sign) = sign.filter(|it| {
-        view.age(requested) < ADVANCE_MAX
-            && turn.advance.as_ref().is_none_or(|known| known.0 != *it)
-    }) {
-        turn.advance = Some((sign, view.survey.at));
+    fn after_trial(&self, turn: &mut Turn) {
+        if let Some(fault) = &self.effect.fault {
+            fault.halt(turn);
+        } else if self.needs_another_turn(turn) {
+            turn.reset();
+        }
     }
-    let since = turn.advance.as_ref().map_or(requested, |it| it.1);
-    let pause = turn.returned.as_ref().map(|_| terms.pause).unwrap_or_default();
-    (view.age(since) - pause >= patience).then_some(patience)
+
+    /// Says why the server has not started, or has started without the change.
+    fn failed_start(&self, turn: &Turn) -> Option<&String> {
+        let has_successor =
+            process(self.view, turn.host).is_some_and(|process| Some(process) != turn.process);
+        if !has_successor {
+            return self.effect.ended.as_ref();
+        }
+
+        // After a revert, another writer is to blame, and the node gets another turn.
+        if turn.was_reverted || self.effect.is_unread { None } else { self.effect.miss.as_ref() }
+    }
+
+    /// Records the advance of a start. Returns the limit that the node has exceeded.
+    fn exceeded_patience(&self, turn: &mut Turn) -> Option<SignedDuration> {
+        let Self { view, options, effect } = self;
+
+        let still_serves = turn.process.is_some() && process(view, turn.host) == turn.process;
+        if still_serves || effect.is_hidden {
+            return None;
+        }
+
+        // The log of a server that refuses us grows, too. So only its first refusal is an advance.
+        let failure = view.member(turn.host).and_then(|member| member.failure.as_ref());
+        let (sign, patience) = match failure {
+            Some(ReadFailure::Other(_)) => (effect.advance.clone(), options.patience),
+            Some(_) if effect.advance.is_some() => {
+                (Some(String::new()), options.patience.min(REFUSAL_MAX))
+            }
+            _ => (None, options.patience),
+        };
+
+        let requested_at = turn.requested_at?;
+        if let Some(sign) = sign
+            && view.age(requested_at) < ADVANCE_MAX
+            && turn.advance.as_ref().is_none_or(|(known, _)| *known != sign)
+        {
+            turn.advance = Some((sign, view.survey.at));
+        }
+
+        let mut waited = view.age(turn.advance.as_ref().map_or(requested_at, |(_, at)| *at));
+        if turn.returned.is_some() {
+            waited -= options.pause;
+        }
+
+        (waited >= patience).then_some(patience)
+    }
 }
 
-fn lack(turn: &Turn, view: &View<'_>) -> Option<String> {
-    let facts = view.facts().find(|it| it.host_id == turn.host && it.unread.is_empty());
-    let vitals = view.survey.vitals.get(&turn.host).filter(|it| it.started.is_some());
-    let (Some(_), Some(member), Some(vitals)) = (facts, view.member(turn.host), vitals) else {
-        let why = view
-            .member(turn.host)
-            .and_then(|it| it.failure.as_ref())
-            .filter(|it| !matches!(it, ReadFailure::Other(_)));
-        return Some(format!(
-            "it does not serve CQL{}",
-            why.map(|it| format!(" ({it})")).unwrap_or_default()
-        ));
-    };
-    let apart = view.those(|it| {
-        let is_apart = !it.is_witness
-            || member.unseen_by.contains(&it.host_id)
-            || it.unseen_by.contains(&turn.host);
-        it.failure.is_none() && is_apart
-    });
-    Some(if vitals.started == turn.process {
-        "it has not stopped yet".into()
-    } else if member.mode.is_some_and(|it| it != Mode::Normal) {
-        "it is still starting".into()
-    } else if !apart.is_empty() {
-        format!(
-            "it and {} do not see each other up",
-            listed(&apart.iter().map(|it| &it.node).collect::<Vec<_>>())
-        )
-    } else if member.state != State::Up || !has_caught_up(vitals, view) {
-        "it has not caught up in group 0".into()
-    } else {
-        return None;
-    })
-}
-
-/// Releases before 6.1 have no read barrier.
-fn has_caught_up(own: &Vitals, view: &View<'_>) -> bool {
-    own.barrier.known().map_or_else(
-        || view.survey.vitals.values().all(|it| it.changed() <= own.changed()),
-        |it| *it == Barrier::Passed,
-    )
+impl Fault {
+    fn halt(&self, turn: &mut Turn) {
+        turn.fail(self.why.clone());
+        turn.alarm = self.alarm;
+    }
 }
 
 #[test]

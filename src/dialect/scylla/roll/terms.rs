@@ -26,27 +26,36 @@ const RELEASE_PAUSE: SignedDuration = SignedDuration::from_mins(2);
 pub(crate) const RETURN_WITHIN: SignedDuration = SignedDuration::from_mins(30);
 
 impl Goal {
+    /// Whether it ends a setting that keeps gossip, so that a move can follow.
+    pub fn lifts_gossip(self) -> bool {
+        GossipKey::of_goal(self).is_some()
+    }
+
     /// Says how a node misses this goal, if its facts show that.
     pub fn miss(self, facts: &Facts) -> Option<String> {
-        match self {
-            Self::Restart => None,
-            Self::WithoutForcedGossip | Self::WithRaftSchema => {
-                GossipKey::of_goal(self).filter(|it| it.holds(facts)).map(|it| {
-                    format!(
-                        "it still has {}. Look for that among the server's arguments, and in \
-                         tools that write scylla.yaml",
-                        it.setting()
-                    )
-                })
-            }
-            Self::Release(target) => (!facts.version.parse().is_ok_and(|it| target.is(it)))
-                .then(|| format!("it runs release {}, not {target}", facts.version)),
+        if let Some(key) = GossipKey::of_goal(self)
+            && key.holds(facts)
+        {
+            return Some(format!(
+                "it still has {}. Look for that among the server's arguments, and in tools that \
+                 write scylla.yaml",
+                key.setting()
+            ));
         }
+
+        // A version that cannot be parsed is not the wanted one.
+        if let Self::Release(target) = self
+            && !facts.version.parse().is_ok_and(|release| target.is(release))
+        {
+            return Some(format!("it runs release {}, not {target}", facts.version));
+        }
+
+        None
     }
 
     /// Returns the hosts that are known to miss this goal.
     pub fn missed_by(self, view: &View<'_>) -> BTreeSet<Uuid> {
-        view.facts().filter(|it| self.miss(it).is_some()).map(|it| it.host_id).collect()
+        view.facts().filter(|facts| self.miss(facts).is_some()).map(|facts| facts.host_id).collect()
     }
 }
 
@@ -69,7 +78,7 @@ pub(crate) struct Terms {
     pub order: Vec<Uuid>,
     pub preference: Preference,
     /// No batch may bring the finished nodes above this number.
-    pub limit: usize,
+    pub limit: Option<usize>,
     /// The failed nodes that restart first, in whatever state they are.
     pub stranded: BTreeSet<Uuid>,
 }
@@ -83,7 +92,8 @@ pub(crate) struct Preference {
     pub stale: BTreeSet<Uuid>,
     /// The user's choice.
     pub first: Option<Uuid>,
-    /// Those with clients. One of them tries the change first, and data centres without any come last.
+    /// Those with clients. One of them tries the change first, and data centres without any come
+    /// last.
     pub busy: BTreeSet<Uuid>,
 }
 
@@ -93,7 +103,7 @@ impl Terms {
             goal,
             levels: Consistency::USUAL.into(),
             ignored: Vec::new(),
-            allowed: if GossipKey::of_goal(goal).is_some() {
+            allowed: if goal.lifts_gossip() {
                 vec![Code::GossipForced, Code::SchemaNotOnRaft]
             } else {
                 Vec::new()
@@ -104,33 +114,34 @@ impl Terms {
             pause: SignedDuration::ZERO,
             order: Vec::new(),
             preference: Preference::default(),
-            limit: usize::MAX,
+            limit: None,
             stranded: BTreeSet::new(),
         }
     }
 
-    /// Returns the terms that the options of a command give to a roll.
+    /// Returns the options that a request gives to the roll with this goal.
     pub fn of(request: &Request, goal: Goal) -> Self {
         let installs = matches!(goal, Goal::Release(_));
-        let cures = request.undoes.is_some()
-            || goal == Goal::WithoutForcedGossip
+        let usual_pause = if installs { RELEASE_PAUSE } else { SignedDuration::ZERO };
+
+        let mut allowed = request.allowed.clone();
+        let removes_gossip_key = goal == Goal::WithoutForcedGossip
             || request.changes.settings.get(GOSSIP_KEY) == Some(&None);
+        if removes_gossip_key || request.undoes.is_some() {
+            allowed.push(Code::GossipForced);
+        }
+
         Self {
             goal,
             levels: request.levels.clone(),
             ignored: request.ignored.clone(),
-            allowed: request
-                .allowed
-                .iter()
-                .copied()
-                .chain(cures.then_some(Code::GossipForced))
-                .collect(),
+            allowed,
             is_parallel: request.is_parallel && !installs,
             prepares: goal != Goal::Restart
                 || !request.changes.is_empty()
                 || request.undoes.is_some(),
             patience: request.return_within,
-            pause: request.pause.or(installs.then_some(RELEASE_PAUSE)).unwrap_or_default(),
+            pause: request.pause.unwrap_or(usual_pause),
             ..Self::new(goal)
         }
     }

@@ -10,7 +10,7 @@ use crate::{
         },
         procedure::commands::UNIT,
     },
-    model::{act::Failure, request::Means},
+    model::{act::Failure, coverage::Capability, request::Means},
 };
 use clap::Args;
 use std::{
@@ -97,39 +97,28 @@ impl Hooks {
         let (has_hooks, can_restart) = (self.run_server(), has_ssh || self.run_server());
         let keeps_copy = self.configure.is_none() && (has_ssh || !has_hooks);
         let lacks = |hook: &Option<String>| has_hooks && hook.is_none();
-        let gaps = [
-            (!can_restart, "The machines were not checked. Add --ssh."),
-            (
-                !keeps_copy && self.show_config.is_none(),
-                "The scylla.yaml of the next start, so a revert can stay unseen. Add \
-                 --show-config.",
-            ),
-            (
-                lacks(&self.is_running),
-                "Whether a server has ended, so a failed start looks slow. Add --is-running.",
-            ),
-            (has_hooks, "Whether a server has stopped cleanly, and a crash before it serves."),
-            (lacks(&self.show_log), "The error of a failed start. Add --show-log."),
-            (lacks(&self.show_release), "The installed release. Add --show-release."),
-            (lacks(&self.show_free_space), "The free disk space. Add --show-free-space."),
-            (
-                has_hooks,
-                "Your commands that a killed run has left running. Let them end before the next \
-                 run.",
-            ),
-            (
-                has_hooks && !has_ssh,
-                "A second run with another journal. The lock, and the record on the machines, need --ssh.",
-            ),
+        let capabilities = [
+            (Capability::Restart, !can_restart),
+            (Capability::Systemd, has_hooks),
+            (Capability::Lock, has_hooks && !has_ssh),
+            (Capability::ShowConfig, !keeps_copy && self.show_config.is_none()),
+            (Capability::IsRunning, lacks(&self.is_running)),
+            (Capability::ShowLog, lacks(&self.show_log)),
+            (Capability::ShowRelease, lacks(&self.show_release)),
+            (Capability::ShowFreeSpace, lacks(&self.show_free_space)),
         ];
-        let gaps = gaps.into_iter().filter(|it| it.0).map(|it| it.1.into()).collect();
+        let missing = capabilities
+            .into_iter()
+            .filter_map(|(capability, is_missing)| is_missing.then_some(capability))
+            .collect();
+
         Means {
             can_restart,
             can_configure: keeps_copy || self.configure.is_some(),
             has_hooks,
             unit: self.unit().into(),
             keeps_copy,
-            gaps,
+            missing,
             ..Means::default()
         }
     }

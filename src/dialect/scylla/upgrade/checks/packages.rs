@@ -1,50 +1,64 @@
-//! Judges and describes what the package managers would do, and whether each machine can keep a way back.
+//! Judges what the package managers would do, and whether each machine can keep the packages for a
+//! rollback.
 
 use crate::{
     dialect::scylla::{
-        cluster::{jump, release::Release},
+        cluster::release::Release,
         roll,
-        roll::{Batch, ending::STORE},
-        upgrade::step::Context,
+        upgrade::{
+            context::Context,
+            reason::machine::{MachineFault, PackageRemedy, SigningKey},
+        },
     },
     model::{
         journal::Job,
         observe::Packages,
-        outline::{Entry, Short},
-        request::{Goal, Risk, Target},
-        text::{listed, shell_word},
+        request::{Risk, Target},
     },
 };
-use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
-/// Why a machine cannot have its turn, and the commands that cure it there.
-pub(crate) type Refusal = (String, Vec<String>);
-
-fn answer(context: Context<'_>, host: Uuid) -> Option<&Packages> {
+pub(crate) fn answer(context: Context<'_>, host: Uuid) -> Option<&Packages> {
     context.inspection(host)?.packages.as_deref()
 }
 
-fn answers(context: Context<'_>) -> impl Iterator<Item = &Packages> {
-    context.facts().filter_map(move |it| answer(context, it.host_id))
+pub(crate) fn answers(context: Context<'_>) -> impl Iterator<Item = &Packages> {
+    context.facts().filter_map(move |facts| answer(context, facts.host_id))
 }
 
-/// Returns the releases that the machines would get.
-pub(crate) fn offered(context: Context<'_>, target: Target) -> BTreeSet<Release> {
-    if !context.orders.changes.installs_packages() {
-        return BTreeSet::new();
+/// Returns the oldest patch level of this release that a machine would get.
+pub(crate) fn offered(context: Context<'_>, target: Target) -> Option<Release> {
+    if !context.request.changes.installs_packages() {
+        return None;
     }
+
     answers(context)
-        .filter_map(|it| it.server()?.parse().ok())
-        .filter(|it| target.is(*it))
-        .collect()
+        .filter_map(|answer| answer.server()?.parse().ok())
+        .filter(|release| target.is(*release))
+        .min()
 }
 
-/// Returns the release of a node that the roll has not touched yet. Only then are its packages those of a rollback.
-fn untouched(context: Context<'_>, job: &Job, host: Uuid) -> Option<Release> {
+/// Returns the release to install. All nodes get the latest patch level that any has, or else that
+/// of the plan.
+pub(crate) fn release_for(context: Context<'_>, job: &Job, host: Uuid) -> Option<String> {
+    let Some(target) = job.target() else {
+        return job.restored_release_of(host).map(Into::into);
+    };
+
+    let running = context.releases().filter(|release| target.is(*release)).max();
+    match running.or_else(|| offered(context, target)) {
+        Some(release) => Some(release.to_string()),
+        None => Some(target.to_string()),
+    }
+}
+
+/// Returns the release of a node that the roll has not touched yet. Only then are its packages
+/// those of a rollback.
+pub(crate) fn untouched(context: Context<'_>, job: &Job, host: Uuid) -> Option<Release> {
     let former = job.former_releases.get(&host).or(job.former_release.as_ref())?;
-    roll::release(context.view?, host)
-        .filter(|it| it.to_string() == *former && !job.snapshots.contains(&host))
+    let running = roll::release(context.view?, host)?;
+
+    (running.to_string() == *former && !job.snapshots.contains(&host)).then_some(running)
 }
 
 fn can_keep(answer: &Packages) -> bool {
@@ -53,199 +67,124 @@ fn can_keep(answer: &Packages) -> bool {
 
 /// Whether the preparation of this host stores its packages.
 pub(crate) fn are_kept(context: Context<'_>, job: &Job, host: Uuid) -> bool {
-    matches!(job.goal, Goal::Release(_))
+    job.installs()
         && untouched(context, job, host).is_some()
         && answer(context, host).is_some_and(can_keep)
 }
 
-pub(crate) fn refusal(context: Context<'_>, job: &Job, host: Uuid) -> Option<Refusal> {
-    let Goal::Release(target) = job.goal else { return None };
+pub(crate) fn fault(context: Context<'_>, job: &Job, host: Uuid) -> Option<MachineFault> {
+    let target = job.target()?;
+
     if let Some(flags) = &context.inspection(host)?.missing_flags
         && target.needs_newer_processor()
     {
-        let why = format!(
-            "{target} needs x86-64-v3, and the processor lacks {flags}. Give the \
-            machine a newer type of processor, or replace it"
-        );
-        return Some((why, Vec::new()));
+        return Some(MachineFault::OldProcessor { target, missing_flags: flags.clone() });
     }
+
     of_install(context, job, host, target).or_else(|| of_rollback(context, job, host, target))
 }
 
-fn of_install(context: Context<'_>, job: &Job, host: Uuid, target: Target) -> Option<Refusal> {
+fn of_install(context: Context<'_>, job: &Job, host: Uuid, target: Target) -> Option<MachineFault> {
     // A preparation may bring the repository or its key.
     if !job.changes.installs_packages() || job.changes.prepare.is_some() {
         return None;
     }
+
     let answer = answer(context, host)?;
     let Some(error) = &answer.error else {
-        let (own, least): (Release, _) =
-            (answer.server()?.parse().ok()?, offered(context, target).pop_first()?);
-        let why = format!("it would get {own}, but others {least}. Name the patch level in --to");
-        return (own != least).then_some((why, Vec::new()));
+        let own: Release = answer.server()?.parse().ok()?;
+        let least = offered(context, target)?;
+        return (own != least).then_some(MachineFault::UnequalPatches { own, least });
     };
-    let releases = answer.offered.iter().rev().filter_map(|it| it.parse::<Release>().ok());
-    let releases: Vec<_> = releases.filter(|it| it.series() == target.series).collect();
-    let cure = if releases.iter().any(|it| target.is(*it)) || answer.installed.is_empty() {
-        "Mend that, or give your own --install".into()
+
+    let releases: Vec<_> = answer
+        .offered
+        .iter()
+        .rev()
+        .filter_map(|version| version.parse::<Release>().ok())
+        .filter(|release| release.series() == target.series)
+        .collect();
+    let remedy = if let Some(key) = rejected_key(job, answer, &answer.log, target.series) {
+        PackageRemedy::Trust(key)
+    } else if releases.iter().any(|release| target.is(*release)) || answer.installed.is_empty() {
+        PackageRemedy::Mend
     } else if releases.is_empty() {
-        format!("Add a repository with that release{}", quoted(&answer.log))
+        PackageRemedy::AddRepository { log: first_error(&answer.log) }
     } else {
-        format!(
-            "Give --to one of {}",
-            listed(&releases.iter().map(Release::to_string).collect::<Vec<_>>())
-        )
+        PackageRemedy::ChooseRelease(releases)
     };
-    of_key(job, answer, &answer.log, target.series)
-        .or(Some((format!("{error}. {cure}"), Vec::new())))
+
+    Some(MachineFault::CannotInstall { error: error.clone(), remedy })
 }
 
-fn of_rollback(context: Context<'_>, job: &Job, host: Uuid, target: Target) -> Option<Refusal> {
+fn of_rollback(
+    context: Context<'_>,
+    job: &Job,
+    host: Uuid,
+    target: Target,
+) -> Option<MachineFault> {
     let former = untouched(context, job, host)?;
-    let consent = format!("add --accept {}", Risk::NoRollback.name());
     if context.accepts(Risk::NoRollback) {
         return None;
-    } else if target.rollback_restores_tables(former) {
-        let why = format!(
-            "ScyllaDB's guide restores the system tables in a rollback from \
-            {target}, and --rollback restores only packages. To do that part by hand if you \
-            need it, {consent}"
-        );
-        return Some((why, Vec::new()));
     }
-    let answer = answer(context, host).filter(|it| !can_keep(it))?;
-    let (cure, commands) =
-        of_key(job, answer, &answer.former_log, former.series()).unwrap_or_else(|| {
-            let names = listed(&answer.unavailable);
-            let cure = if names.is_empty() {
-                "install ScyllaDB from packages, or let --install use $RELEASE".into()
-            } else {
-                format!("copy {names} to {STORE}/{former}{}", quoted(&answer.former_log))
-            };
-            (cure, Vec::new())
-        });
-    let why = format!(
-        "the packages of {former} cannot be had for a rollback. To go on without \
-        them, {consent}. Otherwise: {cure}"
-    );
-    Some((why, commands))
+    if target.rollback_restores_tables(former) {
+        return Some(MachineFault::RollbackNeedsTables(target));
+    }
+
+    let answer = answer(context, host)?;
+    if can_keep(answer) {
+        return None;
+    }
+
+    let remedy = if let Some(key) = rejected_key(job, answer, &answer.former_log, former.series()) {
+        PackageRemedy::Trust(key)
+    } else if answer.unavailable.is_empty() {
+        PackageRemedy::UsePackages
+    } else {
+        PackageRemedy::Copy {
+            names: answer.unavailable.clone(),
+            release: former,
+            log: first_error(&answer.former_log),
+        }
+    };
+
+    Some(MachineFault::NoFormerPackages { former, remedy })
 }
 
 /// Leaves out the errors of other repositories.
 fn own_lines(log: &[String]) -> impl Iterator<Item = &String> {
-    log.iter().filter(|it| it.contains("scylla") && !it.contains("-manager"))
+    log.iter().filter(|line| line.contains("scylla") && !line.contains("-manager"))
 }
 
-fn quoted(log: &[String]) -> String {
-    own_lines(log)
-        .next()
-        .or(log.first())
-        .map(|it| format!(". The package manager says: {it}"))
-        .unwrap_or_default()
+fn first_error(log: &[String]) -> Option<String> {
+    own_lines(log).next().or(log.first()).cloned()
 }
 
-/// Names a missing or expired key. Its id comes from the repository, so it is compared with that of the guide.
-fn of_key(job: &Job, answer: &Packages, log: &[String], series: (u32, u32)) -> Option<Refusal> {
-    let signs = [
-        ("NO_PUBKEY ", "is missing"),
-        ("Missing key ", "is missing"),
-        ("EXPKEYSIG ", "has expired"),
-    ];
-    let (rest, state) = own_lines(log).find_map(|line| {
-        signs.iter().find_map(|(sign, state)| Some((line.split_once(sign)?.1, state)))
-    })?;
-    let key = rest.split(|it: char| !it.is_ascii_hexdigit()).next()?.to_uppercase();
-    let origin = match jump::signing_key(series) {
-        Some(known) if key.ends_with(known) => "ScyllaDB's guide names that key".into(),
-        Some(known) => format!("ScyllaDB's guide names {known}, so find out whose key this is"),
-        None => "Compare it with ScyllaDB's guide".into(),
-    };
-    let ring = answer.keyring.as_deref().unwrap_or("/etc/apt/trusted.gpg.d/scylladb.asc");
-    let file = shell_word(ring);
-    let trust = if job.changes.package_manager() == Some("dnf") {
-        format!("gpg --export --armor {key} >{key}.asc && sudo rpm --import {key}.asc")
-    } else if ring.rsplit('.').next() == Some("asc") {
-        format!("gpg --export --armor {key} | sudo tee -a {file} >/dev/null")
-    } else {
-        format!("gpg --export {key} | sudo gpg --no-default-keyring --keyring {file} --import")
-    };
-    let why = format!(
-        "the signing key {key} of {} {state}. {origin}. To trust it beside the \
-        other keys, run there:",
-        Target { series, patch: None }
-    );
-    Some((
-        why,
-        vec![format!("gpg --keyserver hkps://keyserver.ubuntu.com --recv-keys {key}"), trust],
-    ))
-}
+/// Finds a missing or expired key in the output of apt or dnf.
+fn rejected_key(
+    job: &Job,
+    answer: &Packages,
+    log: &[String],
+    series: (u32, u32),
+) -> Option<SigningKey> {
+    const EXPIRED: &str = "EXPKEYSIG ";
 
-fn changes(answer: &Packages) -> String {
-    let Some(version) = answer.server() else {
-        let why = answer.error.as_deref().unwrap_or_default();
-        return format!("Not covered: {why}. Your --prepare must mend that.");
-    };
-    let Packages { installed, new, removed, held, .. } = answer;
-    let release = |it: &str| it.parse::<Release>().ok();
-    let stays = |name: &&String| {
-        !new.contains_key(*name)
-            && !removed.contains(*name)
-            && release(&installed[*name]) != release(version)
-    };
-    let lists: [(_, Vec<_>); 4] = [
-        ("Added", new.keys().filter(|it| !installed.contains_key(*it)).cloned().collect()),
-        ("Removed", removed.iter().cloned().collect()),
-        ("Left over", installed.keys().filter(stays).cloned().collect()),
-        ("Held again afterwards", held.clone()),
-    ];
-    let each = lists
-        .iter()
-        .filter(|it| !it.1.is_empty())
-        .map(|(verb, names)| format!("{verb}: {}.", names.join(", ")));
-    [format!("The version is {version}.")].into_iter().chain(each).collect::<Vec<_>>().join(" ")
-}
+    for line in own_lines(log) {
+        for sign in ["NO_PUBKEY ", "Missing key ", EXPIRED] {
+            let Some((_, rest)) = line.split_once(sign) else {
+                continue;
+            };
 
-/// Describes the install, once for all machines on which it is the same.
-pub(crate) fn describe(context: Context<'_>, job: &Job, hosts: &Batch) -> Vec<Entry> {
-    let (mut all, mut without) = (BTreeMap::<_, Batch>::new(), Batch::new());
-    for &host in hosts {
-        let Some(answer) = answer(context, host) else { continue };
-        if job.changes.installs_packages() {
-            all.entry(changes(answer)).or_default().insert(host);
-        }
-        if are_kept(context, job, host) {
-            all.entry(format!("The former ones stay in {STORE} for a rollback."))
-                .or_default()
-                .insert(host);
-        } else if untouched(context, job, host).is_some() {
-            without.insert(host);
+            let id: String = rest.chars().take_while(char::is_ascii_hexdigit).collect();
+            return Some(SigningKey {
+                id: id.to_uppercase(),
+                has_expired: sign == EXPIRED,
+                series,
+                is_for_rpm: job.changes.package_manager() == Some("dnf"),
+                keyring: answer.keyring.clone(),
+            });
         }
     }
-    let warning = (!without.is_empty()).then(|| {
-        let text = format!(
-            "The former packages of {} cannot be had, so there is no rollback.",
-            context.names(&without)
-        );
-        Entry::item(&text).in_short(Short::Irreversible(text))
-    });
-    let mut joined = BTreeMap::<_, Vec<_>>::new();
-    for (text, hosts) in all.into_iter().rev() {
-        joined.entry(context.names(&hosts)).or_default().push(text);
-    }
-    let each =
-        joined.iter().map(|(nodes, texts)| format!("Packages of {nodes}: {}", texts.join(" ")));
-    each.chain(pins(context)).map(Entry::Item).chain(warning).collect()
-}
 
-/// Warns of the files that would bring the former release back.
-pub(crate) fn pins(context: Context<'_>) -> Option<String> {
-    let files: BTreeSet<_> = answers(context).flat_map(|it| &it.pins).collect();
-    (!files.is_empty()).then(|| {
-        format!(
-            "ScyllaDB's packages are pinned in {}. Unless that pin allows the new release, \
-            change it, also in the tool that writes it: an update could bring the former release \
-            back.",
-            listed(&Vec::from_iter(files))
-        )
-    })
+    None
 }

@@ -1,61 +1,63 @@
-//! Lets the [`Clients`] and then the user's check judge a change.
+//! Lets the clients, the readiness probes and the user's check judge a change.
 
-use super::{clients::Clients, readiness};
+use super::{clients, readiness};
 use crate::{
     dialect::scylla::{
-        procedure::runner::Wait,
-        roll::{Batch, Fault},
+        roll::{Batch, Fault, lack::Lack},
+        upgrade::{
+            context::{ActiveRoll, Context},
+            reason::{Obstacle, wait::Wait},
+        },
     },
-    model::{guidance::Notice, journal::Turn, outline::Entry},
+    model::{coverage::Check, journal::Turn},
 };
-use std::collections::BTreeSet;
+use k8s_openapi::jiff::SignedDuration;
+use uuid::Uuid;
+
+/// Returns the result of the user's check, if it has run for this observation.
+fn own_check(context: Context<'_>, host: Uuid) -> Option<&Result<(), String>> {
+    if context.covers(Check::UserCommand) { context.home(host)?.check.as_ref() } else { None }
+}
 
 /// Fails until the user's check is known to work, and the clients permit the change.
-pub(crate) fn before_change(
-    clients @ Clients { context, record, .. }: Clients<'_>,
-    batch: &Batch,
-) -> Result<(), Wait> {
-    let is_untried =
-        context.orders.check.is_some() && context.memory().is_some_and(|it| !it.has_tried_check);
-    if !is_untried || record.turns.iter().any(Turn::is_touched) || !clients.stale().is_empty() {
-        return clients.permit(batch);
+pub(crate) fn before_change(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wait> {
+    let context = active.context;
+
+    let is_untried = context.request.check.is_some() && !context.run.has_tried_check;
+    if !is_untried || active.roll.is_touched() || !clients::stale(active).is_empty() {
+        return clients::permit(active, batch);
     }
-    if let Some(why) = batch.iter().find_map(|it| context.home(*it)?.check.as_ref()?.as_ref().err())
-    {
-        return Err(Wait::telling(Notice::Refused(vec![Entry::Item(format!(
-            "No node has the change yet, but {why}"
-        ))])));
+
+    for host in batch {
+        if let Some(Err(error)) = own_check(context, *host) {
+            return Err(Wait::refused(Obstacle::BrokenCheck(error.clone())));
+        }
     }
-    let mut wait = Wait::inspecting(BTreeSet::new());
-    wait.guidance.needs.checks = context.nodes(batch.iter().copied());
+
+    let mut wait = Wait::default().lasting(SignedDuration::ZERO);
+    wait.needs.checks = context.nodes(batch.iter().copied());
     Err(wait)
 }
 
 /// Whether only the user's check is left for this node.
-pub(crate) fn is_check_due(
-    clients @ Clients { context, view, job, .. }: Clients<'_>,
-    turn: &Turn,
-) -> bool {
-    let pause = context.terms(job.goal).map(|it| it.pause).unwrap_or_default();
-    turn.back_at.is_some_and(|it| view.age(it).abs() >= pause)
-        && matches!(clients.judge(turn), Ok(None))
+pub(crate) fn is_check_due(active: ActiveRoll<'_>, turn: &Turn) -> bool {
+    let has_baked =
+        turn.back_at.is_some_and(|at| active.view.age(at).abs() >= active.options.pause);
+    has_baked && matches!(clients::judge(active, turn), Ok(None))
 }
 
-/// Returns the trial that a node must still pass. A check may take so long that the verdict before it is outdated.
-pub(crate) fn of(
-    clients @ Clients { context, .. }: Clients<'_>,
-    turn: &Turn,
-) -> Result<Option<String>, Fault> {
-    if context.by_spec() {
-        let of_clients = clients.judge(turn)?;
-        return Ok(readiness::trial(context, clients.view, turn)?.or(of_clients));
+/// Returns the trial that a node must still pass.
+pub(crate) fn of(active: ActiveRoll<'_>, turn: &Turn) -> Result<Option<Lack>, Fault> {
+    // The user's check runs last, and may take so long that the verdict before it is outdated.
+    match own_check(active.context, turn.host) {
+        Some(Err(error)) => return Err(Fault { why: error.clone(), alarm: None }),
+        Some(Ok(())) => return Ok(None),
+        None => {}
     }
-    match context.home(turn.host).and_then(|it| it.check.as_ref()) {
-        Some(Err(why)) => Err(Fault { why: why.clone(), alarm: None }),
-        Some(Ok(())) => Ok(None),
-        None => {
-            let check = context.orders.check.as_ref();
-            Ok(clients.judge(turn)?.or(check.map(|_| "it is back, and your check runs".into())))
-        }
-    }
+
+    let of_clients = clients::judge(active, turn)?;
+    let of_probes = readiness::judge(active, turn)?;
+    let of_user = active.context.request.check.is_some().then_some(Lack::OwnCheck);
+
+    Ok(of_probes.or(of_clients).or(of_user))
 }

@@ -1,5 +1,54 @@
-//! The drivers of the steps.
+//! The drivers of the steps. Each makes a request, supplies a mandate, chooses the steps, and words
+//! the result.
+//!
+//! - [`command`] runs `roll` and `upgrade`. A person approves its whole plan.
+//! - [`raft_move`] runs one move of a `Group0Upgrade`, and `move-topology`. The run's id approves
+//!   it.
+//! - [`rollout`] gives one object a run for each commit and each move.
 
-pub(super) mod command;
-pub(super) mod rollout;
-pub(super) mod spec;
+mod command;
+mod jobs;
+mod object;
+mod raft_move;
+pub(super) mod recovery;
+mod rollout;
+
+use super::context::Context;
+use crate::{
+    dialect::scylla::{node::PlanInput, observation::answers, readiness::verdict::Verdict},
+    model::{journal::RunState, plan::Plan},
+};
+
+pub(crate) fn decide(input: &PlanInput<'_>, verdict: &Verdict) -> Plan {
+    let has_rollout = input.spec.enabled_rollout().is_some();
+    if !has_rollout
+        && let Some(plan) =
+            rollout::switched_off(input).or_else(|| raft_move::ended(input, verdict))
+    {
+        return plan;
+    }
+
+    let survey = answers::survey(input);
+    let view = answers::view(input, &survey);
+    let (request, policy) = match &input.journal.maintenance {
+        Some(stored) => (command::request(input, stored), command::policy()),
+        None => (object::request(input.spec), raft_move::policy(input.spec)),
+    };
+    let context = Context {
+        input,
+        verdict,
+        view: view.as_ref(),
+        request: &request,
+        policy,
+        run: &RunState::load(input.journal),
+        returning: &[],
+    };
+
+    if let Some(stored) = &input.journal.maintenance {
+        command::decide(context, stored)
+    } else if let Some(field) = input.spec.enabled_rollout() {
+        rollout::decide(context, field)
+    } else {
+        raft_move::decide(context)
+    }
+}

@@ -1,123 +1,123 @@
-//! The one list of steps.
+//! Builds a list of open steps. A driver names the steps, and each roll brings those that it needs
+//! first.
 
 use super::{
-    comparison::Compare,
-    gossip_key::RemoveGossipKey,
-    group0::FollowSchema,
-    logins,
-    logins::{RaiseLogins, RepairLogins},
+    auth::{RepairAuth, ReplicateAuth},
+    group0::AwaitRaftSchema,
     restarts::Restarts,
-    schema::{SaveSchema, VersionSchema},
-    topology::{Follow, Move, Settle},
-    verify::Verify,
-    views::FollowViews,
+    schema::SaveSchema,
+    step::Step,
 };
 use crate::{
-    dialect::scylla::{
-        procedure::runner::Step as _,
-        upgrade::step::{Context, UpgradeStep},
+    dialect::scylla::upgrade::{
+        checks::logins,
+        context::{ActiveRoll, Context},
     },
     model::request::Goal,
 };
 
-pub(crate) type Steps<'a> = Vec<Box<dyn UpgradeStep + 'a>>;
-
-/// Returns the steps that are not done, in their order.
-pub(crate) fn open(context: Context<'_>) -> Steps<'_> {
-    let mut all = Steps::new();
-    if !context.orders.is_upgrade {
-        add_roll(&mut all, context, Goal::Restart);
-    } else if let Some(target) = context.orders.target
-        && context.rolls_out()
-    {
-        // Each move is a run of its own, with its own approval.
-        add_roll(&mut all, context, Goal::Release(target));
-        all.push(Box::new(FollowViews(context)));
-    } else if context.only_moves_schema() {
-        all.push(Box::new(RemoveGossipKey(context)));
-        add_schema(&mut all, context, true);
-    } else {
-        all.push(Box::new(RemoveGossipKey(context)));
-        add_first_part(&mut all, context);
-        let early = context.early_install();
-        if !context.postpones_move() {
-            add_roll(&mut all, context, Goal::WithoutForcedGossip);
-        }
-        if context.moves_topology() {
-            all.push(Box::new(Move(context)));
-            all.push(Box::new(Follow(context)));
-        }
-        all.push(Box::new(Compare(context)));
-        all.push(Box::new(VersionSchema(context)));
-        all.push(Box::new(Settle(context)));
-        if let Some(target) = context.orders.target.filter(|_| early.is_none()) {
-            add_roll(&mut all, context, Goal::Release(target));
-        }
-        all.push(Box::new(FollowViews(context)));
-    }
-    all.push(Box::new(Verify(context)));
-    all.retain(|it| !it.is_done());
-    all
+pub(crate) struct Steps<'a> {
+    context: Context<'a>,
+    /// The steps that are not done, in their order.
+    pub open: Vec<Box<dyn Step + 'a>>,
+    /// Whether the next roll first repairs `system_auth`, if logins depend on that.
+    pub repairs_auth: bool,
+    /// Whether an earlier roll has brought that repair.
+    has_auth_repair: bool,
 }
 
-/// Adds the move of the schema, and an install that precedes the move of the topology. The schema moves before a
-/// new series, so that a stall does not also end the rollback of a release. It moves after a patch level.
-fn add_first_part<'a>(all: &mut Steps<'a>, context: Context<'a>) {
-    let rolls = !context.postpones_move();
-    let Some(target) = context.early_install() else {
-        if !context.by_spec() {
-            add_schema(all, context, rolls);
-        }
-        return;
-    };
-    let is_first = context.has_schema_begun()
-        || (rolls && context.releases().all(|it| it.series() != target.series));
-    if is_first {
-        add_schema(all, context, rolls);
+impl<'a> Steps<'a> {
+    pub const fn new(context: Context<'a>) -> Self {
+        Self { context, open: Vec::new(), repairs_auth: true, has_auth_repair: false }
     }
-    add_roll(all, context, Goal::Release(target));
-    if !is_first {
-        add_schema(all, context, rolls && !target.release().has_move());
-    }
-}
 
-fn add_schema<'a>(all: &mut Steps<'a>, context: Context<'a>, rolls: bool) {
-    let at = all.len();
-    if rolls {
-        add_roll(all, context, Goal::WithRaftSchema);
+    pub fn first(&self) -> Option<&dyn Step> {
+        Some(self.open.first()?.as_ref())
     }
-    // The move begins before the last node counts as back, and may keep it from that.
-    let at = if context.has_schema_begun() { at.min(all.len()) } else { all.len() };
-    all.insert(at, Box::new(FollowSchema { context, rolls }));
-}
 
-/// Adds a roll with the steps that it needs first, unless no node is left to restart.
-fn add_roll<'a>(all: &mut Steps<'a>, context: Context<'a>, goal: Goal) {
-    let ahead = all.iter().map(|it| it.order().len()).sum();
-    let Some(roll) = Restarts::of(context, goal, ahead).filter(|it| !it.record.is_done()) else {
-        return;
-    };
-    if roll.is_urgent() {
-        // No earlier step can be judged while a node is down.
-        *all = vec![Box::new(roll)];
-        return;
-    }
-    let is_raised = all.iter().any(|it| it.name() == RaiseLogins::NAME && !it.is_done());
-    if logins::are_at_stake(context, goal) && !is_raised {
-        let refusal = if context.by_spec() { roll.foresee().err() } else { None };
-        let obstacles = refusal.map(|it| it.blockers).unwrap_or_default();
-        let raise = RaiseLogins::before(context, goal, obstacles.clone());
-        if !raise.is_done() || all.iter().all(|it| it.name() != RaiseLogins::NAME) {
-            all.push(Box::new(raise));
-            all.push(Box::new(RepairLogins { context, obstacles }));
+    /// Returns the steps up to the one in which the user's limit ends the run.
+    pub fn within_limit(&self) -> &[Box<dyn Step + 'a>] {
+        match self.open.iter().position(|step| step.ends_run()) {
+            Some(last) => &self.open[..=last],
+            None => &self.open,
         }
     }
-    if let Goal::Release(_) = goal {
-        all.push(Box::new(SaveSchema {
-            context,
-            job: roll.job.clone(),
-            record: roll.record.clone(),
-        }));
+
+    pub fn has(&self, name: &str) -> bool {
+        self.open.iter().any(|step| step.name() == name)
     }
-    all.push(Box::new(roll));
+
+    pub fn outlook(&self) -> Vec<String> {
+        self.open.iter().filter_map(|step| step.outlook()).collect()
+    }
+
+    pub fn add(&mut self, step: impl Step + 'a) {
+        if !step.is_done() {
+            self.open.push(Box::new(step));
+        }
+    }
+
+    /// Adds a roll with the steps that it needs first, unless no node is left to restart.
+    pub fn add_roll(&mut self, goal: Goal) {
+        let ahead = self.open.iter().map(|step| step.order().len()).sum();
+        let Some(restarts) = Restarts::of(self.context, goal, ahead) else {
+            return;
+        };
+        if restarts.is_done() {
+            return;
+        }
+
+        if restarts.is_urgent() {
+            // No earlier step can be judged while a node is down.
+            self.open.clear();
+            self.has_auth_repair = false;
+        } else {
+            let active = restarts.active();
+            self.add_auth(active);
+            self.add(SaveSchema {
+                context: self.context,
+                job: active.job.clone(),
+                roll: active.roll.clone(),
+            });
+        }
+
+        self.add(restarts);
+    }
+
+    fn add_auth(&mut self, active: ActiveRoll<'_>) {
+        let context = self.context;
+        if !logins::are_at_stake(context, active.job.goal) || self.has(ReplicateAuth::NAME) {
+            return;
+        }
+
+        let forecast = context.policy.restarter.foresee(active);
+        match logins::needed_replication(context, active.job.goal) {
+            Some(replication) => {
+                self.add(ReplicateAuth::new(context, &replication, forecast.clone()));
+            }
+            None if self.has_auth_repair => return,
+            None => {}
+        }
+
+        self.has_auth_repair = true;
+        if self.repairs_auth {
+            self.add(RepairAuth { context, forecast });
+        }
+    }
+
+    /// Adds the move of the schema, and the roll that begins it if the step asks for one.
+    pub fn add_schema_move(&mut self, step: AwaitRaftSchema<'a>) {
+        let before_roll = self.open.len();
+        if step.follows_roll {
+            self.add_roll(Goal::WithRaftSchema);
+        }
+
+        // The move begins before the last node counts as back, and may keep it from that.
+        let is_urgent = self.open.last().is_some_and(|step| step.is_urgent());
+        if self.context.has_schema_move_begun() && !is_urgent && !step.is_done() {
+            self.open.insert(before_roll, Box::new(step));
+        } else {
+            self.add(step);
+        }
+    }
 }

@@ -1,99 +1,80 @@
-//! The last step: one observation must show all effects together. An effect that has gone opens its step again.
+//! The last step: one observation must show all effects together. An effect that has gone opens its
+//! step again.
 
+use super::step::{Consent, Step};
 use crate::{
     dialect::scylla::{
-        procedure::{
-            runner,
-            runner::{Step, Task, Wait},
-        },
-        roll,
+        cluster::view::View,
+        roll::terms::Terms,
         upgrade::{
-            checks::effect,
-            step::{Consent, Context, UpgradeStep},
+            checks::{effect, inspections, inspections::INSPECT_EVERY},
+            context::{ActiveRoll, Context},
+            reason::{Obstacle, Reason, wait::Wait},
         },
     },
     model::{
         crd::Phase,
-        guidance::{Guidance, Notice},
-        journal::{Action, Advance, Journal},
-        outline::{Entry, Section},
+        journal::{Action, RunState},
         request::Goal,
     },
 };
 
-pub(crate) struct Verify<'a>(pub Context<'a>);
+pub(crate) struct Verify {
+    result: Result<(), Wait>,
+}
 
-impl Verify<'_> {
-    fn check(&self) -> Result<(), Wait> {
-        let context = self.0;
-        match context.memory().filter(|_| !context.by_spec()) {
-            Some(run) if !run.request.is_upgrade => self.check_roll(),
-            // A run that has changed nothing needs no access to the machines.
-            Some(run) if !run.is_open => Ok(()),
-            _ => runner::reread(context.input, context.all_nodes()),
-        }
+impl Verify {
+    /// Demands the present `scylla.yaml` of every node.
+    pub fn files(context: Context<'_>) -> Self {
+        Self { result: inspections::require_files(context, context.all_nodes()) }
     }
 
-    fn check_roll(&self) -> Result<(), Wait> {
-        let (context, job) = (self.0, effect::wanted(self.0, Goal::Restart));
-        if context.is_rollback()
-            && context
-                .memory()
-                .and_then(|it| it.job.as_ref())
-                .is_none_or(|it| it.began_at != job.began_at)
-        {
-            return Ok(());
-        }
-        let turns = || context.input.journal.roll.iter().flat_map(|it| &it.turns);
-        if !job.changes.settings.is_empty() {
-            runner::reread(context.input, context.nodes(turns().map(|it| it.host)))?;
-        }
-        let unread = turns().filter(|it| {
-            context.view.is_none_or(|view| {
-                roll::process(view, it.host).is_none()
-                    || effect::of(context, view, &job, it).is_unread
-            })
-        });
-        let reasons: Vec<_> = unread
-            .map(|it| {
-                Entry::Item(format!(
-                    "{} has had its restart, and cannot be read now. Bring it back.",
-                    it.node
-                ))
-            })
-            .collect();
-        if reasons.is_empty() {
-            Ok(())
-        } else {
-            Err(Wait::telling(Notice::Held(reasons)).lasting(effect::INSPECT_EVERY))
-        }
+    /// Demands the files and the running values of the nodes of a plain roll.
+    pub fn roll(context: Context<'_>, view: &View<'_>) -> Self {
+        Self { result: check_roll(context, view) }
     }
 }
 
-impl Step for Verify<'_> {
-    fn is_done(&self) -> bool {
-        self.check().is_ok()
+fn check_roll(context: Context<'_>, view: &View<'_>) -> Result<(), Wait> {
+    let job = &context.policy.mandate.job(context, Goal::Restart);
+    let Some(roll) = context.stored_roll(job) else {
+        return Ok(());
+    };
+
+    if !job.changes.settings.is_empty() {
+        inspections::require_files(context, context.nodes(roll.hosts()))?;
     }
 
-    fn gate(&self, _: Option<&Advance>) -> Result<Task, Wait> {
-        self.check().and(Err(Wait::on([])))
-    }
+    let active =
+        ActiveRoll { context, view, job, roll, options: &Terms::of(context.request, job.goal) };
+    let reasons = roll
+        .turns
+        .iter()
+        .filter(|turn| !active.serves(turn.host) || effect::of(active, turn).is_unread)
+        .map(|turn| Reason::Held(Obstacle::UnreadableAfterRestart(turn.node.clone())));
+
+    Wait::on_all(reasons).lasting(INSPECT_EVERY).into_result()
 }
 
-impl UpgradeStep for Verify<'_> {
+impl Step for Verify {
     fn name(&self) -> &'static str {
         "verify"
     }
 
-    fn describe(&self) -> Result<Vec<Section>, Wait> {
-        Ok(Vec::new())
+    fn is_done(&self) -> bool {
+        self.result.is_ok()
+    }
+
+    fn next(&self) -> Result<Action, Wait> {
+        self.result.clone()?;
+        Err(Wait::default())
+    }
+
+    fn record(&self, _: &Result<Action, Wait>, _: &mut RunState) -> Result<Phase, Wait> {
+        Ok(Phase::Synchronizing)
     }
 
     fn consent(&self) -> Consent {
         Consent::Needless
-    }
-
-    fn record(&self, _: Option<&Action>, _: &mut Journal, _: &mut Guidance) -> Result<Phase, Wait> {
-        Ok(Phase::Synchronizing)
     }
 }

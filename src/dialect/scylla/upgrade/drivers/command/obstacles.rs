@@ -1,143 +1,173 @@
-//! Says what forbids the next step of `upgrade`.
+//! Says what forbids the next step of a command.
 
 use crate::{
     dialect::scylla::{
-        cluster::{release::Release, route, view::View},
+        cluster::{route, view::View},
         findings::{STUCK_AFTER, releases},
         gate::advice,
         observation,
-        procedure::runner::Wait,
         upgrade::{
-            step::{Consent, Context, ON_GOSSIP},
-            steps::list::Steps,
+            context::{Context, migration::ON_GOSSIP},
+            reason::{Obstacle, Reason, command::CommandObstacle, wait::Wait},
+            steps::{
+                list::Steps,
+                step::{Consent, Step},
+            },
+            wording::terminal,
         },
     },
     model::{
         finding::Code,
         guidance::Notice,
-        journal::Maintenance,
+        journal::{Action, Job, Maintenance, MaintenanceTask},
+        observe::Part,
         outline::Entry,
-        request::{Goal, Target},
+        request::{Goal, Origin, Target},
         text::listed,
     },
 };
 use std::collections::BTreeSet;
 
-pub(super) fn refused(why: impl Into<String>) -> Wait {
-    Wait::telling(Notice::Refused(vec![Entry::item(why)]))
-}
-
-pub(super) fn check(
-    context: Context<'_>,
-    view: &View<'_>,
-    run: &Maintenance,
-    steps: &Steps<'_>,
-) -> Result<(), Wait> {
-    let is_under_way = run.approved.is_some() && steps.first().is_some_and(|it| it.is_under_way());
-    let is_urgent = steps.first().is_some_and(|it| it.is_urgent());
-    if let Some(notice) = stall(view).filter(|_| !is_urgent) {
-        return Err(Wait::telling(notice));
-    } else if let Some(why) = run.request.target.and_then(|it| refusal(view, it)) {
-        return Err(detour(view, run, why));
-    } else if is_under_way || is_urgent {
+/// Fails if a task has failed, which ends the run.
+pub(crate) fn of_last_task(context: Context<'_>, stored: &Maintenance) -> Result<(), Wait> {
+    // A statement that has failed may have added replicas all the same, so their repair comes
+    // first.
+    if let Some(failed) = context.failed_action()
+        && let Action::Maintain { task: MaintenanceTask::RaiseLogins { .. }, .. } = failed.action
+    {
         return Ok(());
     }
-    let has_work = steps.iter().any(|it| it.consent() != Consent::Needless);
-    let only_installs = (!context.is_behind() || context.early_install().is_some())
-        && run.request.target.is_some_and(|it| !Goal::Release(it).missed_by(view).is_empty());
-    let is_own = |code: Code| {
+
+    match stored.failure.clone() {
+        Some((task, error)) => Err(Wait::refused(CommandObstacle::FailedTask { task, error })),
+        None => Ok(()),
+    }
+}
+
+pub(crate) fn no_answer(context: Context<'_>) -> Wait {
+    let example = context.input.observed.nodes.iter().find_map(|(name, view)| match &view.node {
+        Part::Unknown(error) => Some((name.clone(), error.clone())),
+        Part::Known { .. } => None,
+    });
+
+    Wait::held(CommandObstacle::NoAnswer(example))
+}
+
+/// Checks the preconditions of `upgrade`. Returns a notice if another command must run first.
+pub(crate) fn check(
+    context: Context<'_>,
+    view: &View<'_>,
+    steps: &Steps<'_>,
+) -> Result<Option<Notice>, Wait> {
+    let is_urgent = steps.first().is_some_and(Step::is_urgent);
+    if !is_urgent && let Some(notice) = stall(view) {
+        return Ok(Some(notice));
+    }
+
+    if let Some(target) = context.request.target
+        && let Some(obstacle) = of_jump(context, target)
+    {
+        return detour(view, target, obstacle).map(Some);
+    }
+
+    let is_under_way =
+        context.run.approved_plan.is_some() && steps.first().is_some_and(Step::is_under_way);
+    if is_under_way || is_urgent {
+        return Ok(None);
+    }
+
+    let has_work = steps.open.iter().any(|step| step.consent() != Consent::Needless);
+    let mut obstacles = of_findings(context, view, has_work);
+    if has_work && context.request.means.can_restart {
+        obstacles.extend(of_rest_api(view));
+    }
+
+    Wait::on_all(obstacles.into_iter().map(|obstacle| Reason::Held(obstacle.into())))
+        .into_result()?;
+    Ok(None)
+}
+
+fn of_findings(context: Context<'_>, view: &View<'_>, has_work: bool) -> Vec<CommandObstacle> {
+    let has_install = context
+        .request
+        .target
+        .is_some_and(|target| !Goal::Release(target).missed_by(view).is_empty());
+    let installs_next =
+        has_install && (!context.has_metadata_on_gossip() || context.early_install().is_some());
+    let is_expected = |code: Code| {
         (has_work && code.is_ended_by_upgrade())
-            || (code == Code::MixedReleases && only_installs)
+            || (installs_next && code == Code::MixedReleases)
             || (context.postpones_move() && ON_GOSSIP.contains(&code))
     };
-    let (commands, mut all) = (observation::commands(context.input), Vec::new());
-    for finding in advice::checked(view, STUCK_AFTER)
-        .iter()
-        .filter(|it| it.forbids_upgrade() && !is_own(it.code))
-    {
-        all.push(Entry::Item(finding.described()));
-        all.extend(finding.operations.iter().map(|(node, it)| {
-            Entry::Command(format!("{}  # on {node}", commands.remedy(node, it).join(" && ")))
-        }));
-    }
-    let closed: Vec<_> = view
-        .those(|it| it.failure.is_none() && it.mode.is_none())
-        .iter()
-        .map(|it| &it.node)
-        .collect();
-    if run.request.means.can_restart && has_work && !closed.is_empty() {
-        let complaint = view
-            .survey
-            .nodes
-            .iter()
-            .find_map(|it| Some(format!("{}: {}.", it.name, it.api.complaint.as_ref()?)));
-        let remedy = complaint.unwrap_or("Make --ssh work there, and check --api-port.".into());
-        all.push(Entry::Item(format!(
-            "The REST API of {} cannot be reached. {remedy}",
-            listed(&closed)
-        )));
-    }
-    if all.is_empty() { Ok(()) } else { Err(Wait::telling(Notice::Held(all))) }
-}
 
-/// Adds the obstacles of all steps to the refusal of a dry run, so that its user need not find them one by one.
-/// With a dead node, the steps would list its consequences, and offer options that do not lift the refusal.
-pub(super) fn with_later(
-    mut first: Wait,
-    view: &View<'_>,
-    run: &Maintenance,
-    steps: &Steps<'_>,
-) -> Wait {
-    if run.request.is_dry_run
-        && !view.members.iter().any(|it| it.state.is_dead())
-        && matches!(first.guidance.notice, Some(Notice::Held(_) | Notice::Refused(_)))
-    {
-        for step in steps {
-            first = first.and(step.describe().err());
-            if step.ends_run() {
-                break;
-            }
+    let shell = observation::commands(context.input);
+    let mut obstacles = Vec::new();
+    for finding in advice::checked(view, STUCK_AFTER) {
+        if finding.forbids_upgrade() && !is_expected(finding.code) {
+            let commands = finding
+                .operations
+                .iter()
+                .map(|(node, remedy)| (node.clone(), shell.remedy(node, remedy).join(" && ")))
+                .collect();
+            obstacles.push(CommandObstacle::Finding { finding: finding.into(), commands });
         }
     }
-    first
+
+    obstacles
 }
 
-/// Refuses a jump, and shows the runs that lead to its release.
-fn detour(view: &View<'_>, run: &Maintenance, why: String) -> Wait {
-    let route = run.request.target.map(|it| route::of(view.facts(), it, false)).unwrap_or_default();
-    let Some(next) = route.first().map(|it| it.to) else { return refused(why) };
-    let runs = route
+fn of_rest_api(view: &View<'_>) -> Option<CommandObstacle> {
+    let closed = view.those(|member| member.failure.is_none() && member.mode.is_none());
+    if closed.is_empty() {
+        return None;
+    }
+
+    let nodes = closed.iter().map(|member| member.node.clone()).collect();
+    let complaint = view
+        .survey
+        .nodes
         .iter()
-        .zip(1..)
-        .map(|(leg, number)| format!("Run {number} of {}: {leg}", route.len()));
-    Wait::telling(Notice::Detour {
-        reasons: [why].into_iter().chain(runs).map(Entry::Item).collect(),
-        next,
-    })
+        .find_map(|node| Some((node.name.clone(), node.api.complaint.clone()?)));
+    Some(CommandObstacle::ClosedApi { nodes, complaint })
 }
 
 /// Says why this cluster must not get this release.
-fn refusal(view: &View<'_>, target: Target) -> Option<String> {
-    let former: BTreeSet<Release> = view
-        .facts()
-        .filter_map(|it| it.version.parse().ok())
-        .filter(|it| !target.is(*it))
-        .collect();
-    former.iter().find_map(|it| target.refusal(*it)).or_else(|| {
-        // Patch levels may differ, but no cluster may run three series.
-        let mut others = former.iter().filter(|it| it.series() != target.series);
-        let (oldest, newest) = (others.next()?, others.next_back()?);
-        if oldest.series() == newest.series() {
-            return None;
-        }
-        Some(format!(
-            "The nodes run different releases. First finish that upgrade, with --to {newest}."
-        ))
-    })
+fn of_jump(context: Context<'_>, target: Target) -> Option<CommandObstacle> {
+    let former: BTreeSet<_> = context.releases().filter(|release| !target.is(*release)).collect();
+    if let Some(why) = former.iter().find_map(|release| target.refusal(*release)) {
+        return Some(CommandObstacle::NoUpgradePath(why));
+    }
+
+    // Patch levels may differ, but no cluster may run three series.
+    let mut others = former.into_iter().filter(|release| release.series() != target.series);
+    let oldest = others.next()?;
+    let newest = others.next_back()?;
+
+    (oldest.series() != newest.series()).then_some(CommandObstacle::ThirdSeries { newest })
+}
+
+/// Shows the runs that lead to a release. Fails if there are none.
+fn detour(view: &View<'_>, target: Target, obstacle: CommandObstacle) -> Result<Notice, Wait> {
+    let route = route::of(view.facts(), target, false);
+    let Some(first) = route.first() else {
+        return Err(Wait::refused(obstacle));
+    };
+
+    let mut reasons = terminal::entries(&obstacle.into());
+    for (leg, number) in route.iter().zip(1..) {
+        reasons.push(Entry::Item(format!("Run {number} of {}: {leg}", route.len())));
+    }
+
+    Ok(Notice::Detour { reasons, next: first.to })
 }
 
 /// Leads from a stalled upgrade to the recovery. Only the user can say that a host is lost.
 fn stall(view: &View<'_>) -> Option<Notice> {
+    let dead = view.those(|member| member.state.is_dead());
+    if dead.is_empty() {
+        return None;
+    }
+
     let effect = if view.is_quorum_lost() {
         "Group 0 has no majority"
     } else if view.is_moving() {
@@ -145,34 +175,58 @@ fn stall(view: &View<'_>) -> Option<Notice> {
     } else {
         return None;
     };
-    let dead = view.those(|it| it.state.is_dead());
+
+    let names: Vec<_> = dead.iter().map(|member| &member.node).collect();
     let text = format!(
         "{effect}, because these nodes are down: {}. Start them, and run this command again. Do \
          not remove or replace them. Only if they are permanently lost: switch them off, recover \
          the cluster, and then run this command again. The recovery shows its loss and asks first:",
-        listed(&dead.iter().map(|it| &it.node).collect::<Vec<_>>())
+        listed(&names)
     );
-    let survivors =
-        view.those(|it| it.failure.is_none()).iter().map(|it| it.node.clone()).collect();
-    (!dead.is_empty()).then(|| Notice::Stalled {
+    let survivors = view.those(|member| member.failure.is_none());
+
+    Some(Notice::Stalled {
         text,
-        dead: dead.iter().map(|it| it.host_id).collect(),
-        survivors,
+        dead: dead.iter().map(|member| member.host_id).collect(),
+        survivors: survivors.iter().map(|member| member.node.clone()).collect(),
     })
 }
 
+/// Adds the obstacles of all steps to the refusal of a dry run, so that its user need not find them
+/// one by one.
+pub(crate) fn with_later(
+    context: Context<'_>,
+    view: &View<'_>,
+    steps: &Steps<'_>,
+    mut wait: Wait,
+) -> Wait {
+    // The steps would list the consequences of these, and offer options that do not lift the
+    // refusal.
+    let has_dead_node = view.members.iter().any(|member| member.state.is_dead());
+    let has_no_rollback = matches!(
+        wait.reasons[..],
+        [Reason::Refused(Obstacle::Command(CommandObstacle::NoRollback(_)))]
+    );
+    if !context.request.is_dry_run || !wait.has_obstacle() || has_dead_node || has_no_rollback {
+        return wait;
+    }
+
+    for step in steps.within_limit() {
+        wait = wait.and(step.describe());
+    }
+
+    wait
+}
+
 /// Names the way on if a machine is lost during an install.
-pub(super) fn after_loss(context: Context<'_>, run: &Maintenance) -> Option<Entry> {
-    let installs = run.is_open
-        && run
-            .job
-            .as_ref()
-            .is_some_and(|it| matches!(it.undoes.unwrap_or(it.goal), Goal::Release(_)));
-    if !installs && context.releases().min() == context.releases().max() {
+pub(crate) fn after_loss(context: Context<'_>) -> Option<Reason> {
+    let installs =
+        context.run.is_open && context.run.job.as_ref().is_some_and(Job::changes_release);
+    let is_mixed = context.releases().min() != context.releases().max();
+    if context.request.origin() != Origin::Upgrade || !(installs || is_mixed) {
         return None;
     }
-    Some(Entry::Item(format!(
-        "{} Then run this command again.",
-        releases::replacement(context.view?)?
-    )))
+
+    let remedy = releases::replacement(context.view?)?;
+    Some(Reason::Held(CommandObstacle::LostMachine(remedy).into()))
 }

@@ -3,22 +3,20 @@
 use crate::{
     dialect::scylla::{
         cluster::view::View,
-        procedure::runner::Wait,
         roll::ending,
         upgrade::{
-            checks::effect,
-            step::{Consent, Context},
-            steps::list::Steps,
+            context::Context,
+            reason::wait::Wait,
+            steps::{list::Steps, step::Consent},
         },
     },
     model::{
+        coverage,
         guidance::Notice,
-        journal::Maintenance,
         outline::{Entry, Section, Short},
         request::{Risk, Scope},
     },
 };
-use k8s_openapi::jiff::SignedDuration;
 
 const MEANWHILE: &str = "Until the end, nobody may change the schema, repair, or add, remove or \
                          restart nodes. Suspend ScyllaDB Manager, and tools that write \
@@ -28,98 +26,129 @@ const MEANWHILE: &str = "Until the end, nobody may change the schema, repair, or
 const MEANWHILE_SHORT: &str = "Nobody may change the schema, repair, or add, remove or restart \
                                nodes. Suspend ScyllaDB Manager, and tools that write scylla.yaml.";
 
-/// Fails with the plan, unless the person has approved the next step that needs that.
-pub(super) fn ask(
+/// Returns the question, unless the person has approved the next step that needs that.
+pub(crate) fn ask(
     context: Context<'_>,
     view: &View<'_>,
-    run: &Maintenance,
     steps: &Steps<'_>,
-) -> Result<(), Wait> {
-    let Some(next) = steps.iter().find(|it| it.consent() != Consent::Needless) else {
-        return Ok(());
+) -> Result<Option<Notice>, Wait> {
+    let Some(next) = steps.open.iter().find(|step| step.consent() != Consent::Needless) else {
+        return Ok(None);
     };
-    let members = view.members.iter().map(|it| it.host_id);
-    let reached = steps.iter().position(|it| it.ends_run()).map_or(steps.len(), |it| it + 1);
-    let chosen = &run.request.chosen;
+
+    let chosen = &context.request.chosen;
+    let hosts = view
+        .members
+        .iter()
+        .map(|member| member.host_id)
+        .filter(|host| chosen.is_empty() || chosen.contains(host))
+        .collect();
+    if let Some(approved) = &context.run.approved_plan {
+        let is_named = approved.steps.contains(next.name()) && approved.hosts.is_superset(&hosts);
+        if is_named || next.consent() == Consent::Implied {
+            return Ok(None);
+        }
+    }
+
     let scope = Scope {
-        steps: steps[..reached].iter().map(|it| it.name()).collect(),
-        hosts: members.filter(|it| chosen.is_empty() || chosen.contains(it)).collect(),
-        ..Scope::default()
+        steps: steps.within_limit().iter().map(|step| step.name()).collect(),
+        hosts,
+        orders: steps
+            .open
+            .iter()
+            .map(|step| (step.name(), step.order()))
+            .filter(|(_, order)| !order.is_empty())
+            .collect(),
+        has_last: false,
     };
-    let covers = |it: &Scope| {
-        next.consent() == Consent::Implied
-            || (it.steps.contains(next.name()) && it.hosts.is_superset(&scope.hosts))
-    };
-    if run.approved.as_ref().is_some_and(covers) {
-        return Ok(());
-    }
-    let (mut plan, mut remarks) = (Vec::new(), Vec::<Section>::new());
-    for step in &steps[..reached] {
+
+    Ok(Some(Notice::Ask(scope, plan(context, steps)?)))
+}
+
+fn plan(context: Context<'_>, steps: &Steps<'_>) -> Result<Vec<Section>, Wait> {
+    let request = context.request;
+    let mut plan = Vec::new();
+    let mut remarks = Vec::new();
+
+    for step in steps.within_limit() {
         let mut sections = step.describe()?.into_iter();
-        let Some(own) = sections.next() else { continue };
-        let own = if run.request.is_upgrade { own.numbered(plan.len() + 1) } else { own };
-        plan.push(Section { step: Some(step.name()), ..own });
-        sections.for_each(|it| add_remark(&mut remarks, it));
-    }
-    let has_more = steps[reached..].iter().any(|it| it.consent() == Consent::Named);
-    plan.extend(
-        has_more.then(|| Section::new("Your limit leaves the further steps to a later run.", [])),
-    );
-    plan.extend(
-        run.request.until.map(|it| {
-            Section::new(format!("No node stops, and no move begins, after {it:.0}."), [])
-        }),
-    );
-    let unfinished =
-        run.job.as_ref().zip(context.input.journal.roll.as_ref()).filter(|(job, record)| {
-            if context.is_rollback() {
-                Some(job.origin()) == run.request.undoes
-            } else {
-                !record.is_done()
-            }
-        });
-    let earlier = unfinished.map(|(job, record)| {
-        let (verb, remark) = if effect::continues(context, job) {
-            ("continues", None)
-        } else if context.is_rollback() {
-            ("undoes", None)
-        } else if job.former.is_empty()
-            || (job.origin() == run.request.origin()
-                && (run.request.is_upgrade || job.changes.overlaps(&run.request.changes)))
-        {
-            ("abandons", Some("Its changes stay, unless this plan replaces them. To undo them, use --rollback first."))
-        } else {
-            ("interrupts", Some("That roll stays open, with its changes and its halt."))
+        let Some(mut section) = sections.next() else {
+            continue;
         };
-        Section::new(
-            format!("This plan {verb} the roll of {:.0}. {}", job.began_at, ending::states(record)),
-            remark.map(Entry::item),
-        )
-    });
-    remarks.extend(context.accepts(Risk::LostHints).then(|| {
-        Section::new(
-            "No node waits for its hints, so they may be lost. Repair all data afterwards.",
+
+        if request.is_upgrade {
+            section = section.numbered(plan.len() + 1);
+        }
+        plan.push(Section { step: Some(step.name()), ..section });
+        for remark in sections {
+            add_remark(&mut remarks, remark);
+        }
+    }
+
+    let further = &steps.open[steps.within_limit().len()..];
+    if further.iter().any(|step| step.consent() == Consent::Named) {
+        plan.push(Section::new("Your limit leaves the further steps to a later run.", []));
+    }
+    if let Some(until) = request.until {
+        plan.push(Section::new(
+            format!("No node stops, and no move begins, after {until:.0}."),
             [],
-        )
-    }));
-    let gaps = &run.request.means.gaps;
-    remarks.extend((!gaps.is_empty()).then(|| {
-        Section::new("Not covered:", gaps.iter().map(Entry::gap)).in_short(Short::Omitted)
-    }));
-    remarks.extend(
-        run.request
-            .is_upgrade
-            .then(|| Section::new(MEANWHILE, []).in_short(Short::As(MEANWHILE_SHORT.into()))),
-    );
-    let whole = earlier.into_iter().chain(plan).chain(remarks).collect();
-    let orders =
-        steps.iter().map(|it| (it.name(), it.order())).filter(|it| !it.1.is_empty()).collect();
-    Err(Wait::telling(Notice::Ask(Scope { orders, ..scope }, whole)).lasting(SignedDuration::ZERO))
+        ));
+    }
+
+    if context.accepts(Risk::LostHints) {
+        let text = "No node waits for its hints, so they may be lost. Repair all data afterwards.";
+        remarks.push(Section::new(text, []));
+    }
+    let gaps = coverage::gaps_on_machines(&request.means.missing);
+    if !gaps.is_empty() {
+        let section = Section::new("Not covered:", gaps.into_iter().map(Entry::gap));
+        remarks.push(section.in_short(Short::Omitted));
+    }
+    if request.is_upgrade {
+        remarks.push(Section::new(MEANWHILE, []).in_short(Short::As(MEANWHILE_SHORT.into())));
+    }
+
+    Ok(earlier_roll(context).into_iter().chain(plan).chain(remarks).collect())
 }
 
 /// Two rolls of one plan share a title, but the second can have further gaps.
-fn add_remark(all: &mut Vec<Section>, mut new: Section) {
-    let Some(known) = all.iter_mut().find(|it| it.title == new.title) else { return all.push(new) };
-    new.entries.retain(|it| !known.entries.contains(it));
-    known.entries.extend(new.entries);
+fn add_remark(remarks: &mut Vec<Section>, mut remark: Section) {
+    if let Some(known) = remarks.iter_mut().find(|known| known.title == remark.title) {
+        remark.entries.retain(|entry| !known.entries.contains(entry));
+        known.entries.extend(remark.entries);
+    } else {
+        remarks.push(remark);
+    }
+}
+
+/// Says what becomes of the roll in the journal.
+fn earlier_roll(context: Context<'_>) -> Option<Section> {
+    let request = context.request;
+    let job = context.run.job.as_ref()?;
+    let roll = context.run.roll.as_ref()?;
+
+    let is_same_command = job.origin() == request.origin();
+    let is_concerned = if context.is_rollback() { is_same_command } else { !roll.is_done() };
+    if !is_concerned {
+        return None;
+    }
+
+    let is_replaced =
+        is_same_command && (request.is_upgrade || job.changes.overlaps(&request.changes));
+    let (verb, remark) = if context.policy.mandate.continues(context, job) {
+        ("continues", None)
+    } else if context.is_rollback() {
+        ("undoes", None)
+    } else if job.former.is_empty() || is_replaced {
+        let remark =
+            "Its changes stay, unless this plan replaces them. To undo them, use --rollback first.";
+        ("abandons", Some(remark))
+    } else {
+        ("interrupts", Some("That roll stays open, with its changes and its halt."))
+    };
+
+    let title =
+        format!("This plan {verb} the roll of {:.0}. {}", job.began_at, ending::states(roll));
+    Some(Section::new(title, remark.map(Entry::item)))
 }

@@ -1,131 +1,192 @@
 //! Sees each stop of a command to its end: it waits for the node, or reports its failure.
 
-use super::obstacles::refused;
 use crate::{
     dialect::scylla::{
         cluster::view::View,
-        procedure::runner::Wait,
         roll,
-        roll::ending,
+        roll::{ending, terms::Terms},
         upgrade::{
-            checks::{clients::Clients, crashes, effect, effect::INSPECT_EVERY, preflight, trial},
-            step::{Consent, Context},
-            steps::list::Steps,
+            checks::{
+                clients, crashes, effect, inspections, inspections::INSPECT_EVERY, progress, trial,
+            },
+            context::{ActiveRoll, Context},
+            reason::{Pending, command::CommandObstacle, wait::Wait},
+            steps::{list::Steps, step::Consent},
         },
     },
     model::{
         guidance::{Needs, Notice},
-        journal::{Job, Maintenance, Roll, TurnStage},
-        outline::Entry,
+        journal::{RunState, Turn, TurnStage},
+        observe::PodName,
+        request::Scope,
     },
 };
 use k8s_openapi::jiff::SignedDuration;
+use std::collections::BTreeSet;
 
-const PENDING: &str = "Another roll is unfinished, and its last request to stop a node may still arrive. Finish it with --resume. Or make sure that no node restarts, and give it up with --abandon.";
+/// The bounds of the pause between two readings once a server answers. It delays each node, so it
+/// is short at first.
+const PAUSE_MIN: SignedDuration = SignedDuration::from_millis(200);
+const PAUSE_MAX: SignedDuration = SignedDuration::from_secs(2);
 
-/// The pause between two readings once a server answers. It delays each node, so it is short at first.
-const RETURN_EVERY: SignedDuration = SignedDuration::from_millis(200);
+/// Fails while a stopped node is not back, also one of an earlier run, and until a whole reading
+/// has followed. Returns the halt if a node has failed.
+pub(crate) fn finish(context: Context<'_>, view: &View<'_>) -> Result<Option<Notice>, Wait> {
+    let is_brief = context.hosting().is_brief;
 
-/// Fails while a stopped node is not back, also one of an earlier run.
-pub(super) fn finish(
-    context: Context<'_>,
-    view: &View<'_>,
-    run: &Maintenance,
-    job: &Job,
-    record: &Roll,
-) -> Result<(), Wait> {
-    let is_current = effect::is_current(context, job);
-    // Only its machine knows why a finished node has gone, and whether a failed one still has the change.
-    let unexplained = record.turns.iter().filter(|it| {
-        is_current
-            && match (it.stage, context.inspection(it.host)) {
-                (TurnStage::Failed, seen) => seen.is_none() && run.approved.is_none(),
-                (TurnStage::Done, seen) => {
-                    crashes::has_gone(view, it)
-                        && seen.is_none_or(|seen| {
-                            seen.age > INSPECT_EVERY || roll::process(view, it.host).is_some()
-                        })
-                }
-                _ => false,
-            }
-    });
-    preflight::inspected(context, context.nodes(unexplained.map(|it| it.host)))?;
-    let advice: Vec<_> = record
-        .in_stage(TurnStage::Failed)
-        .filter(|_| is_current)
-        .flat_map(|it| ending::failure(job, record, it))
-        .collect();
-    let away = || record.in_stage(TurnStage::Restarting);
-    if !advice.is_empty() && !run.request.is_dry_run {
-        return Err(Wait::telling(Notice::Failed { summary: ending::states(record), advice }));
-    } else if away().next().is_none() {
-        return Ok(());
-    } else if run.request.is_dry_run || !roll::unstopped(record, view).is_empty() {
-        return if effect::continues(context, job) { Ok(()) } else { Err(refused(PENDING)) };
+    // A rollback waits for no node of the roll that it undoes.
+    if let RunState { job: Some(job), roll: Some(roll), .. } = context.run
+        && (!context.is_rollback() || context.policy.mandate.continues(context, job))
+    {
+        let options = &Terms::of(context.request, job.goal);
+        let active = ActiveRoll { context, view, job, roll, options };
+
+        if let Some(halt) = halt(active)? {
+            return Ok(Some(halt));
+        }
+        await_return(active)?;
+
+        if is_brief && let Some(plan) = &context.run.approved_plan {
+            return Err(Wait::inspecting(before_next_stop(active, plan)));
+        }
     }
-    let needs_inspection = away().filter(|it| {
-        roll::process(view, it.host).is_none()
-            || crashes::has_gone(view, it)
-            || effect::of(context, view, job, it).is_unread
-            || context
-                .node(it.host)
-                .is_some_and(|it| context.hosting().is_outdated(it, INSPECT_EVERY * 2))
-    });
-    let waited =
-        away().filter_map(|it| it.requested_at).map(|at| view.age(at)).min().unwrap_or_default();
-    let pause = (waited / 50).clamp(RETURN_EVERY, SignedDuration::from_secs(2));
-    let (clients, mut needs) = (Clients { context, view, job, record }, Needs::default());
-    if is_current {
-        clients.count_if_due(&mut needs);
-    }
-    let counts = needs.traffic.is_some();
-    let hidden = away().filter(|it| it.back_at.is_none()).find_map(|it| {
-        let why = effect::hidden_by(context, view, it.host)?;
-        Some(format!("The return of {} cannot be seen from here: {why}.", it.node))
-    });
-    let silent =
-        record.turns.iter().find(|it| counts && roll::process(view, it.host).is_none()).map(|it| {
-            format!(
-                "{} cannot be read, so the errors of clients cannot be judged. Bring it back.",
-                it.node
-            )
-        });
-    let notice = hidden.or(silent).map_or_else(
-        || Notice::Returning(context.lacks.to_vec()),
-        |why| Notice::Held(vec![Entry::Item(why)]),
-    );
-    needs.machines = context.nodes(needs_inspection.map(|it| it.host));
-    needs.checks = context.nodes(
-        away().filter(|it| is_current && trial::is_check_due(clients, it)).map(|it| it.host),
-    );
-    needs.awaited = context.nodes(away().map(|it| it.host));
-    let mut wait = Wait::telling(notice).lasting(pause);
-    wait.guidance.needs = needs;
-    Err(wait)
+
+    if is_brief { Err(Wait::inspecting(context.all_nodes())) } else { Ok(None) }
 }
 
-/// Ends the run once its time is over. A node that is away is still brought back, and a move is followed to its end.
-pub(super) fn keep_time(
-    context: Context<'_>,
-    run: &Maintenance,
-    steps: &Steps<'_>,
-) -> Result<(), Wait> {
-    let is_away = context
-        .input
-        .journal
-        .roll
-        .iter()
-        .flat_map(|it| it.in_stage(TurnStage::Restarting))
-        .next()
-        .is_some();
-    let begins_work =
-        steps.first().is_some_and(|it| it.consent() == Consent::Named && !it.is_urgent());
-    let Some(until) =
-        run.request.until.filter(|it| *it <= context.input.now && begins_work && !is_away)
-    else {
+/// Guesses the machines that the next stop needs, which saves a reading.
+fn before_next_stop(active: ActiveRoll<'_>, plan: &Scope) -> BTreeSet<PodName> {
+    let mut options = active.options.clone();
+    if let Some(order) = plan.orders.values().next() {
+        options.order.clone_from(order);
+    }
+
+    let next = ActiveRoll { options: &options, ..active }.order().into_iter().take(1).collect();
+    inspections::before_stop(active.context, active.job, active.roll, &next)
+}
+
+fn halt(active: ActiveRoll<'_>) -> Result<Option<Notice>, Wait> {
+    let ActiveRoll { context, job, roll, .. } = active;
+    if !progress::is_current(context, job) {
+        return Ok(None);
+    }
+
+    let unexplained = roll.turns.iter().filter(|turn| is_unexplained(active, turn));
+    inspections::require(context, context.nodes(unexplained.map(|turn| turn.host)))?;
+
+    if !roll.has(TurnStage::Failed) || context.request.is_dry_run {
+        return Ok(None);
+    }
+
+    let advice = roll.in_stage(TurnStage::Failed).flat_map(|turn| ending::failure(job, roll, turn));
+    Ok(Some(Notice::Failed { summary: ending::states(roll), advice: advice.collect() }))
+}
+
+/// Only its machine knows why a finished node has gone, and whether a failed one still has the
+/// change.
+fn is_unexplained(active: ActiveRoll<'_>, turn: &Turn) -> bool {
+    let inspection = active.context.inspection(turn.host);
+
+    match turn.stage {
+        TurnStage::Failed => inspection.is_none() && active.context.run.approved_plan.is_none(),
+        TurnStage::Done => {
+            let is_due = inspection.is_none_or(|inspection| inspection.age > INSPECT_EVERY);
+            crashes::has_gone(active, turn) && (is_due || active.serves(turn.host))
+        }
+        TurnStage::Waiting | TurnStage::Prepared | TurnStage::Restarting => false,
+    }
+}
+
+fn await_return(active: ActiveRoll<'_>) -> Result<(), Wait> {
+    let ActiveRoll { context, view, job, roll, .. } = active;
+    if !roll.has(TurnStage::Restarting) {
         return Ok(());
+    }
+
+    // Only the step of that very roll may repeat its request.
+    if context.request.is_dry_run || !roll::unstopped(roll, view).is_empty() {
+        if context.policy.mandate.continues(context, job) {
+            return Ok(());
+        }
+        return Err(Wait::refused(CommandObstacle::PendingStop));
+    }
+
+    let needs = needs(active);
+    let wait = match blind_spot(active, &needs) {
+        Some(obstacle) => Wait::held(obstacle),
+        None => Wait::on(Pending::Return { nodes: context.returning.to_vec(), is_refused: false }),
     };
-    Err(Wait::telling(Notice::Paused(format!(
-        "The run ends as you have asked, because {until:.0} has passed. To go on, run this command with a later --until. A prepared node has the new scylla.yaml for its next start."
-    ))))
+
+    let last_stop = roll.in_stage(TurnStage::Restarting).filter_map(|turn| turn.requested_at).max();
+    let pause = last_stop.map_or(PAUSE_MIN, |at| (view.age(at) / 50).clamp(PAUSE_MIN, PAUSE_MAX));
+
+    Err(Wait { needs: needs.into(), ..wait.lasting(pause) })
+}
+
+/// Returns the readings that show the return of the restarting nodes.
+fn needs(active: ActiveRoll<'_>) -> Needs {
+    let context = active.context;
+    let is_current = progress::is_current(context, active.job);
+
+    let mut needs = Needs::default();
+    if is_current {
+        clients::count_if_due(active, &mut needs);
+    }
+
+    for turn in active.roll.in_stage(TurnStage::Restarting) {
+        let Some(node) = context.node(turn.host) else {
+            continue;
+        };
+
+        needs.awaited.insert(node.clone());
+        if !active.serves(turn.host)
+            || crashes::has_gone(active, turn)
+            || effect::of(active, turn).is_unread
+            || context.hosting().is_outdated(node, INSPECT_EVERY * 2)
+        {
+            needs.machines.insert(node.clone());
+        }
+        if is_current && trial::is_check_due(active, turn) {
+            needs.checks.insert(node.clone());
+        }
+    }
+
+    needs
+}
+
+/// Finds a node without whose answer the wait could not end.
+fn blind_spot(active: ActiveRoll<'_>, needs: &Needs) -> Option<CommandObstacle> {
+    for turn in active.roll.in_stage(TurnStage::Restarting) {
+        if turn.back_at.is_none()
+            && let Some(error) = effect::hidden_by(active, turn.host).cloned()
+        {
+            return Some(CommandObstacle::HiddenReturn { node: turn.node.clone(), error });
+        }
+    }
+
+    if needs.traffic.is_some()
+        && let Some(turn) = active.roll.turns.iter().find(|turn| !active.serves(turn.host))
+    {
+        return Some(CommandObstacle::UncountedClients(turn.node.clone()));
+    }
+
+    None
+}
+
+/// Ends the run once its time is over. A node that is away is still brought back, and a move is
+/// followed to its end.
+pub(crate) fn out_of_time(context: Context<'_>, steps: &Steps<'_>) -> Option<Notice> {
+    let until = context.request.until?;
+    let step = steps.first()?;
+
+    let begins_work = step.consent() == Consent::Named && !step.is_urgent();
+    let has_node_away = context.run.turns().any(|turn| turn.stage == TurnStage::Restarting);
+    if context.now() < until || !begins_work || has_node_away {
+        return None;
+    }
+
+    Some(Notice::Paused(format!(
+        "The run ends as you have asked, because {until:.0} has passed. To go on, run this \
+         command with a later --until. A prepared node has the new scylla.yaml for its next start."
+    )))
 }

@@ -3,22 +3,29 @@
 use crate::{
     dialect::scylla::{
         cluster::view::View,
-        procedure::{runner, runner::Wait},
         roll,
         roll::Batch,
-        upgrade::step::Context,
+        upgrade::{
+            checks::inspections,
+            context::Context,
+            reason::{Pending, wait::Wait},
+        },
     },
     model::{
-        blocker::Blocker,
-        journal::{Loaded, Rollout},
-        observe::{Configuration, Home, PodName, PodState},
-        request::Target,
+        journal::Ledger,
+        observe::{Configuration, Image, PodState},
+        request::{Settings, Target},
     },
 };
 use std::collections::BTreeSet;
+use uuid::Uuid;
+
+/// The stored hash of a file that comes from no ConfigMap that we can read. Only the template of
+/// such a rack is guarded.
+const UNSEEN_FILE: &str = "";
 
 #[derive(Default)]
-pub(super) struct Drift {
+pub(crate) struct Drift {
     /// Changes with every template and file. Under scylla-operator, only the release counts.
     pub wanted: String,
     /// The keys of all files, as `KEY=HASH`.
@@ -26,103 +33,150 @@ pub(super) struct Drift {
     /// A host whose pod ends or is missing is in neither set.
     pub outdated: Batch,
     pub current: Batch,
-    pub changes_image: bool,
-    /// The release of the wanted images, if all racks name the same.
-    pub release: Option<Target>,
+    pub image: ImageChange,
     pub is_managed: bool,
 }
 
-pub(super) fn file(home: &Home) -> Option<&Configuration> {
-    home.inspection.as_ref()?.file()
+/// How the wanted images differ from those of the pods.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum ImageChange {
+    #[default]
+    Same,
+    To(Target),
+    /// The racks do not all name one release.
+    ToUnknown,
 }
 
-pub(super) fn parsed(release: Option<&String>) -> Option<Target> {
-    release?.parse().ok()
+impl Drift {
+    /// Records that all pods have the wanted state, so that a return to it is a rollback.
+    pub fn record_as_former(&self, ledger: &mut Ledger) {
+        ledger.former.clone_from(&self.wanted);
+        ledger.former_keys.clone_from(&self.keys);
+    }
+
+    /// Returns the keys of this file that the pods lack, and those that no file has any more.
+    pub fn changed_keys(&self, file: &Configuration, ledger: &Ledger) -> Settings {
+        let mut keys = Vec::new();
+        for hashed in ledger.former_keys.difference(&self.keys) {
+            keys.extend(hashed.rsplit_once('=').map(|(key, _)| key));
+        }
+        for (key, hashed) in file.hashed_keys() {
+            if !ledger.former_keys.contains(&hashed) {
+                keys.push(key);
+            }
+        }
+
+        keys.into_iter()
+            .map(|key| (key.into(), file.keys.get(key).map(ToString::to_string)))
+            .collect()
+    }
+
+    fn add(&mut self, host: Uuid, is_current: bool) {
+        if is_current {
+            self.current.insert(host);
+        } else {
+            self.outdated.insert(host);
+        }
+    }
+}
+
+/// Returns the `scylla.yaml` that all pods of this rack share.
+pub(crate) fn file_of(context: Context<'_>, rack: usize) -> Option<&Configuration> {
+    let pod = context.hosting().homes.keys().find(|pod| pod.rack == rack)?;
+    context.hosting().inspection(pod)?.file()
 }
 
 /// Also records which file each new server has read.
-pub(super) fn read(
+pub(crate) fn read(
     context: Context<'_>,
     view: &View<'_>,
-    stored: &mut Rollout,
+    ledger: &mut Ledger,
 ) -> Result<Drift, Wait> {
-    let (input, homes) = (context.input, &context.hosting().homes);
+    let input = context.input;
+    let homes = &context.hosting().homes;
+
     let mut sets = Vec::new();
     for rack in 0..input.spec.cluster_ref.stateful_sets.len() {
-        sets.push(input.set_of(rack).map_err(|why| Wait::on([why]))?);
+        sets.push(input.set_of(rack).map_err(Wait::on)?);
     }
-    if sets.iter().any(|it| !it.settled) || homes.len() < input.observed.nodes.len() {
-        return Err(Wait::on([Blocker::RollWaits {
-            why: "the present state of the StatefulSets".into(),
-        }]));
-    } else if homes.values().any(|it| it.is_managed) {
-        return Ok(managed(context, view));
+    if sets.iter().any(|set| !set.settled) || homes.len() < context.cluster_size() {
+        return Err(Wait::on(Pending::StatefulSets));
     }
-    runner::reread(input, context.all_nodes())?;
-    let files: Vec<_> =
-        (0..sets.len()).map(|rack| file(homes.iter().find(|it| it.0.rack == rack)?.1)).collect();
-    let hashes: Vec<_> =
-        files.iter().map(|it| it.map(Configuration::fingerprint).unwrap_or_default()).collect();
-    let releases: BTreeSet<_> = homes.values().map(|it| it.image.next_release.as_ref()).collect();
-    let mut drift = Drift {
-        wanted: format!("{} {}", input.template_hash(), hashes.join(" ")),
-        keys: files.iter().flatten().flat_map(|it| it.hashed_keys()).map(|it| it.1).collect(),
-        changes_image: homes.values().any(|it| it.image.changes),
-        release: if let [one] = Vec::from_iter(releases)[..] { parsed(one) } else { None },
-        ..Drift::default()
-    };
-    stored.loaded.retain(|name, _| homes.contains_key(name));
-    for host in view.members.iter().map(|it| it.host_id) {
-        let Some((name, pod)) = context.node(host).and_then(|it| Some((it, input.pod(it)?))) else {
-            continue;
-        };
-        let now = Loaded {
-            pod: pod.uid.clone(),
-            process: roll::process(view, host),
-            file: Some(hashes[name.rack].clone()),
-        };
-        let is_current =
-            has_file(stored, name, now) && pod.template_hash == sets[name.rack].template_hash;
-        if !matches!(pod.state, PodState::Ending | PodState::Hanging(_)) {
-            if is_current { &mut drift.current } else { &mut drift.outdated }.insert(host);
+    if homes.values().any(|home| home.is_managed) {
+        return Ok(of_scylla_operator(context, view));
+    }
+
+    inspections::require_files(context, context.all_nodes())?;
+    let mut drift = Drift { image: image_change(context), ..Drift::default() };
+    let mut hashes = Vec::new();
+    for rack in 0..sets.len() {
+        if let Some(file) = file_of(context, rack) {
+            hashes.push(file.fingerprint());
+            drift.keys.extend(file.hashed_keys().map(|(_, hashed)| hashed));
+        } else {
+            hashes.push(UNSEEN_FILE.into());
         }
     }
-    stored.files = hashes;
+    drift.wanted = format!("{} {}", input.template_hash(), hashes.join(" "));
+
+    ledger.loaded.retain(|name, _| homes.contains_key(name));
+    for host in view.members.iter().map(|member| member.host_id) {
+        if let Some(name) = context.node(host)
+            && let Some(pod) = input.pod(name)
+        {
+            let hash = &hashes[name.rack];
+            let loaded = ledger.record_server(name, &pod.uid, roll::process(view, host), hash);
+            let is_current =
+                loaded == Some(hash) && pod.template_hash == sets[name.rack].template_hash;
+
+            if !matches!(pod.state, PodState::Ending | PodState::Hanging(_)) {
+                drift.add(host, is_current);
+            }
+        }
+    }
+    ledger.files = hashes;
+
     Ok(drift)
 }
 
-/// A new pod has the file that was there before and after its creation. A server that starts again in its pod may
-/// read either file, depending on the mount.
-fn has_file(stored: &mut Rollout, name: &PodName, now: Loaded) -> bool {
-    let is_steady = stored.files.get(name.rack).is_none_or(|it| Some(it) == now.file.as_ref());
-    let known = stored.loaded.entry(name.clone()).or_default();
-    if known.pod != now.pod {
-        *known = Loaded { file: if is_steady { now.file } else { None }, ..now };
-        return is_steady;
+fn image_change(context: Context<'_>) -> ImageChange {
+    let images = || context.hosting().homes.values().map(|home| &home.image);
+    if !images().any(|image| image.changes) {
+        return ImageChange::Same;
     }
-    if now.process.is_some() && known.process != now.process {
-        known.process = now.process;
-        known.file.take_if(|it| Some(&*it) != now.file.as_ref());
+
+    match images().find_map(Image::next_target) {
+        Some(target) if images().all(|image| image.next_target() == Some(target)) => {
+            ImageChange::To(target)
+        }
+        _ => ImageChange::ToUnknown,
     }
-    known.file == now.file
 }
 
-/// scylla-operator changes one template after the other, so the newest release anywhere is the wanted one.
-fn managed(context: Context<'_>, view: &View<'_>) -> Drift {
-    let all =
-        context.hosting().homes.values().flat_map(|it| [&it.image.release, &it.image.next_release]);
-    let release = all.filter_map(|it| parsed(it.as_ref())).max_by_key(|it| it.release());
-    let mut drift = Drift {
-        wanted: release.map(|it| it.to_string()).unwrap_or_default(),
-        release,
-        is_managed: true,
-        ..Drift::default()
+/// scylla-operator changes one template after the other, so the newest release anywhere is the
+/// wanted one.
+fn of_scylla_operator(context: Context<'_>, view: &View<'_>) -> Drift {
+    let mut drift = Drift { is_managed: true, ..Drift::default() };
+
+    // Images that name no release show no upgrade that we could hold.
+    let targets = context
+        .hosting()
+        .homes
+        .values()
+        .flat_map(|home| [home.image.target(), home.image.next_target()]);
+    let Some(newest) = targets.flatten().max_by_key(|target| target.release()) else {
+        return drift;
     };
-    for host in view.members.iter().map(|it| it.host_id) {
-        if let own @ Some(_) = context.home(host).and_then(|it| parsed(it.image.release.as_ref())) {
-            if own == release { &mut drift.current } else { &mut drift.outdated }.insert(host);
+    drift.wanted = newest.to_string();
+
+    for member in &view.members {
+        if let Some(target) = context.home(member.host_id).and_then(|home| home.image.target()) {
+            drift.add(member.host_id, target == newest);
         }
     }
-    drift.changes_image = !drift.outdated.is_empty();
+    if !drift.outdated.is_empty() {
+        drift.image = ImageChange::To(newest);
+    }
+
     drift
 }

@@ -1,172 +1,234 @@
 //! Chooses the work of the next run, and hands the failed pods of one run to the next.
 
-use super::{checks, drift::Drift};
+use super::{
+    drift::{Drift, ImageChange},
+    review,
+};
 use crate::{
     dialect::scylla::{
         cluster::view::View,
         eviction::RESERVED_FOR,
-        procedure::runner::Wait,
         roll,
         roll::Batch,
-        upgrade::{checks::rollback, step::Context},
+        upgrade::{
+            context::Context,
+            drivers::jobs,
+            reason::{Pending, wait::Wait},
+        },
     },
     model::{
-        blocker::Blocker,
-        journal::{Former, Job, Roll, Rollout, Turn, TurnStage, Work},
+        journal::{ClientPresence, Former, Job, Ledger, RunState, Turn, TurnStage, Watch, Work},
         observe::PodState,
         request::{Changes, Goal, Risk},
     },
 };
+use k8s_openapi::jiff::SignedDuration;
 
-fn touched(context: Context<'_>) -> impl Iterator<Item = &Turn> {
-    let journal = context.input.journal;
-    let turns = journal.roll.iter().flat_map(|it| &it.turns);
-    turns.filter(|it| it.is_touched() && journal.completed_at.is_none())
-}
-
-fn suspects(context: Context<'_>, stored: &Rollout) -> Batch {
-    touched(context)
-        .filter(|it| it.stage != TurnStage::Done)
-        .map(|it| it.host)
-        .chain(stored.suspects.clone())
-        .collect()
-}
-
-/// Whether the pod that this turn has meant to evict is still there.
-fn stays(context: Context<'_>, turn: &Turn) -> bool {
-    let pod = context.node(turn.host).and_then(|it| context.input.pod(it));
-    turn.stage == TurnStage::Restarting
-        && pod.is_some_and(|it| {
-            Some(&it.uid) == turn.pod.as_ref()
-                && !matches!(it.state, PodState::Ending | PodState::Hanging(_))
-        })
-}
-
-/// A move comes before a new series. Any other change comes first, because it may be what the move needs.
-pub(super) fn due(context: Context<'_>, drift: &Drift, stored: &Rollout) -> Work {
-    let journal = context.input.journal;
-    if drift.wanted == stored.wanted
-        && (stored.work == Work::Change
-            || (journal.roll.is_some() && journal.completed_at.is_none()))
-    {
-        return stored.work;
+/// Returns the turns of an unfinished run whose node may have run with its change.
+fn touched(context: Context<'_>) -> Vec<&Turn> {
+    if context.input.journal.completed_at.is_some() {
+        return Vec::new();
     }
-    let (is_behind, needs_restarts) =
-        (checks::is_behind(context), context.facts().any(|it| context.gossip_key().holds(it)));
-    let moves_first = if drift.changes_image {
-        checks::jumps(context, drift)
+
+    context.run.turns().filter(|turn| turn.is_touched()).collect()
+}
+
+/// Returns the hosts that have failed, or are on trial.
+fn suspects(context: Context<'_>, ledger: &Ledger) -> Batch {
+    let unproven = touched(context).into_iter().filter(|turn| turn.stage != TurnStage::Done);
+    unproven.map(|turn| turn.host).chain(ledger.suspects.clone()).collect()
+}
+
+/// Returns the age of this turn's eviction, if its pod is still there.
+fn pending_eviction(context: Context<'_>, turn: &Turn) -> Option<SignedDuration> {
+    let pod = context.input.pod(context.node(turn.host)?)?;
+    let stays = turn.pod.as_ref() == Some(&pod.uid)
+        && !matches!(pod.state, PodState::Ending | PodState::Hanging(_));
+    if turn.stage != TurnStage::Restarting || !stays {
+        return None;
+    }
+
+    Some(context.now().duration_since(turn.requested_at?).abs())
+}
+
+/// Reacts to a new generation of the spec.
+pub(crate) fn notice_spec(
+    context: Context<'_>,
+    drift: &Drift,
+    ledger: &mut Ledger,
+    run: &mut RunState,
+) {
+    // The field is new, and the object may be in the middle of an approved move. Outdated pods
+    // count as a new commit.
+    if ledger.generation == 0 {
+        ledger.work = Work::Move;
+        ledger.wanted =
+            if drift.outdated.is_empty() { drift.wanted.clone() } else { String::new() };
+        ledger.former_keys.clone_from(&drift.keys);
+    }
+
+    let generation = context.input.observed.object.generation;
+    if ledger.generation == generation {
+        return;
+    }
+    ledger.generation = generation;
+
+    // The clients of a halted pod are counted again, and an accepted crash is forgiven.
+    if let Some(job) = &mut run.job {
+        job.watch.trial = None;
+    }
+    for turn in run.roll.iter_mut().flat_map(|roll| &mut roll.turns) {
+        let is_forgiven =
+            turn.alarm.is_some_and(|risk| risk == Risk::ClientErrors || context.accepts(risk));
+        if turn.stage == TurnStage::Failed && is_forgiven {
+            turn.watch_again(context.now());
+        }
+    }
+}
+
+/// A move comes before a new series. Any other change comes first, because it may be what the move
+/// needs.
+pub(crate) fn due(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Work {
+    if !suspects(context, ledger).is_empty() {
+        return Work::Change;
+    }
+
+    let moves_first = if drift.image == ImageChange::Same {
+        drift.outdated.is_empty() || review::ends_gossip(context, drift)
+    } else {
+        // A restart for the move would bring the new image.
+        let key = context.gossip_key();
+        let needs_restarts = context.facts().any(|facts| key.holds(facts));
+
+        review::is_new_series(context, drift)
             && !needs_restarts
             && !drift.is_managed
-            && checks::release(context, drift).is_none()
-    } else {
-        drift.outdated.is_empty() || checks::ends_gossip(context, drift)
+            && review::image_fault(context, drift).is_none()
     };
-    match (suspects(context, stored).is_empty(), is_behind && moves_first) {
-        (true, true) => Work::Move,
-        (true, false) if drift.outdated.is_empty() => Work::Nothing,
-        _ => Work::Change,
+
+    if moves_first && review::has_move_left(context) {
+        Work::Move
+    } else if drift.outdated.is_empty() {
+        Work::Nothing
+    } else {
+        Work::Change
     }
 }
 
-/// Prepares the next run. A correction is compared with the time before the change that it corrects.
-pub(super) fn begin(
+/// Prepares the next run.
+pub(crate) fn begin(
     context: Context<'_>,
     drift: &Drift,
     work: Work,
-    stored: &mut Rollout,
+    ledger: &mut Ledger,
+    run: &mut RunState,
 ) -> Result<(), Wait> {
-    let now = context.input.now;
-    let is_recent =
-        |it: &Turn| it.requested_at.is_some_and(|at| now.duration_since(at).abs() < RESERVED_FOR);
-    if let Some(turn) = touched(context).find(|it| stays(context, it) && is_recent(it)) {
-        let why = format!("the last eviction of {}, which may still take place", turn.node);
-        return Err(Wait::on([Blocker::RolloutWaits { why }]));
-    }
-    stored.suspects = suspects(context, stored);
-    let mut job = Job::new(Goal::Restart, Changes::default(), now);
-    if let Some(mut earlier) =
-        stored.job.take().filter(|_| context.input.journal.completed_at.is_none())
-    {
-        earlier.former.retain(|_, it| it.process.is_none());
-        earlier.former.extend(touched(context).map(|it| (it.host, Former::default())));
-        earlier.snapshots.retain(|it| earlier.former.contains_key(it));
-        if !earlier.former.is_empty() {
-            (job.began_at, job.watch) = (earlier.began_at, earlier.watch.inherited());
-            (job.former, job.snapshots) = (earlier.former, earlier.snapshots);
+    for turn in touched(context) {
+        if pending_eviction(context, turn).is_some_and(|age| age < RESERVED_FOR) {
+            return Err(Wait::on(Pending::LateEviction(turn.node.clone())));
         }
     }
-    job.former_release = rollback::oldest_release(context).filter(|_| drift.changes_image);
-    if drift.wanted == stored.former && !drift.is_managed {
-        job.undoes = Some(
-            drift.release.filter(|_| drift.changes_image).map_or(Goal::Restart, Goal::Release),
-        );
-    }
-    (stored.work, stored.wanted, stored.job) =
-        (work, drift.wanted.clone(), (work == Work::Change).then_some(job));
-    (stored.trial, stored.probe, stored.clients, stored.has_checked_settings) = Default::default();
+
+    run.job = if work == Work::Change { Some(new_job(context, drift, ledger)) } else { None };
+    run.clients = ClientPresence::Uncounted;
+    run.probe.clear();
+
+    ledger.suspects = suspects(context, ledger);
+    ledger.work = work;
+    ledger.wanted.clone_from(&drift.wanted);
+    ledger.has_checked_settings = false;
+
     Ok(())
 }
 
-/// Gives each outdated pod a turn, and lets each pod that has got the change by other means prove itself.
-pub(super) fn update(
+fn new_job(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Job {
+    let mut job = Job::new(Goal::Restart, Changes::default(), context.now());
+    if let Some(earlier) = &context.run.job
+        && context.input.journal.completed_at.is_none()
+    {
+        inherit(context, earlier, &mut job);
+    }
+
+    if drift.image != ImageChange::Same {
+        job.former_release = jobs::oldest_release(context);
+    }
+    if drift.wanted == ledger.former && !drift.is_managed {
+        job.undoes = match drift.image {
+            ImageChange::To(target) => Some(Goal::Release(target)),
+            ImageChange::Same | ImageChange::ToUnknown => Some(Goal::Restart),
+        };
+    }
+
+    job
+}
+
+/// A correction is compared with the time before the change that it corrects.
+fn inherit(context: Context<'_>, earlier: &Job, job: &mut Job) {
+    // An entry without a process marks a pod that some earlier commit has reached.
+    job.former.clone_from(&earlier.former);
+    job.former.retain(|_, former| former.process.is_none());
+    job.former.extend(touched(context).iter().map(|turn| (turn.host, Former::default())));
+    if job.former.is_empty() {
+        return;
+    }
+
+    job.began_at = earlier.began_at;
+    job.watch = Watch { trial: None, ..earlier.watch.inherited() };
+    job.snapshots =
+        earlier.snapshots.iter().copied().filter(|host| job.former.contains_key(host)).collect();
+}
+
+/// Gives each outdated pod a turn, and lets each pod that has got the change by other means prove
+/// itself.
+pub(crate) fn update(
     context: Context<'_>,
     view: &View<'_>,
     drift: &Drift,
-    stored: &mut Rollout,
-    record: &mut Roll,
+    ledger: &mut Ledger,
+    run: &mut RunState,
 ) {
-    let Some(job) = &mut stored.job else { return };
-    // The last node with the former release may have been silent so far.
-    if let Some(target) = drift.release.filter(|_| drift.changes_image)
-        && context.releases().any(|it| !target.is(it) && it < target.release())
+    let roll = run.roll.get_or_insert_default();
+    let Some(job) = &mut run.job else {
+        return;
+    };
+
+    // The last node with the former release may have been unresponsive so far.
+    if let ImageChange::To(target) = drift.image
+        && context.releases().any(|release| !target.is(release) && release < target.release())
     {
-        (job.goal, job.undoes) = (Goal::Release(target), None);
+        job.goal = Goal::Release(target);
+        job.undoes = None;
     }
     job.chosen.clone_from(&drift.outdated);
-    let suspects = std::mem::take(&mut stored.suspects);
-    roll::include(record, view, &(&drift.outdated | &suspects));
+
+    let suspects = std::mem::take(&mut ledger.suspects);
+    roll::include(roll, view, &(&drift.outdated | &suspects));
     if drift.is_managed || (job.undoes.is_none() && !job.watch.has_baseline()) {
-        roll::include(record, view, &(&drift.current - &job.early));
+        roll::include(roll, view, &(&drift.current - &job.early));
     }
-    let (now, awaits_baseline) = (
-        context.input.now,
-        !drift.is_managed && job.undoes.is_none() && !record.turns.iter().any(Turn::is_touched),
-    );
-    record.turns.retain_mut(|turn| {
+
+    let awaits_baseline = !drift.is_managed && job.undoes.is_none() && !roll.is_touched();
+    let mut early = Batch::new();
+    for turn in &mut roll.turns {
         turn.is_suspect |= suspects.contains(&turn.host);
+
         // Only the eviction of a pod that serves is repeated within its turn.
         if turn.process.is_none()
-            && stays(context, turn)
-            && turn.requested_at.is_some_and(|at| view.age(at).abs() >= roll::REPEAT_AFTER)
+            && pending_eviction(context, turn).is_some_and(|age| age >= roll::REPEAT_AFTER)
         {
             turn.reset();
         }
-        if !matches!(turn.stage, TurnStage::Waiting | TurnStage::Prepared)
-            || !drift.current.contains(&turn.host)
-        {
-            return true;
-        } else if turn.is_suspect || !awaits_baseline {
-            turn.watch_again(now);
-        } else if roll::process(view, turn.host).is_some() {
-            job.early.insert(turn.host);
-            return false;
-        }
-        true
-    });
-}
 
-/// After a change of the spec, the clients of a halted pod are counted again, and an accepted crash is forgiven.
-pub(super) fn retry(context: Context<'_>, stored: &mut Rollout, record: Option<&mut Roll>) {
-    let generation = context.input.observed.object.generation;
-    if std::mem::replace(&mut stored.generation, generation) == generation {
-        return;
-    }
-    stored.trial = None;
-    for turn in record.into_iter().flat_map(|it| &mut it.turns) {
-        if turn.stage == TurnStage::Failed
-            && turn.alarm.is_some_and(|it| it == Risk::ClientErrors || context.accepts(it))
-        {
-            turn.watch_again(context.input.now);
+        if turn.awaits_stop() && drift.current.contains(&turn.host) {
+            if turn.is_suspect || !awaits_baseline {
+                turn.watch_again(context.now());
+            } else if roll::process(view, turn.host).is_some() {
+                early.insert(turn.host);
+            }
         }
     }
+
+    // A trial of these pods would end the count of the baseline.
+    roll.turns.retain(|turn| !early.contains(&turn.host));
+    job.early.extend(early);
 }

@@ -1,0 +1,67 @@
+//! Says which machines an observation must have inspected. Each inspection costs a session.
+
+use crate::{
+    dialect::scylla::{
+        procedure::runner,
+        roll::Batch,
+        upgrade::{context::Context, reason::wait::Wait},
+    },
+    model::{
+        journal::{Job, Roll, TurnStage},
+        observe::{PodName, Service},
+        request::Goal,
+    },
+};
+use k8s_openapi::jiff::SignedDuration;
+use std::collections::BTreeSet;
+
+/// The time between two inspections of a machine for which a run waits. Each leaves a line in its
+/// log.
+pub(crate) const INSPECT_EVERY: SignedDuration = SignedDuration::from_secs(5);
+
+/// Fails unless this very observation has inspected these machines.
+pub(crate) fn require(context: Context<'_>, nodes: BTreeSet<PodName>) -> Result<(), Wait> {
+    if nodes.iter().any(|node| context.hosting().is_outdated(node, SignedDuration::ZERO)) {
+        return Err(Wait::inspecting(nodes));
+    }
+
+    Ok(())
+}
+
+/// Also fails if the `scylla.yaml` of one of them cannot be read.
+pub(crate) fn require_files(context: Context<'_>, nodes: BTreeSet<PodName>) -> Result<(), Wait> {
+    Ok(runner::reread(context.input, nodes)?)
+}
+
+/// Returns the machines that are read right before these hosts stop.
+pub(crate) fn before_stop(
+    context: Context<'_>,
+    job: &Job,
+    roll: &Roll,
+    batch: &Batch,
+) -> BTreeSet<PodName> {
+    let is_irreversible = job.goal != Goal::Restart && roll.ends_with(batch);
+    if is_irreversible {
+        return context.all_nodes();
+    }
+
+    let mut machines = context.nodes(batch.iter().copied());
+    machines.extend(busy(context).cloned());
+
+    // Two finished nodes show another writer early.
+    if !job.changes.settings.is_empty() {
+        let first = roll.in_stage(TurnStage::Done).min_by_key(|turn| turn.requested_at);
+        let last = roll.in_stage(TurnStage::Done).max_by_key(|turn| turn.requested_at);
+        machines.extend(context.nodes(first.into_iter().chain(last).map(|turn| turn.host)));
+    }
+
+    machines
+}
+
+/// Returns the nodes that answer, although their machine was last seen in a stop or a start.
+pub(crate) fn busy(context: Context<'_>) -> impl Iterator<Item = &PodName> {
+    context.answering().map(|(name, _)| name).filter(move |name| {
+        let inspection = context.hosting().inspection(name);
+        inspection.is_some_and(|inspection| inspection.service == Some(Service::Busy))
+    })
+}

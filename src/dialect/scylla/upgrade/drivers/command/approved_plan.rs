@@ -1,0 +1,90 @@
+//! The mandate of a command: the person approves its whole plan, before any step acts.
+
+use super::rollback;
+use crate::{
+    dialect::scylla::{
+        cluster::view::View,
+        roll::{Batch, Effect},
+        upgrade::{
+            context::{
+                ActiveRoll, Context,
+                contract::{Mandate, Subject},
+            },
+            drivers::jobs,
+            reason::wait::Wait,
+        },
+    },
+    model::{
+        journal::{Job, Turn},
+        request::{Changes, Goal},
+    },
+};
+
+pub(crate) struct ApprovedPlan;
+
+impl Mandate for ApprovedPlan {
+    /// The driver lets no step act that the approved plan lacks.
+    fn approve(&self, _: Context<'_>, _: Subject) -> Result<(), Wait> {
+        Ok(())
+    }
+
+    /// The driver checks them before each step.
+    fn preconditions(&self, _: Context<'_>) -> Result<(), Wait> {
+        Ok(())
+    }
+
+    fn may_restart(&self, _: Context<'_>) -> bool {
+        true
+    }
+
+    /// A plain roll changes no schema. The gate gives its user the statement.
+    fn may_replicate_auth(&self, _: Context<'_>, goal: Goal) -> bool {
+        goal != Goal::Restart
+    }
+
+    fn job(&self, context: Context<'_>, goal: Goal) -> Job {
+        if !context.is_rollback() {
+            return jobs::requested(context, goal);
+        }
+
+        // With nothing to undo, the job has no hosts.
+        rollback::job(context)
+            .unwrap_or_else(|| Job::new(goal, Changes::default(), jobs::new_start(context, goal)))
+    }
+
+    fn hosts(&self, context: Context<'_>, view: &View<'_>, job: &Job) -> Batch {
+        let members = view.members.iter().map(|member| member.host_id);
+
+        if context.is_rollback() {
+            members
+                .filter(|host| {
+                    job.undoes.is_some() && !rollback::is_settled(context, view, job, *host)
+                })
+                .collect()
+        } else if job.goal != Goal::Restart {
+            job.goal.missed_by(view)
+        } else if job.chosen.is_empty() {
+            members.collect()
+        } else {
+            job.chosen.clone()
+        }
+    }
+
+    fn continues(&self, context: Context<'_>, job: &Job) -> bool {
+        let request = context.request;
+
+        match job.goal {
+            Goal::Restart => {
+                !request.is_upgrade && self.job(context, job.goal).began_at == job.began_at
+            }
+            Goal::WithoutForcedGossip | Goal::WithRaftSchema => request.is_upgrade,
+            Goal::Release(target) => request.target == Some(target),
+        }
+    }
+
+    fn amend(&self, active: ActiveRoll<'_>, turn: &Turn, effect: &mut Effect) {
+        let ActiveRoll { context, view, job, .. } = active;
+        effect.is_settled =
+            job.undoes.is_some() && rollback::is_settled(context, view, job, turn.host);
+    }
+}

@@ -1,0 +1,71 @@
+//! The mandate of a change: a commit approves its own rollout, as far as a revert can undo that.
+
+use crate::{
+    dialect::scylla::{
+        cluster::view::View,
+        roll::{Batch, Effect},
+        upgrade::{
+            context::{
+                ActiveRoll, Context,
+                contract::{Mandate, Subject},
+            },
+            drivers::{jobs, object},
+            reason::wait::Wait,
+        },
+    },
+    model::{
+        blocker::Approval,
+        journal::{Job, Turn, TurnStage},
+        request::Goal,
+    },
+};
+
+pub(crate) struct Commit;
+
+impl Mandate for Commit {
+    fn approve(&self, context: Context<'_>, subject: Subject) -> Result<(), Wait> {
+        match subject {
+            Subject::Restart => object::require_window(context),
+            Subject::LastNode(target) => object::require_approval(context, |run_id| {
+                Approval::Release { run_id, release: target.to_string() }
+            }),
+            Subject::GossipKey | Subject::TopologyMove | Subject::SchemaVersion => {
+                object::require_approval(context, |run_id| Approval::Run { run_id })
+            }
+        }
+    }
+
+    /// The commit may be the cure of the cluster, so only the gate judges that.
+    fn preconditions(&self, _: Context<'_>) -> Result<(), Wait> {
+        Ok(())
+    }
+
+    fn may_restart(&self, _: Context<'_>) -> bool {
+        true
+    }
+
+    fn may_replicate_auth(&self, context: Context<'_>, _: Goal) -> bool {
+        !context.is_rollback()
+    }
+
+    /// The driver makes the job when the run begins. Without one, no pod is chosen.
+    fn job(&self, context: Context<'_>, goal: Goal) -> Job {
+        context.run.job.clone().unwrap_or_else(|| jobs::requested(context, goal))
+    }
+
+    fn hosts(&self, context: Context<'_>, _: &View<'_>, job: &Job) -> Batch {
+        object::with_pods(context, job.chosen.clone())
+    }
+
+    /// Another commit begins another run.
+    fn continues(&self, _: Context<'_>, _: &Job) -> bool {
+        true
+    }
+
+    /// The chosen hosts are those whose pod is outdated now.
+    fn amend(&self, active: ActiveRoll<'_>, turn: &Turn, effect: &mut Effect) {
+        if turn.stage != TurnStage::Restarting && active.job.chosen.contains(&turn.host) {
+            effect.miss.get_or_insert_with(|| "its pod lacks the change".into());
+        }
+    }
+}

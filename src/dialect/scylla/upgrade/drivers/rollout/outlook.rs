@@ -1,0 +1,63 @@
+//! Describes a rollout for `status.plan`.
+
+use super::{drift, drift::Drift};
+use crate::{
+    dialect::scylla::{
+        cluster::caveats,
+        upgrade::{context::Context, wording::status},
+    },
+    model::{
+        journal::{Ledger, RunState},
+        text::listed,
+    },
+};
+use std::collections::BTreeSet;
+
+/// Says what changes, what cannot be undone, and what is not covered.
+pub(crate) fn of_change(context: Context<'_>, drift: &Drift, ledger: &Ledger) -> Vec<String> {
+    let Some(job) = &context.run.job else {
+        return Vec::new();
+    };
+    if job.undoes.is_some() {
+        return vec!["roll back to the former template and scylla.yaml, a failed pod first".into()];
+    }
+    if drift.is_managed {
+        return vec![
+            "keep each upgraded pod unready until it has served without a crash".into(),
+            "wait for approval before the last pod. scylla-operator has no rollback".into(),
+            "not covered: clients, hints and settings".into(),
+        ];
+    }
+
+    let mut lines = Vec::new();
+    let files = (0..ledger.files.len()).filter_map(|rack| drift::file_of(context, rack));
+    let keys: BTreeSet<_> =
+        files.flat_map(|file| drift.changed_keys(file, ledger).into_keys()).collect();
+    if !keys.is_empty() {
+        lines.push(format!("scylla.yaml changes in {}", listed(&Vec::from_iter(keys))));
+    }
+
+    if let Some(target) = job.target()
+        && let Some(oldest) = context.releases().min()
+    {
+        lines.push(format!("each pod gets {target}, after the snapshot group0-{}", job.tag()));
+        lines.extend(caveats::of_jump(oldest, target.release()).map(ToString::to_string));
+        lines.push("the last pod waits for approval, because it ends the rollback".into());
+        lines.push("not covered: the free space for the snapshot".into());
+    }
+
+    if !job.watch.has_baseline()
+        && let Some(why) = status::without_clients(context)
+    {
+        lines.push(format!("not covered: the errors of clients, because {why}"));
+    }
+
+    lines
+}
+
+pub(crate) fn clean_up(run: &RunState) -> Option<String> {
+    let tag = run.snapshot_tags.last()?;
+    Some(format!(
+        "once you trust the release, run in every pod: nodetool clearsnapshot -t group0-{tag}"
+    ))
+}

@@ -1,0 +1,238 @@
+//! The policy of plain pods: the operator evicts one at a time, which the disruption budget can
+//! still refuse.
+
+use super::{kubelet::Kubelet, preparation, stranded};
+use crate::{
+    dialect::scylla::{
+        cluster::facts::Facts,
+        observation::addresses,
+        roll,
+        roll::{Batch, Next, terms::Terms},
+        upgrade::{
+            checks::{effect, logins, progress, readiness, stop, stop::Cleared},
+            context::{
+                ActiveRoll, Context,
+                contract::{Mandate, Policy, Restarter, Subject},
+            },
+            reason::{
+                Pending,
+                pod::{PodObstacle, SetupFault},
+                wait::Wait,
+            },
+        },
+    },
+    model::{
+        coverage::Platform,
+        crd::Group0UpgradeSpec,
+        journal::{Action, AuthVeto, MaintenanceTask, TurnStage},
+        observe::{PodName, PodState},
+        request::{Goal, Target},
+    },
+};
+
+pub(crate) fn policy(spec: &Group0UpgradeSpec, mandate: &'static dyn Mandate) -> Policy {
+    let platform = if spec.enabled_rollout().is_some() {
+        Platform::Pods
+    } else {
+        Platform::PodsWithoutRollout
+    };
+
+    Policy { restarter: &Eviction, supervisor: &Kubelet, mandate, platform }
+}
+
+/// Returns the new release, if these are the last pods that lack it.
+pub(crate) fn final_release(context: Context<'_>, batch: &Batch) -> Option<Target> {
+    let target = context.request.target?;
+    let has_target = |facts: &Facts| {
+        facts.version.parse().is_ok_and(|release| target.is(release) || release > target.release())
+    };
+
+    // An unresponsive node may have the new release, so it keeps no rollback open.
+    let mut others = context.facts().filter(|facts| !batch.contains(&facts.host_id));
+    others.all(has_target).then_some(target)
+}
+
+/// Fails if these pods would end the rollback without an approval.
+pub(super) fn approve_last(context: Context<'_>, batch: &Batch) -> Result<(), Wait> {
+    match final_release(context, batch) {
+        Some(target) => context.approve(Subject::LastNode(target)),
+        None => Ok(()),
+    }
+}
+
+struct Eviction;
+
+impl Restarter for Eviction {
+    /// With `OrderedReady`, a pod returns only once those before it are Ready.
+    fn arrange(&self, active: ActiveRoll<'_>, options: &mut Terms) {
+        let context = active.context;
+
+        let outdated = &stranded::hosts(active, true) & &active.job.chosen;
+        options.stranded =
+            outdated.into_iter().min_by_key(|host| context.node(*host)).into_iter().collect();
+
+        // The change may be the cure of an unready pod.
+        options.order = active
+            .roll
+            .hosts()
+            .filter(|host| readiness::failure(context, *host).is_some())
+            .collect();
+        options.order.sort_by_key(|host| context.node(*host));
+    }
+
+    fn foresee(&self, active: ActiveRoll<'_>) -> Result<(), Wait> {
+        // Every stop checks the set-up again, because an address may have been unknown before.
+        if let Some(fault) = setup_fault(active) {
+            return Err(Wait::on(fault));
+        }
+
+        // The roll of a commit is stored before its first check.
+        let is_previewed =
+            active.is_stored() && (active.job.goal.lifts_gossip() || active.roll.is_touched());
+        if is_previewed {
+            return Ok(());
+        }
+
+        match logins::with_needed_replicas(active, |view| {
+            roll::preview(active.roll, view, active.options)
+        }) {
+            Ok(_) => Ok(()),
+            Err(objections) => Err(stop::refusal(active.view, objections)),
+        }
+    }
+
+    fn next(&self, active: ActiveRoll<'_>) -> Result<Action, Wait> {
+        let context = active.context;
+        let next = roll::next(active.roll, active.view, active.options);
+
+        if next != Next::Failed && !context.input.spec.cancel {
+            require_suspended_sync(active)?;
+        }
+
+        // The node of a deleted pod still answers for a while.
+        let evicted = context.nodes(active.roll.hosts_in(TurnStage::Restarting));
+        if matches!(next, Next::Wait | Next::Failed | Next::Done)
+            || evicted.iter().any(|name| is_in_transit(context, name))
+        {
+            return Err(progress::wait(active));
+        }
+
+        context.policy.mandate.preconditions(context)?;
+        if let Next::Prepare(batch) | Next::Stop(batch) = &next {
+            permit(active, batch)?;
+        }
+
+        match stop::clear(active, next)? {
+            Cleared::Prepare(batch) => prepare(active, &batch),
+            Cleared::Stop(batch) => evict(active, &batch),
+        }
+    }
+}
+
+/// A pod that cannot be read may be gone.
+fn is_in_transit(context: Context<'_>, name: &PodName) -> bool {
+    context.input.pod(name).is_none_or(|pod| pod.state != PodState::Running)
+}
+
+fn setup_fault(active: ActiveRoll<'_>) -> Option<SetupFault> {
+    let ActiveRoll { context, job, .. } = active;
+
+    if job.goal.lifts_gossip()
+        && let Some(why) = context.hosting().homes.values().find_map(|home| home.fixed_settings)
+    {
+        return Some(SetupFault::FixedSettings(why));
+    }
+    if job.goal != Goal::WithRaftSchema {
+        return None;
+    }
+
+    // The release that lacked the steps for system_auth also lacked this move.
+    if context.run.auth.veto == Some(AuthVeto::FormerPlan) {
+        return Some(SetupFault::FormerPlan);
+    }
+
+    addresses::changing(context.input).map(SetupFault::ChangingAddresses)
+}
+
+/// Fails once a tool that still syncs has brought the gossip key back. It would do so during each
+/// further restart.
+fn require_suspended_sync(active: ActiveRoll<'_>) -> Result<(), Wait> {
+    let context = active.context;
+    let key = context.gossip_key();
+
+    for host in active.roll.hosts() {
+        let (Some(node), Some(file)) = (context.node(host), context.file(host)) else {
+            continue;
+        };
+
+        let action = key.action(node.clone());
+        let is_synced = file.shared.as_ref().is_some_and(|shared| !shared.is_suspended());
+        let has_returned =
+            key.is_in(file, active.view.reference) && context.input.journal.times_made(&action) > 0;
+        if is_synced && has_returned {
+            return Err(Wait::on(context.input.reverted(action)));
+        }
+    }
+
+    Ok(())
+}
+
+/// Fails unless the other pods and the spec permit the change of this one. The approval is asked
+/// for last.
+fn permit(active: ActiveRoll<'_>, batch: &Batch) -> Result<(), Wait> {
+    let context = active.context;
+
+    if !active.is_urgent()
+        && let Some(pod) = context.all_nodes().into_iter().find(|name| is_in_transit(context, name))
+    {
+        return Err(Wait::held(PodObstacle::InTransit(pod)));
+    }
+    Eviction.foresee(active)?;
+    readiness::of_others(active, batch)?;
+    approve_last(context, batch)?;
+
+    // A failed pod waits neither for the pacing nor for the window.
+    if active.is_urgent() {
+        return Ok(());
+    }
+
+    let last_stop =
+        active.roll.in_stage(TurnStage::Done).filter_map(|turn| turn.requested_at).max();
+    if last_stop
+        .is_some_and(|at| context.now().duration_since(at).abs() < context.request.between_stops)
+    {
+        return Err(Wait::on(Pending::Pacing));
+    }
+
+    context.approve(Subject::Restart)
+}
+
+fn prepare(active: ActiveRoll<'_>, batch: &Batch) -> Result<Action, Wait> {
+    let ActiveRoll { context, job, .. } = active;
+    let (host, node) = context.first_of(batch)?;
+
+    let action = if job.goal.lifts_gossip() {
+        context.gossip_key().action(node.clone())
+    } else {
+        let mut work = preparation::of(active, host)?;
+        // A pod that is down takes no snapshot.
+        work.snapshot &= !active.options.stranded.contains(&host);
+        Action::Maintain { node: node.clone(), task: MaintenanceTask::Prepare(work.into()) }
+    };
+
+    // A person may have made a contested change since.
+    if effect::is_reverted(context, job, host) { context.uncontested(action) } else { Ok(action) }
+}
+
+fn evict(active: ActiveRoll<'_>, batch: &Batch) -> Result<Action, Wait> {
+    let (host, node) = active.context.first_of(batch)?;
+    let Some(pod) = active.context.input.pod(node) else {
+        return Err(Wait::held(PodObstacle::Unreadable(node.clone())));
+    };
+
+    // A repetition means the same pod, whatever the cache shows by now.
+    let turn = active.roll.turns.iter().find(|turn| turn.host == host);
+    let uid = turn.and_then(|turn| turn.pod.as_ref()).unwrap_or(&pod.uid);
+
+    Ok(Action::Recreate { node: node.clone(), uid: uid.clone(), version: pod.version })
+}

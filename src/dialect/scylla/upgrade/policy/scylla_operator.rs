@@ -1,0 +1,112 @@
+//! The policy under scylla-operator, which replaces the pods itself. It goes on only while every
+//! pod is Ready, and a pod with our readiness gate is Ready only once we have admitted it.
+
+use super::{kubelet::Kubelet, pods};
+use crate::{
+    dialect::scylla::{
+        cluster::release::Release,
+        node::PlanInput,
+        roll::terms::Terms,
+        upgrade::{
+            checks::progress,
+            context::{
+                ActiveRoll,
+                contract::{Mandate, Policy, Restarter, Subject},
+            },
+            reason::{Pending, wait::Wait},
+        },
+    },
+    model::{
+        coverage::Platform,
+        journal::{Action, Job, MaintenanceTask, RunState, TurnStage},
+        observe::{Home, PodName},
+        plan::Plan,
+        request::Target,
+    },
+};
+
+pub(crate) fn policy(mandate: &'static dyn Mandate) -> Policy {
+    Policy {
+        restarter: &ReadinessGate,
+        supervisor: &Kubelet,
+        mandate,
+        platform: Platform::ScyllaOperator,
+    }
+}
+
+struct ReadinessGate;
+
+impl Restarter for ReadinessGate {
+    /// scylla-operator chooses the order.
+    fn arrange(&self, _: ActiveRoll<'_>, _: &mut Terms) {}
+
+    /// Its roll has begun before we see it.
+    fn foresee(&self, _: ActiveRoll<'_>) -> Result<(), Wait> {
+        Ok(())
+    }
+
+    /// Admits a pod that has passed its trial.
+    fn next(&self, active: ActiveRoll<'_>) -> Result<Action, Wait> {
+        let ActiveRoll { context, roll, .. } = active;
+        let mut admissions: Vec<_> = roll
+            .in_stage(TurnStage::Done)
+            .filter_map(|turn| admission(context.input, context.node(turn.host)?))
+            .collect();
+
+        // Only the last closed gate holds the next stop back.
+        if let [_, .., last] = &admissions[..] {
+            return Ok(last.clone());
+        }
+        if roll.has(TurnStage::Restarting) || roll.has(TurnStage::Failed) {
+            return Err(progress::wait(active));
+        }
+        let Some(action) = admissions.pop() else {
+            return Err(Wait::on(Pending::ScyllaOperator));
+        };
+
+        let waiting = roll.hosts_in(TurnStage::Waiting);
+        if waiting.len() == 1 {
+            pods::approve_last(context, &waiting)?;
+        }
+        context.approve(Subject::Restart)?;
+
+        Ok(action)
+    }
+}
+
+/// Returns the action that opens the gate of this pod, if it is closed.
+fn admission(input: &PlanInput<'_>, node: &PodName) -> Option<Action> {
+    if input.observed.reach.hosting.homes.get(node)?.is_admitted != Some(false) {
+        return None;
+    }
+
+    let task = MaintenanceTask::Admit { uid: input.pod(node)?.uid.clone() };
+    Some(Action::Maintain { node: node.clone(), task })
+}
+
+/// Admits a pod that brings no newer release, whatever the plan waits for. A join or a recovery may
+/// need it Ready.
+pub(crate) fn admit(input: &PlanInput<'_>, plan: &mut Plan) {
+    let homes = &input.observed.reach.hosting.homes;
+    if !plan.actions.is_empty() || homes.values().all(|home| home.is_admitted != Some(false)) {
+        return;
+    }
+
+    let release = |home: &Home| home.image.target().map(Target::release);
+    let mut releases: Vec<_> = homes.values().filter_map(release).collect();
+
+    // A missing pod may be the last one with the former release.
+    if releases.len() < input.observed.nodes.len()
+        && let Some(Job { former_release: Some(former), .. }) = RunState::load(&plan.journal).job
+    {
+        releases.extend(former.parse::<Release>());
+    }
+    let oldest = releases.into_iter().min();
+
+    // No run would ever open the gate of a pod whose image names no release.
+    let is_held = |home: &Home| {
+        input.spec.enabled_rollout().is_some() && home.is_managed && release(home) > oldest
+    };
+    let mut free = homes.iter().filter(|(_, home)| !is_held(home));
+    plan.actions.extend(free.find_map(|(name, _)| admission(input, name)));
+}

@@ -1,0 +1,25 @@
+//! Words the events for which a run waits. Each text follows "waits for".
+
+use crate::dialect::scylla::upgrade::reason::Pending;
+
+pub(crate) fn texts(pending: &Pending) -> Vec<String> {
+    let text = match pending {
+        Pending::Return { nodes, .. } => return nodes.iter().map(ToString::to_string).collect(),
+        Pending::ClientCount => "a count of the clients' requests".into(),
+        Pending::ClientVerdict(why) => format!("the clients: {why}"),
+        Pending::Pacing => "pacing.minSecondsBetweenNodes".into(),
+        Pending::RestOfCommit => "the rest of the commit".into(),
+        Pending::LateEviction(pod) => {
+            format!("the last eviction of {pod}, which may still take place")
+        }
+        Pending::ScyllaOperator => "scylla-operator to replace the next pod".into(),
+        Pending::LastStart(node) => format!("{node} to finish its start"),
+        Pending::PodForRepair(pod) => {
+            format!("{pod} to run again, because the repair of system_auth needs it")
+        }
+        Pending::StatefulSets => "the present state of the StatefulSets".into(),
+        Pending::SystemConfig => "a reading of system.config".into(),
+    };
+
+    vec![text]
+}

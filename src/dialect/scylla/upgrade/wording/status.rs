@@ -1,0 +1,104 @@
+//! Words each reason as a blocker in the status of a `Group0Upgrade`.
+
+use super::{audience::Audience, client_plan, obstacle, pending, pod_obstacle};
+use crate::{
+    dialect::scylla::{
+        node::PlanInput,
+        procedure::runner,
+        upgrade::{
+            context::Context,
+            reason::{HaltRemedy, Obstacle, Pending, Reason, wait::Wait},
+        },
+    },
+    model::{
+        blocker::{Approval, Blocker},
+        plan::RECONCILE_EVERY,
+        text::counted,
+    },
+};
+
+pub(crate) fn word(input: &PlanInput<'_>, mut wait: Wait) -> runner::Wait {
+    if wait.reasons.is_empty() && wait.needs.traffic.is_some() {
+        wait.reasons.push(Pending::ClientCount.into());
+    }
+
+    let audience = Audience::Status { run_id: &input.journal.run_id };
+    let has_rollout = input.spec.enabled_rollout().is_some();
+    let mut blockers = Vec::new();
+    for reason in wait.reasons {
+        let blocker = match reason {
+            Reason::Blocker(blocker) => blocker,
+            Reason::Pending(event) => {
+                blockers.extend(of_pending(&event, has_rollout));
+                continue;
+            }
+            Reason::Gate { objection, is_lasting: true } => {
+                Blocker::StopNeedsChange { why: objection.in_status() }
+            }
+            Reason::Gate { objection, is_lasting: false } => {
+                Blocker::StopRefused { why: objection.in_status() }
+            }
+            Reason::Held(cause) => Blocker::StopRefused { why: one_line(&cause, audience) },
+            Reason::Refused(cause) => Blocker::RolloutRefused { why: one_line(&cause, audience) },
+            Reason::Unprepared(fault) => pod_obstacle::of_setup(fault),
+            Reason::Halted(failure) if has_rollout => Blocker::RolloutHalted {
+                why: obstacle::of_failure(&failure),
+                way: audience.after_halt(&failure),
+                pod: failure.node,
+            },
+            Reason::Halted(failure) => {
+                let mut why = obstacle::of_failure(&failure);
+                if let HaltRemedy::PinTag(_) = failure.remedy {
+                    why += ". Give the image a tag that does not move";
+                }
+                Blocker::RollFailed { why, pod: failure.node }
+            }
+            Reason::LimitReached { done } => Blocker::StopNeedsChange {
+                why: format!("the run is limited to {}", counted(done, "node")),
+            },
+            Reason::LastNodes { .. } => Blocker::AwaitingApproval {
+                of: Approval::Run { run_id: input.journal.run_id.clone() },
+            },
+        };
+        blockers.push(blocker);
+    }
+
+    let mut worded = runner::Wait::on(blockers).lasting(wait.pause.unwrap_or(RECONCILE_EVERY));
+    worded.guidance.needs = *wait.needs;
+    worded
+}
+
+/// `RollWaits` can become a stall. `RolloutWaits` is intended, or ends in a halt.
+fn of_pending(event: &Pending, has_rollout: bool) -> Vec<Blocker> {
+    let can_stall = match event {
+        Pending::Return { is_refused, .. } => *is_refused || !has_rollout,
+        Pending::LastStart(_)
+        | Pending::PodForRepair(_)
+        | Pending::StatefulSets
+        | Pending::SystemConfig => true,
+        Pending::ClientCount
+        | Pending::ClientVerdict(_)
+        | Pending::Pacing
+        | Pending::RestOfCommit
+        | Pending::LateEviction(_)
+        | Pending::ScyllaOperator => false,
+    };
+
+    let blocker =
+        |why| if can_stall { Blocker::RollWaits { why } } else { Blocker::RolloutWaits { why } };
+    pending::texts(event).into_iter().map(blocker).collect()
+}
+
+fn one_line(cause: &Obstacle, audience: Audience<'_>) -> String {
+    let lines: Vec<_> = obstacle::entries(cause, audience)
+        .iter()
+        .map(|entry| entry.line().trim().to_owned())
+        .collect();
+    lines.join(" ")
+}
+
+/// Says why no client judges the change, if that is known.
+pub(crate) fn without_clients(context: Context<'_>) -> Option<String> {
+    let audience = Audience::Status { run_id: &context.input.journal.run_id };
+    client_plan::absence(&context.run.clients, audience)
+}
