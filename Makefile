@@ -124,7 +124,7 @@ docs: ## build the manual as a book
 # Write the generated files anew: the CRD, and tables of the manual.
 generate: build
 	$(BUILT)/group0-operator crd --dir crds
-	UPDATE=1 $(CARGO) test --quiet --workspace --test plan the_manual
+	UPDATE=1 $(CARGO) test --quiet --workspace --lib --test plan the_manual
 
 .PHONY: clients
 # Cqlsh (two kinds) and the drivers for Python, Go, Java, Node.js and Rust against an upgrading cluster.

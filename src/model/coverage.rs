@@ -3,7 +3,7 @@
 //! The steps ask it before a check that a platform can lack. Plan, status and manual take their
 //! "not covered" from it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A column of the table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,6 +51,10 @@ macro_rules! checks {
 
         impl Check {
             pub const ALL: &[Self] = &[$(Self::$name,)+];
+
+            const fn subject(self) -> &'static str {
+                match self { $(Self::$name => $subject,)+ }
+            }
 
             pub const fn on(self, platform: Platform) -> Coverage {
                 use Coverage::{Needless, No, With, Yes};
@@ -167,7 +171,43 @@ checks! {
     Views, "built views after a new release": [Yes, Yes, SAME_RELEASE, Yes],
 }
 
+impl Check {
+    /// Whether only a roll with a new release needs it.
+    const fn concerns_install(self) -> bool {
+        matches!(
+            self,
+            Self::FreeSpace
+                | Self::Jump
+                | Self::Packages
+                | Self::Processor
+                | Self::SchemaCopy
+                | Self::Snapshot
+                | Self::Hints
+                | Self::Views
+        )
+    }
+}
+
 impl Platform {
+    /// Returns the gaps of a roll for `status.plan`, one line for each reason.
+    pub fn gaps(self, installs: bool) -> Vec<String> {
+        let mut subjects = BTreeMap::<_, Vec<_>>::new();
+        for check in Check::ALL {
+            if let Coverage::No(reason) = check.on(self)
+                && (installs || !check.concerns_install())
+            {
+                subjects.entry(reason).or_default().push(check.subject());
+            }
+        }
+
+        subjects
+            .into_iter()
+            .map(|(reason, subjects)| {
+                format!("not covered: {}, because {reason}", subjects.join(", "))
+            })
+            .collect()
+    }
+
     pub const fn covers(self, check: Check) -> bool {
         matches!(check.on(self), Coverage::Yes | Coverage::With(..))
     }
@@ -182,4 +222,35 @@ pub(crate) fn gaps_on_machines(missing: &BTreeSet<Capability>) -> Vec<&'static s
     };
 
     Check::ALL.iter().filter_map(gap).collect()
+}
+
+#[test]
+fn the_manual_has_the_table_of_checks() {
+    const HEAD: &str = "|---|---|---|---|---|\n";
+    let platforms = [
+        Platform::Machines,
+        Platform::Pods,
+        Platform::PodsWithoutRollout,
+        Platform::ScyllaOperator,
+    ];
+
+    let mut rows = Vec::new();
+    for check in Check::ALL {
+        let cells = platforms.map(|platform| match check.on(platform) {
+            Coverage::Yes => "yes".into(),
+            Coverage::With(..) => "yes, with `--ssh`".into(),
+            Coverage::Needless(reason) => format!("needless: {reason}"),
+            Coverage::No(reason) => format!("**no**: {reason}"),
+        });
+        rows.push(format!("| {} | {} |\n", check.subject(), cells.join(" | ")));
+    }
+
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/scylladb/safety-checks.md");
+    let page = std::fs::read_to_string(path).unwrap();
+    let (text, table) = page.split_once(HEAD).unwrap();
+    if std::env::var_os("UPDATE").is_some() {
+        std::fs::write(path, [text, HEAD, &rows.concat()].concat()).unwrap();
+    } else {
+        assert_eq!(table, rows.concat(), "run `make generate`");
+    }
 }

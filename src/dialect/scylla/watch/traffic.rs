@@ -108,7 +108,10 @@ impl Sample<'_> {
 
     fn unread(&self, subject: &Subject<'_>) -> Sign {
         Sign {
-            text: format!("the metrics of {} cannot be read. Check --metrics-port", subject.name),
+            text: format!(
+                "the metrics of {} cannot be read. Check --metrics-port, or port 9180 of a pod",
+                subject.name
+            ),
             size: 1.0,
             patience: self.pace.unit() * 4,
             harm: Harm { unjudged: [subject.place.name.into()].into(), ..Harm::default() },

@@ -37,6 +37,8 @@ pub struct Git {
     /// Whether the template has the tag `latest`, and the pods that have it.
     is_latest: bool,
     on_latest: BTreeSet<Uuid>,
+    /// Whether `scylla.yaml` comes from no ConfigMap.
+    hides_file: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -79,7 +81,12 @@ impl World<Upgrade> {
             let errors = self.story.errors.filter(|_| machine.loaded.contains_key(SETTING));
             let traffic =
                 builders::traffic(8_000, 4_000, errors.map(|it| ("write_timeout", 40 * it)));
-            let inspection = Builder::extending(home.inspection.take().unwrap())
+            let file = if git.hides_file {
+                Builder::default()
+            } else {
+                Builder::extending(home.inspection.take().unwrap())
+            };
+            let inspection = file
                 .in_effect(self.now(), SETTING, ["default", "float", "0"])
                 .crashed_at(self.crashed_at(host));
             *home = Builder::extending(home.clone())
@@ -412,4 +419,20 @@ fn a_tag_that_has_moved_reaches_one_pod_until_a_commit_names_a_release() {
         assert_eq!(end.completed_release.as_deref(), Some(pinned.version()), "{}", end.message);
         assert_eq!(world.git().approvals, approvals);
     }
+}
+
+#[test]
+fn the_plan_names_what_a_rollout_does_not_cover() {
+    for (commit, names_space) in [(Commit::Release, true), (Commit::BadSetting, false)] {
+        let mut world = on_raft();
+        world.commit(commit);
+        let plan = world.settle().plan.join("\n");
+        assert!(plan.contains("not covered: a clean stop"), "{plan}");
+        assert_eq!(plan.contains("not covered: the free space"), names_space, "{plan}");
+    }
+
+    let mut world = guarded(on_gossip(Family::V2026_1, Family::V2026_1));
+    world.cluster.topology = Topology::Done(-600 * SECOND);
+    world.git().hides_file = true;
+    assert!(world.settle().plan.concat().contains("not covered: changes of scylla.yaml"));
 }

@@ -174,6 +174,9 @@ fn whole_outlook(context: Context<'_>, steps: &Steps<'_>) -> Vec<String> {
 
     lines.push(format!("wait for approval: spec.approvedRunID must be {}", input.journal.run_id));
     lines.extend(steps.outlook());
+    if steps.open.iter().any(|step| !step.order().is_empty()) {
+        lines.extend(context.policy.platform.gaps(false));
+    }
 
     if let Some(release) = context.releases().min() {
         for defect in caveats::defects_of_move(release, context.may_use_cdc()) {

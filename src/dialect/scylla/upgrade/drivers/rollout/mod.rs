@@ -127,7 +127,7 @@ fn next(context: Context<'_>, ledger: &mut Ledger, run: &mut RunState) -> Result
     match transition {
         Transition::Idle => {
             ledger.work = Work::Nothing;
-            ledger.wanted = drift.wanted;
+            ledger.wanted.clone_from(&drift.wanted);
             run.job = None;
 
             let mut plan = object::wait(
@@ -136,6 +136,7 @@ fn next(context: Context<'_>, ledger: &mut Ledger, run: &mut RunState) -> Result
                 object::findings(context),
             );
             plan.report.outlook.extend(outlook::clean_up(run));
+            plan.report.outlook.extend(outlook::unseen_files(context, &drift));
             Ok(plan)
         }
         Transition::Begin(work) => {

@@ -7,6 +7,7 @@ use crate::{
         upgrade::{context::Context, wording::status},
     },
     model::{
+        coverage::Platform,
         journal::{Ledger, RunState},
         text::listed,
     },
@@ -22,11 +23,12 @@ pub(crate) fn of_change(context: Context<'_>, drift: &Drift, ledger: &Ledger) ->
         return vec!["roll back to the former template and scylla.yaml, a failed pod first".into()];
     }
     if drift.is_managed {
-        return vec![
+        let mut lines = vec![
             "keep each upgraded pod unready until it has served without a crash".into(),
             "wait for approval before the last pod. scylla-operator has no rollback".into(),
-            "not covered: clients, hints and settings".into(),
         ];
+        lines.extend(Platform::ScyllaOperator.gaps(true));
+        return lines;
     }
 
     let mut lines = Vec::new();
@@ -43,9 +45,10 @@ pub(crate) fn of_change(context: Context<'_>, drift: &Drift, ledger: &Ledger) ->
         lines.push(format!("each pod gets {target}, after the snapshot group0-{}", job.tag()));
         lines.extend(caveats::of_jump(oldest, target.release()).map(ToString::to_string));
         lines.push("the last pod waits for approval, because it ends the rollback".into());
-        lines.push("not covered: the free space for the snapshot".into());
     }
 
+    lines.extend(Platform::Pods.gaps(job.installs()));
+    lines.extend(unseen_files(context, drift));
     if !job.watch.has_baseline()
         && let Some(why) = status::without_clients(context)
     {
@@ -53,6 +56,26 @@ pub(crate) fn of_change(context: Context<'_>, drift: &Drift, ledger: &Ledger) ->
     }
 
     lines
+}
+
+/// Names the racks whose `scylla.yaml` cannot be found. We see no change of it, and so guard none.
+pub(crate) fn unseen_files(context: Context<'_>, drift: &Drift) -> Option<String> {
+    let mut sets = Vec::new();
+    for (rack, set) in context.input.spec.cluster_ref.stateful_sets.iter().enumerate() {
+        let has_pods = context.hosting().homes.keys().any(|pod| pod.rack == rack);
+        if has_pods && drift::file_of(context, rack).is_none() {
+            sets.push(set);
+        }
+    }
+    if sets.is_empty() || drift.is_managed {
+        return None;
+    }
+
+    Some(format!(
+        "not covered: changes of scylla.yaml in {}, because the operator finds no ConfigMap with \
+         it. Put its checksum into an annotation of the pod template",
+        listed(&sets)
+    ))
 }
 
 pub(crate) fn clean_up(run: &RunState) -> Option<String> {
