@@ -24,6 +24,7 @@ mod scars;
 mod scenarios;
 mod shape;
 mod source;
+mod upgrade;
 mod versions;
 
 use source::{Source, Sources};
@@ -103,6 +104,11 @@ fn imports_point_one_way() {
 #[test]
 fn the_scylla_dialect_has_layers() {
     tidy(&layers::wrong_way_in_scylla(&Sources::read().rust_map()));
+}
+
+#[test]
+fn no_step_knows_its_caller() {
+    each(Sources::read().under(upgrade::FOLDER), upgrade::complaints);
 }
 
 #[test]
