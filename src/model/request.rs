@@ -34,7 +34,7 @@ pub(crate) struct Request {
     pub is_dry_run: bool,
     /// The path of the journal, beside which the schema is saved.
     pub journal: String,
-    pub means: Means,
+    pub access: HostAccess,
     /// The command whose work is undone. A rollback is a plain roll.
     pub undoes: Option<Origin>,
     pub accepted: BTreeSet<Risk>,
@@ -91,7 +91,7 @@ impl Request {
             changes: self.changes.clone(),
             chosen: self.chosen.clone(),
             options: self.options.clone(),
-            has_hooks: self.means.has_hooks,
+            has_hooks: self.access.has_hooks,
             has_check: self.check.is_some(),
         }
     }
@@ -100,7 +100,7 @@ impl Request {
     pub fn resume(&mut self, intent: Intent) -> Result<(), &'static str> {
         if intent.is_rollback {
             return Err("the unfinished run is a rollback; give --rollback in place of --resume");
-        } else if (intent.has_hooks || self.means.has_hooks)
+        } else if (intent.has_hooks || self.access.has_hooks)
             && (intent.changes.prepare.is_some() || intent.changes.install.is_some())
         {
             return Err(
@@ -187,7 +187,7 @@ impl Risk {
 
 /// How this program reaches the nodes. No change may cut that off.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Entrance {
+pub(crate) struct ConnectionSettings {
     pub has_login: bool,
     pub has_tls: bool,
     pub has_certificate: bool,
@@ -198,7 +198,7 @@ pub(crate) struct Entrance {
 
 /// Describes for the plan how the machines are operated.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Means {
+pub(crate) struct HostAccess {
     /// Only a dry run can do without.
     pub can_restart: bool,
     pub can_configure: bool,
@@ -210,7 +210,7 @@ pub(crate) struct Means {
     pub keeps_copy: bool,
     /// The capabilities that neither ssh nor a hook gives.
     pub missing: BTreeSet<Capability>,
-    pub entrance: Entrance,
+    pub connection: ConnectionSettings,
 }
 
 /// Keys of `scylla.yaml`, each with its value as YAML. A key without a value is removed. Dots lead

@@ -23,7 +23,7 @@ pub(in crate::cli) async fn confirm(
     trusted: &mut Trusted,
     console: &Console,
 ) -> Result<(), End> {
-    let place = Place::of(request.means.has_hooks);
+    let place = Place::of(request.access.has_hooks);
     if !request.resumes {
         trusted.add(&Command::all_of(&request.changes), place);
     }

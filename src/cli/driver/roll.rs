@@ -92,7 +92,7 @@ impl Rolling {
         let unfinished =
             run.job.as_ref().zip(journal.roll.as_ref()).filter(|it| run.is_open && !it.1.is_done());
         let advice = unfinished.map(|(job, roll)| {
-            ending::with_way_back(format!("{} {text}", ending::states(roll)).trim_end(), job, roll)
+            ending::with_rollback(format!("{} {text}", ending::states(roll)).trim_end(), job, roll)
         });
         self.advise(events, run, advice.filter(|it| !text.is_empty() || it.rollback.is_some()));
     }
@@ -333,7 +333,7 @@ impl<S: Site> Procedure<S> for Rolling {
                 self.take_stock(events, &plan.journal, "");
                 events.instruct(
                     text,
-                    vec![commands::recovery(&survivors, &dead, run.request.means.has_hooks)],
+                    vec![commands::recovery(&survivors, &dead, run.request.access.has_hooks)],
                 );
                 return Ok(Some(end_of_refusal(run)));
             }

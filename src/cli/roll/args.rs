@@ -134,8 +134,8 @@ impl Options {
                 changes.scripts.insert(name.clone(), script(path)?);
             }
         }
-        let (Self { cluster, hooks, dry_run, .. }, means) =
-            (self, self.hooks.means(self.cluster.ssh));
+        let (Self { cluster, hooks, dry_run, .. }, access) =
+            (self, self.hooks.access(self.cluster.ssh));
         let mistakes = [
             (
                 cluster.hosts.is_empty() && cluster.from.is_none(),
@@ -143,16 +143,16 @@ impl Options {
                  Group0Upgrade with spec.roll does this",
             ),
             (
-                !means.can_restart && !dry_run && !self.abandon,
+                !access.can_restart && !dry_run && !self.abandon,
                 "add --ssh or --restart, by which the nodes are restarted, or --dry-run to see \
                  the plan",
             ),
             (
-                changes.install.is_some() && means.has_hooks && hooks.stop.is_none(),
+                changes.install.is_some() && access.has_hooks && hooks.stop.is_none(),
                 "--install runs while the node is stopped, so give --stop and --start",
             ),
             (
-                !changes.settings.is_empty() && !means.can_configure,
+                !changes.settings.is_empty() && !access.can_configure,
                 "add --ssh or --configure, by which scylla.yaml is changed",
             ),
         ];
@@ -172,7 +172,7 @@ impl Options {
             wait: self.gate.wait.filter(|_| cluster.from.is_none()).map(signed),
             is_dry_run: *dry_run,
             journal: self.journal.to_string_lossy().into(),
-            means,
+            access,
             undoes: self.rollback.then_some(origin),
             accepted: self.accept.iter().copied().collect(),
             resumes: self.resume || self.abandon,

@@ -27,7 +27,7 @@ use crate::{
     model::{
         error::Error,
         progress::{End, Events},
-        request::{Entrance, Request},
+        request::{ConnectionSettings, Request},
         text::{meant, printable},
     },
     platform::machines::{
@@ -63,7 +63,7 @@ pub(super) async fn start(
     let (mut source, sessions) = (Source::of(&options.cluster).await?, Sessions::default());
     source.sessions = Some(sessions.clone());
     let access = &source.settings.access;
-    request.means.entrance = Entrance {
+    request.access.connection = ConnectionSettings {
         has_login: access.login.is_some(),
         has_tls: access.tls.is_some(),
         has_certificate: access.tls.as_ref().is_some_and(Tls::has_certificate),

@@ -9,7 +9,7 @@ use super::{
     },
     findings::{self, STUCK_AFTER},
     gate::answer::Objection,
-    roll::{self, terms::Terms},
+    roll::{self, options::RollOptions},
 };
 use crate::model::{
     crd::Group0Upgrade,
@@ -207,24 +207,24 @@ impl Eviction<'_> {
     }
 
     /// The eviction of `spec.roll` has the terms that were approved for it.
-    fn terms(&self) -> Terms {
+    fn terms(&self) -> RollOptions {
         let (spec, record) = (&self.object.spec, self.journal().and_then(|it| it.roll.as_ref()));
         let has_turn = record
             .is_some_and(|it| it.in_stage(TurnStage::Restarting).any(|it| it.node == self.pod));
         if let Some(roll) = spec.enabled_roll().filter(|_| has_turn) {
-            return Terms {
+            return RollOptions {
                 ignored: roll.ignore_keyspaces.clone(),
-                ..Terms::new(Goal::WithoutForcedGossip)
+                ..RollOptions::new(Goal::WithoutForcedGossip)
             };
         }
         let (wanted, usual) =
-            (spec.eviction.clone().unwrap_or_default(), Terms::new(Goal::Restart));
+            (spec.eviction.clone().unwrap_or_default(), RollOptions::new(Goal::Restart));
         let levels = if wanted.consistency.is_empty() {
             usual.levels.clone()
         } else {
             wanted.levels().collect()
         };
-        Terms { levels, ignored: wanted.ignore_keyspaces, ..usual }
+        RollOptions { levels, ignored: wanted.ignore_keyspaces, ..usual }
     }
 }
 

@@ -2,7 +2,7 @@
 //! one does not compile until somebody has decided on it.
 
 use crate::{
-    dialect::scylla::roll::terms::RETURN_WITHIN,
+    dialect::scylla::roll::options::RETURN_WITHIN,
     model::crd::{ClusterRef, Deadlines, Group0UpgradeSpec, Pacing, Recovery},
 };
 

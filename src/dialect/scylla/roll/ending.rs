@@ -51,7 +51,7 @@ pub(crate) fn clean_up(run: &Maintenance) -> Option<Advice> {
 
 /// Adds the rollback to a text, if the roll has changed anything. The rollback itself checks that
 /// it is not too late.
-pub(crate) fn with_way_back(text: &str, job: &Job, roll: &Roll) -> Advice {
+pub(crate) fn with_rollback(text: &str, job: &Job, roll: &Roll) -> Advice {
     let mut sentences = vec![text];
     if job.changes.prepare.is_some() && job.undoes.is_none() {
         sentences.push(
@@ -122,7 +122,7 @@ pub(crate) fn failure(job: &Job, roll: &Roll, turn: &Turn) -> Vec<Advice> {
         sentences.push(format!("Its former file is {copy}."));
     }
 
-    advice.push(with_way_back(&sentences.join(" "), job, roll));
+    advice.push(with_rollback(&sentences.join(" "), job, roll));
     advice
 }
 

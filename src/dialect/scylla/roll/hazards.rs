@@ -10,7 +10,7 @@ use crate::{
     },
     model::{
         observe::InEffect,
-        request::{Entrance, Risk, Settings},
+        request::{ConnectionSettings, Risk, Settings},
     },
 };
 use serde_json::Value;
@@ -186,11 +186,11 @@ impl<'a> Change<'a> {
 
     /// Finds a change that cuts this program off, or breaks the node. `is_shared` says that several
     /// nodes get it.
-    pub fn danger(&self, connection: Entrance, is_shared: bool) -> Option<Hazard> {
+    pub fn danger(&self, connection: ConnectionSettings, is_shared: bool) -> Option<Hazard> {
         self.lockout(connection).or_else(|| self.breakage(is_shared))
     }
 
-    fn lockout(&self, connection: Entrance) -> Option<Hazard> {
+    fn lockout(&self, connection: ConnectionSettings) -> Option<Hazard> {
         let needs_login = ["Password", "Saslauthd", "Transitional"]
             .iter()
             .any(|kind| self.gets("authenticator", kind));
@@ -274,7 +274,8 @@ fn known_hazards_are_named_and_their_safe_forms_pass() {
     let file =
         "cluster_name: a\nrpc_address: 10.0.0.1\nnative_transport_port: 9042\nm: {a: 1, b: 2}";
     let before = values::keys(file).unwrap();
-    let connection = Entrance { cql_port: 9042, api_port: 10_000, ..Entrance::default() };
+    let connection =
+        ConnectionSettings { cql_port: 9042, api_port: 10_000, ..ConnectionSettings::default() };
 
     for (line, hazard) in [
         ("m={a: 2}", Some(Hazard::LostKeys { key: "m".into(), lost: vec!["b".into()] })),

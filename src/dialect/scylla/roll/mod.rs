@@ -8,16 +8,16 @@ pub(super) mod diff;
 pub(crate) mod ending;
 pub(super) mod hazards;
 pub(super) mod lack;
+pub(crate) mod options;
 mod order;
 mod returned;
-pub(crate) mod terms;
 
 use super::{audit, cluster::view::View, gate::answer::Objection};
 use crate::model::journal::{Roll, Turn, TurnStage};
 use k8s_openapi::jiff::SignedDuration;
+use options::RollOptions;
 use order::Chooser;
 use std::collections::BTreeSet;
-use terms::Terms;
 use uuid::Uuid;
 
 pub(super) use order::upcoming;
@@ -67,7 +67,7 @@ pub(crate) fn unstopped(roll: &Roll, view: &View<'_>) -> Batch {
     roll.in_stage(TurnStage::Restarting).filter(is_due).map(|turn| turn.host).collect()
 }
 
-pub(crate) fn next(roll: &Roll, view: &View<'_>, options: &Terms) -> Next {
+pub(crate) fn next(roll: &Roll, view: &View<'_>, options: &RollOptions) -> Next {
     if roll.has(TurnStage::Failed) {
         return Next::Failed;
     }
@@ -105,7 +105,7 @@ pub(crate) fn next(roll: &Roll, view: &View<'_>, options: &Terms) -> Next {
 pub(crate) fn begin(
     roll: &mut Roll,
     view: &View<'_>,
-    options: &Terms,
+    options: &RollOptions,
     batch: &Batch,
 ) -> Result<(), &'static str> {
     let limits = audit::roll::Limits {
@@ -139,7 +139,7 @@ pub(crate) fn begin(
 pub(crate) fn preview(
     roll: &Roll,
     view: &View<'_>,
-    options: &Terms,
+    options: &RollOptions,
 ) -> Result<Vec<Batch>, Vec<Objection>> {
     let mut chooser = Chooser::new(roll, view, options);
     let mut batches = Vec::new();

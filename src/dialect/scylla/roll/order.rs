@@ -3,8 +3,9 @@
 //! Otherwise the first node is one with clients.
 
 use super::{
-    Batch, returned,
-    terms::{Preference, Terms},
+    Batch,
+    options::{Preference, RollOptions},
+    returned,
 };
 use crate::{
     dialect::scylla::{
@@ -37,7 +38,11 @@ struct Rank {
 }
 
 /// Returns the members that are still to stop, in their order.
-pub(crate) fn upcoming<'a>(roll: &Roll, view: &'a View<'_>, options: &Terms) -> Vec<&'a Member> {
+pub(crate) fn upcoming<'a>(
+    roll: &Roll,
+    view: &'a View<'_>,
+    options: &RollOptions,
+) -> Vec<&'a Member> {
     let Preference { inside, stale, first, busy } = &options.preference;
 
     let open = roll.turns.iter().filter(|turn| turn.stage != TurnStage::Done);
@@ -76,7 +81,7 @@ pub(crate) fn upcoming<'a>(roll: &Roll, view: &'a View<'_>, options: &Terms) -> 
 pub(super) struct Chooser<'a> {
     roll: &'a Roll,
     view: &'a View<'a>,
-    options: &'a Terms,
+    options: &'a RollOptions,
     findings: Vec<ExplainedFinding>,
     /// The members that are still to stop, in their order.
     left: Vec<&'a Member>,
@@ -86,7 +91,7 @@ pub(super) struct Chooser<'a> {
 }
 
 impl<'a> Chooser<'a> {
-    pub fn new(roll: &'a Roll, view: &'a View<'a>, options: &'a Terms) -> Self {
+    pub fn new(roll: &'a Roll, view: &'a View<'a>, options: &'a RollOptions) -> Self {
         let proven = roll
             .in_stage(TurnStage::Done)
             .filter(|turn| turn.was_stopped())

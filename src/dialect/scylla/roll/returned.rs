@@ -2,7 +2,7 @@
 
 use super::{
     lack::{Lack, Returning},
-    terms::Terms,
+    options::RollOptions,
 };
 use crate::{
     dialect::scylla::cluster::{
@@ -79,7 +79,7 @@ pub(crate) struct Effect {
 pub(crate) fn follow(
     roll: &mut Roll,
     view: &View<'_>,
-    options: &Terms,
+    options: &RollOptions,
     evidence: impl Fn(&Turn) -> Effect,
 ) -> Vec<Returning> {
     // A host that has left the cluster needs no restart. A single node may list too few hosts.
@@ -114,7 +114,7 @@ pub(crate) fn follow(
 /// One node in one observation.
 struct Observed<'a> {
     view: &'a View<'a>,
-    options: &'a Terms,
+    options: &'a RollOptions,
     effect: Effect,
 }
 

@@ -10,7 +10,7 @@ use crate::{
         },
         procedure::commands::UNIT,
     },
-    model::{act::Failure, coverage::Capability, request::Means},
+    model::{act::Failure, coverage::Capability, request::HostAccess},
 };
 use clap::Args;
 use std::{
@@ -93,7 +93,7 @@ impl Hooks {
     }
 
     /// Describes what these commands and ssh can do together.
-    pub fn means(&self, has_ssh: bool) -> Means {
+    pub fn access(&self, has_ssh: bool) -> HostAccess {
         let (has_hooks, can_restart) = (self.run_server(), has_ssh || self.run_server());
         let keeps_copy = self.configure.is_none() && (has_ssh || !has_hooks);
         let lacks = |hook: &Option<String>| has_hooks && hook.is_none();
@@ -112,14 +112,14 @@ impl Hooks {
             .filter_map(|(capability, is_missing)| is_missing.then_some(capability))
             .collect();
 
-        Means {
+        HostAccess {
             can_restart,
             can_configure: keeps_copy || self.configure.is_some(),
             has_hooks,
             unit: self.unit().into(),
             keeps_copy,
             missing,
-            ..Means::default()
+            ..HostAccess::default()
         }
     }
 

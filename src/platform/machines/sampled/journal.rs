@@ -362,7 +362,7 @@ impl RollJournal {
                 .map(|it| it.host)
                 .collect(),
             can_roll_back: job
-                .is_some_and(|it| ending::with_way_back("", &it.job, &it.roll).rollback.is_some()),
+                .is_some_and(|it| ending::with_rollback("", &it.job, &it.roll).rollback.is_some()),
             options: intent.map(|it| it.options.clone()).unwrap_or_default(),
             has_own_commands: intent.is_some_and(|it| it.has_hooks || it.has_check),
             ..OpenRun::default()

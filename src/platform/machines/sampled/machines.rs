@@ -66,7 +66,7 @@ impl<R: Reader> Sampled<R> {
     /// Returns the script and the release about which a plan asks. An upgrade that has begun keeps its patch level.
     fn question_on_packages(&self) -> Option<(Script<'_>, String)> {
         let request = &self.run()?.request;
-        if request.means.has_hooks || !request.means.can_restart {
+        if request.access.has_hooks || !request.access.can_restart {
             return None;
         }
         let (target, changes) = (request.target?, &request.changes);
@@ -173,7 +173,7 @@ impl<R: Reader> Sampled<R> {
     pub(super) async fn run_trials(&mut self, needs: &Needs) {
         let Some(request) = self.run().map(|it| it.request.clone()) else { return };
         let (access, routes, port) =
-            (&self.channels.access, &self.reading.routes, request.means.entrance.metrics_port);
+            (&self.channels.access, &self.reading.routes, request.access.connection.metrics_port);
         let counts = routes.iter().zip(needs.traffic.iter().cycle()).map(
             |((node, route), time)| async move {
                 let counted =

@@ -161,7 +161,7 @@ impl Machine<'_> {
     }
 
     fn access(&self) -> Option<MachineFault> {
-        let access = &self.context.request.means;
+        let access = &self.context.request.access;
 
         if let Some(error) = &self.inspection.fault {
             return Some(MachineFault::Unreachable(error.clone()));
@@ -190,7 +190,7 @@ impl Machine<'_> {
     }
 
     fn file(&self) -> Option<MachineFault> {
-        let access = &self.context.request.means;
+        let access = &self.context.request.access;
         let changes = &self.job.changes;
 
         let file = match &self.inspection.configuration {
@@ -238,7 +238,7 @@ impl Machine<'_> {
 
         let is_shared = self.job.chosen.len() != 1;
         let mut hazards = Vec::from_iter(change.lost_keys());
-        hazards.extend(change.danger(self.context.request.means.entrance, is_shared));
+        hazards.extend(change.danger(self.context.request.access.connection, is_shared));
         hazards.retain(|hazard| !hazard.risk().is_some_and(|risk| self.context.accepts(risk)));
 
         if hazards.is_empty() { None } else { Some(MachineFault::Hazards(hazards)) }

@@ -4,7 +4,7 @@ use super::{ActiveRoll, Context};
 use crate::{
     dialect::scylla::{
         cluster::view::View,
-        roll::{Batch, Effect, Fault, terms::Terms},
+        roll::{Batch, Effect, Fault, options::RollOptions},
         upgrade::reason::{HaltRemedy, wait::Wait},
     },
     model::{
@@ -30,7 +30,7 @@ pub(crate) struct Policy {
 /// Stops the nodes of a roll.
 pub(crate) trait Restarter {
     /// Adds the nodes that must go first to the options.
-    fn arrange(&self, active: ActiveRoll<'_>, options: &mut Terms);
+    fn arrange(&self, active: ActiveRoll<'_>, options: &mut RollOptions);
 
     /// Fails if the roll could not run once the steps before it are done.
     fn foresee(&self, active: ActiveRoll<'_>) -> Result<(), Wait>;

@@ -11,7 +11,7 @@ use crate::{
         procedure::runner,
         readiness::verdict::Verdict,
         roll,
-        roll::{Batch, lack::Returning, terms::Terms},
+        roll::{Batch, lack::Returning, options::RollOptions},
     },
     model::{
         coverage::Check,
@@ -47,7 +47,7 @@ pub(crate) struct ActiveRoll<'a> {
     pub view: &'a View<'a>,
     pub job: &'a Job,
     pub roll: &'a Roll,
-    pub options: &'a Terms,
+    pub options: &'a RollOptions,
 }
 
 impl<'a> Context<'a> {
@@ -158,12 +158,12 @@ impl<'a> Context<'a> {
     }
 
     /// Returns `None` if no node may be restarted.
-    pub fn roll_options(self, goal: Goal) -> Option<Terms> {
+    pub fn roll_options(self, goal: Goal) -> Option<RollOptions> {
         if !self.policy.mandate.may_restart(self) {
             return None;
         }
 
-        let mut options = Terms::of(self.request, goal);
+        let mut options = RollOptions::of(self.request, goal);
         if self.early_install().map(Goal::Release) == Some(goal) {
             options.allowed.extend(ON_GOSSIP);
         }

@@ -2,7 +2,7 @@
 
 use crate::{
     dialect::scylla::{
-        roll::{Batch, terms::RETURN_WITHIN},
+        roll::{Batch, options::RETURN_WITHIN},
         upgrade::{
             checks::preconditions,
             context::Context,
@@ -20,7 +20,7 @@ use crate::{
         finding::Code,
         journal::{Action, AuthVeto, MaintenanceTask, RunState},
         plan::Plan,
-        request::{Consistency, Means, Request},
+        request::{Consistency, HostAccess, Request},
         window,
     },
 };
@@ -39,7 +39,7 @@ pub(crate) fn request(spec: &Group0UpgradeSpec) -> Request {
         allowed: vec![Code::GossipForced, Code::SchemaNotOnRaft],
         return_within: RETURN_WITHIN.max(pod_ready),
         ready_within: pod_ready,
-        means: Means { can_restart: roll.is_some(), ..Means::default() },
+        access: HostAccess { can_restart: roll.is_some(), ..HostAccess::default() },
         ..Request::default()
     }
 }

@@ -5,7 +5,7 @@ use super::{preparation, service_manager::ServiceManager, stranded};
 use crate::{
     dialect::scylla::{
         roll,
-        roll::{Batch, terms::Terms},
+        roll::{Batch, options::RollOptions},
         upgrade::{
             checks::{
                 inspections, inspections::INSPECT_EVERY, packages, preflight, stop, stop::Cleared,
@@ -41,7 +41,7 @@ pub(crate) fn policy(mandate: &'static dyn Mandate) -> Policy {
 struct ServiceRestart;
 
 impl Restarter for ServiceRestart {
-    fn arrange(&self, active: ActiveRoll<'_>, options: &mut Terms) {
+    fn arrange(&self, active: ActiveRoll<'_>, options: &mut RollOptions) {
         options.stranded = stranded::hosts(active, active.job.installs());
 
         // One request installs one release, and these nodes return to different patch levels.

@@ -7,7 +7,7 @@ use crate::{
         cluster::facts::Facts,
         observation::addresses,
         roll,
-        roll::{Batch, Next, terms::Terms},
+        roll::{Batch, Next, options::RollOptions},
         upgrade::{
             checks::{effect, logins, progress, readiness, stop, stop::Cleared},
             context::{
@@ -64,7 +64,7 @@ struct Eviction;
 
 impl Restarter for Eviction {
     /// With `OrderedReady`, a pod returns only once those before it are Ready.
-    fn arrange(&self, active: ActiveRoll<'_>, options: &mut Terms) {
+    fn arrange(&self, active: ActiveRoll<'_>, options: &mut RollOptions) {
         let context = active.context;
 
         let outdated = &stranded::hosts(active, true) & &active.job.chosen;

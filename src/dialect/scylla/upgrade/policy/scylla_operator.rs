@@ -6,7 +6,7 @@ use crate::{
     dialect::scylla::{
         cluster::release::Release,
         node::PlanInput,
-        roll::terms::Terms,
+        roll::options::RollOptions,
         upgrade::{
             checks::progress,
             context::{
@@ -38,7 +38,7 @@ struct ReadinessGate;
 
 impl Restarter for ReadinessGate {
     /// scylla-operator chooses the order.
-    fn arrange(&self, _: ActiveRoll<'_>, _: &mut Terms) {}
+    fn arrange(&self, _: ActiveRoll<'_>, _: &mut RollOptions) {}
 
     /// Its roll has begun before we see it.
     fn foresee(&self, _: ActiveRoll<'_>) -> Result<(), Wait> {

@@ -8,7 +8,7 @@ use crate::{
         roll,
         roll::{
             Batch,
-            terms::{Preference, Terms},
+            options::{Preference, RollOptions},
         },
         upgrade::{
             checks::{clients, earlier, limits, logins, packages, preflight, stop},
@@ -33,7 +33,7 @@ pub(crate) struct Restarts<'a> {
     view: &'a View<'a>,
     job: Job,
     roll: Roll,
-    options: Terms,
+    options: RollOptions,
 }
 
 impl<'a> Restarts<'a> {
@@ -83,7 +83,7 @@ impl<'a> Restarts<'a> {
     }
 
     /// Returns the options with the order of the nodes, and with the end of the run.
-    fn arranged(&self, ahead: usize) -> Terms {
+    fn arranged(&self, ahead: usize) -> RollOptions {
         let active = self.active();
         let mut options = self.options.clone();
 
@@ -105,7 +105,7 @@ impl<'a> Restarts<'a> {
     }
 
     /// Returns the options for a preview, which ignores what the steps before an install will cure.
-    fn preview_options(&self) -> Terms {
+    fn preview_options(&self) -> RollOptions {
         let mut options = self.options.clone();
         if self.job.installs() {
             options.goal = Goal::Restart;
@@ -165,7 +165,7 @@ impl<'a> Restarts<'a> {
     fn record_preparation(&self, host: Uuid, job: &mut Job, run: &mut RunState) {
         let file = self.context.file(host);
         if let Some(file) = file
-            && self.context.request.means.keeps_copy
+            && self.context.request.access.keeps_copy
         {
             job.copies.insert(host, [file.place.clone(), file.copy(&job.tag())]);
         }

@@ -5,7 +5,7 @@ use super::step::{Consent, Step};
 use crate::{
     dialect::scylla::{
         cluster::view::View,
-        roll::terms::Terms,
+        roll::options::RollOptions,
         upgrade::{
             checks::{effect, inspections, inspections::INSPECT_EVERY},
             context::{ActiveRoll, Context},
@@ -45,8 +45,13 @@ fn check_roll(context: Context<'_>, view: &View<'_>) -> Result<(), Wait> {
         inspections::require_files(context, context.nodes(roll.hosts()))?;
     }
 
-    let active =
-        ActiveRoll { context, view, job, roll, options: &Terms::of(context.request, job.goal) };
+    let active = ActiveRoll {
+        context,
+        view,
+        job,
+        roll,
+        options: &RollOptions::of(context.request, job.goal),
+    };
     let reasons = roll
         .turns
         .iter()

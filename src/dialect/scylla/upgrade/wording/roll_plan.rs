@@ -4,7 +4,7 @@ use crate::{
     dialect::scylla::{
         cluster::{members::Member, view::View, voters::rack},
         gate::answer::{Caveat, Gap},
-        roll::{Batch, ending::STORE, terms::Terms},
+        roll::{Batch, ending::STORE, options::RollOptions},
         upgrade::context::{ActiveRoll, Context},
     },
     model::{
@@ -86,7 +86,7 @@ fn title(job: &Job, order: &[Batch]) -> String {
     }
 }
 
-fn pace(options: &Terms, order: &[Batch]) -> String {
+fn pace(options: &RollOptions, order: &[Batch]) -> String {
     let together = match order.iter().map(Batch::len).max() {
         Some(most @ 2..) => format!(", up to {most} of one rack at a time"),
         _ if order.len() > 1 => ", one at a time".into(),
@@ -168,14 +168,14 @@ fn sequence(view: &View<'_>, order: &[Batch]) -> String {
 
 /// Says where the user's commands run.
 const fn place(request: &Request) -> &'static str {
-    if request.means.has_hooks { "here, with $NODE" } else { "as root on its machine" }
+    if request.access.has_hooks { "here, with $NODE" } else { "as root on its machine" }
 }
 
 fn before_stop(job: &Job, request: &Request) -> Vec<Entry> {
     let tag = job.tag();
     let mut entries = Vec::new();
 
-    if !job.changes.is_empty() && request.means.keeps_copy {
+    if !job.changes.is_empty() && request.access.keeps_copy {
         entries
             .push(Entry::detail(format!("Copy scylla.yaml to scylla.yaml.before-group0-{tag}.")));
     }
@@ -220,12 +220,12 @@ fn restart(job: &Job, request: &Request) -> Vec<Entry> {
             );
             Entry::Item(text).in_short(Short::As(advice.into()))
         }
-        None if request.means.has_hooks => {
+        None if request.access.has_hooks => {
             Entry::detail("Check that it may stop, and restart it with your command.")
         }
         None => Entry::detail(format!(
             "Check that it may stop, and restart the service {}. Its stop drains it.",
-            request.means.unit
+            request.access.unit
         )),
     };
 
@@ -253,7 +253,7 @@ fn own_install(job: &Job, request: &Request, command: &str) -> Vec<Entry> {
     entries
 }
 
-fn after_restart(options: &Terms, request: &Request) -> Vec<Entry> {
+fn after_restart(options: &RollOptions, request: &Request) -> Vec<Entry> {
     let pause = if options.pause.is_zero() {
         String::new()
     } else {

@@ -78,7 +78,7 @@ pub(crate) fn check(
 
     let has_work = steps.open.iter().any(|step| step.consent() != Consent::Needless);
     let mut obstacles = of_findings(context, view, has_work);
-    if has_work && context.request.means.can_restart {
+    if has_work && context.request.access.can_restart {
         obstacles.extend(of_rest_api(view));
     }
 

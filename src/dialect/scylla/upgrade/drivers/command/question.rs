@@ -100,7 +100,7 @@ fn plan(context: Context<'_>, steps: &Steps<'_>) -> Result<Vec<Section>, Wait> {
         let text = "No node waits for its hints, so they may be lost. Repair all data afterwards.";
         remarks.push(Section::new(text, []));
     }
-    let gaps = coverage::gaps_on_machines(&request.means.missing);
+    let gaps = coverage::gaps_on_machines(&request.access.missing);
     if !gaps.is_empty() {
         let section = Section::new("Not covered:", gaps.into_iter().map(Entry::gap));
         remarks.push(section.in_short(Short::Omitted));

@@ -4,7 +4,7 @@ use crate::{
     dialect::scylla::{
         cluster::view::View,
         roll,
-        roll::{ending, terms::Terms},
+        roll::{ending, options::RollOptions},
         upgrade::{
             checks::{
                 clients, crashes, effect, inspections, inspections::INSPECT_EVERY, progress, trial,
@@ -38,7 +38,7 @@ pub(crate) fn finish(context: Context<'_>, view: &View<'_>) -> Result<Option<Not
     if let RunState { job: Some(job), roll: Some(roll), .. } = context.run
         && (!context.is_rollback() || context.policy.mandate.continues(context, job))
     {
-        let options = &Terms::of(context.request, job.goal);
+        let options = &RollOptions::of(context.request, job.goal);
         let active = ActiveRoll { context, view, job, roll, options };
 
         if let Some(halt) = halt(active)? {

@@ -28,7 +28,7 @@ pub(crate) struct ApprovedRun;
 /// Whether the spec asks for the schema's move, on a release that has no other.
 pub(crate) fn only_moves_schema(context: Context<'_>) -> bool {
     let is_wanted =
-        context.request.means.can_restart && context.facts().any(|facts| facts.disables_raft);
+        context.request.access.can_restart && context.facts().any(|facts| facts.disables_raft);
     context.gossip_key() == GossipKey::Schema && (is_wanted || context.run.roll.is_some())
 }
 
@@ -41,7 +41,7 @@ impl Mandate for ApprovedRun {
 
         match subject {
             Subject::GossipKey => {
-                if !context.request.means.can_restart || context.input.spec.cancel {
+                if !context.request.access.can_restart || context.input.spec.cancel {
                     return Err(correction_by_hand(context));
                 }
                 object::require_approval(context, of_roll)
@@ -76,7 +76,7 @@ impl Mandate for ApprovedRun {
     }
 
     fn may_restart(&self, context: Context<'_>) -> bool {
-        context.request.means.can_restart && !context.has_topology_move_begun()
+        context.request.access.can_restart && !context.has_topology_move_begun()
     }
 
     fn may_replicate_auth(&self, _: Context<'_>, _: Goal) -> bool {

@@ -22,7 +22,7 @@ use crate::{
         crd::{Phase, RolloutSpec},
         journal::{Ledger, RunState, Work},
         plan::Plan,
-        request::{Entrance, Request, Risk},
+        request::{ConnectionSettings, Request, Risk},
     },
 };
 use k8s_openapi::jiff::SignedDuration;
@@ -91,13 +91,13 @@ fn request(context: Context<'_>, field: &RolloutSpec) -> Request {
 
     let access = spec.cluster_ref.scylla.clone().unwrap_or_default();
     let has_certificate = spec.cluster_ref.tls_secret_ref.is_some();
-    request.means.entrance = Entrance {
+    request.access.connection = ConnectionSettings {
         has_login: access.credentials_secret_ref.is_some(),
         has_tls: has_certificate || access.ca_config_map_ref.is_some(),
         has_certificate,
         cql_port: access.cql_port,
         api_port: access.api_port,
-        ..Entrance::default()
+        ..ConnectionSettings::default()
     };
 
     request

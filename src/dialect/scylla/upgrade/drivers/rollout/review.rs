@@ -205,7 +205,7 @@ fn judge_file(
         if drift.image == ImageChange::Same { change.unknown_key(server) } else { None };
     let hazard = unknown_key
         .or_else(|| change.without_effect(server, false))
-        .or_else(|| change.danger(context.request.means.entrance, true));
+        .or_else(|| change.danger(context.request.access.connection, true));
 
     match hazard {
         Some(hazard) => {

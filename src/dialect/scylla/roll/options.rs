@@ -60,7 +60,7 @@ impl Goal {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Terms {
+pub(crate) struct RollOptions {
     pub goal: Goal,
     pub levels: Vec<Consistency>,
     /// The keyspaces that may become unavailable.
@@ -97,7 +97,7 @@ pub(crate) struct Preference {
     pub busy: BTreeSet<Uuid>,
 }
 
-impl Terms {
+impl RollOptions {
     pub fn new(goal: Goal) -> Self {
         Self {
             goal,
@@ -169,7 +169,7 @@ fn only_an_approved_roll_restarts_the_last_pod_without_raft() {
                 Some(NextFile { enables_raft: Some(flag), ..NextFile::default() });
         }
         let (view, hosts) = (View::of(&survey).unwrap(), [survey.nodes[0].host_id.unwrap()].into());
-        let ruling = Terms::new(goal).gate(&view, &[]).stop(&hosts);
+        let ruling = RollOptions::new(goal).gate(&view, &[]).stop(&hosts);
         ruling.objections.iter().any(|it| it.message.contains("would begin the move"))
     };
     assert!(is_refused(1, true, Goal::Restart) && !is_refused(1, true, Goal::WithRaftSchema));
