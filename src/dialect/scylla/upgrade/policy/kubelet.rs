@@ -136,6 +136,11 @@ fn require_rolled_out(input: &PlanInput<'_>, rack: usize) -> Result<(), Blocker>
 fn moved_tag(active: ActiveRoll<'_>, turn: &Turn) -> Option<ReleaseChange> {
     let ActiveRoll { context, view, job, .. } = active;
 
+    // The process that is to stop may still answer, and its restart may be the cure.
+    if active.process(turn.host) == turn.process {
+        return None;
+    }
+
     let running = roll::release(view, turn.host)?;
     let tag = context.home(turn.host).and_then(|home| home.image.target());
     if job.installs() || tag.is_some_and(|tag| tag.release() == running) {

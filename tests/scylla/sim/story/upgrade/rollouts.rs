@@ -39,6 +39,8 @@ pub struct Git {
     on_latest: BTreeSet<Uuid>,
     /// Whether `scylla.yaml` comes from no ConfigMap.
     hides_file: bool,
+    /// Whether the disruption budget refuses the next eviction.
+    refuses_eviction: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -116,6 +118,9 @@ impl World<Upgrade> {
     pub(super) fn act_in_rollout(&mut self, action: &Action) -> Option<Result<(), Failure>> {
         let (image, of) = (self.story.git.as_ref()?.image, action.pod()?.ordinal as usize);
         self.count_write();
+        if action.disrupts().is_some() && std::mem::take(&mut self.git().refuses_eviction) {
+            return Some(Err(Failure::Refused("budget".into())));
+        }
         let (object, cluster) = (&self.api.object, &self.cluster);
         let is_approved =
             object.spec.approved_run_id.as_ref() == Some(&object.status.as_ref()?.run_id);
@@ -415,6 +420,7 @@ fn a_tag_that_has_moved_reaches_one_pod_until_a_commit_names_a_release() {
 
         world.git().is_latest = false;
         world.git().image = pinned;
+        world.git().refuses_eviction = true;
         let end = world.settle_with_approvals();
         assert_eq!(end.completed_release.as_deref(), Some(pinned.version()), "{}", end.message);
         assert_eq!(world.git().approvals, approvals);
