@@ -97,7 +97,12 @@ impl GateRemedy {
                  of the Group0Upgrade."
                     .into()
             }
-            (Self::Allow(code), _) => {
+            (Self::Allow(code), Audience::Status | Audience::Eviction) => format!(
+                " If this stop is the remedy, delete the pod once `kubectl group0 ok-to-stop POD \
+                 --allow {}` says yes.",
+                code.name()
+            ),
+            (Self::Allow(code), Audience::Command | Audience::WaitingCommand) => {
                 format!(" If this stop is the remedy, add --allow {}.", code.name())
             }
         }
@@ -178,4 +183,15 @@ impl Ruling {
     pub(super) fn except(&mut self, code: Gap, message: impl Into<String>) {
         self.caveats.push(Caveat { code, message: message.into() });
     }
+}
+
+#[test]
+fn a_status_names_the_command_that_takes_an_option() {
+    let mut ruling = Ruling::default();
+    let remedies = vec![GateRemedy::Allow(Code::GossipForced)];
+    ruling.object_with(Ground::Unhealthy, String::new(), remedies);
+
+    let objection = &ruling.objections[0];
+    assert!(objection.message.contains("add --allow GossipForced"));
+    assert!(objection.in_status().contains("ok-to-stop POD --allow GossipForced"));
 }
