@@ -66,9 +66,9 @@ pub(super) fn seed_argument(set: &StatefulSet) -> Option<(String, String)> {
         let Some(arguments) = &container.args else { continue };
         let Some(option) = arguments.iter().rposition(is_option) else { continue };
 
-        let index = if arguments[option] == "--seeds" { option + 1 } else { option };
-        if let Some(argument) = arguments.get(index) {
-            let pointer = format!("/spec/template/spec/containers/{number}/args/{index}");
+        let at = if arguments[option] == "--seeds" { option + 1 } else { option };
+        if let Some(argument) = arguments.get(at) {
+            let pointer = format!("/spec/template/spec/containers/{number}/args/{at}");
             return Some((pointer, argument.clone()));
         }
     }
