@@ -224,33 +224,38 @@ pub(crate) fn gaps_on_machines(missing: &BTreeSet<Capability>) -> Vec<&'static s
     Check::ALL.iter().filter_map(gap).collect()
 }
 
-#[test]
-fn the_manual_has_the_table_of_checks() {
-    const HEAD: &str = "|---|---|---|---|---|\n";
-    let platforms = [
-        Platform::Machines,
-        Platform::Pods,
-        Platform::PodsWithoutRollout,
-        Platform::ScyllaOperator,
-    ];
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-    let mut rows = Vec::new();
-    for check in Check::ALL {
-        let cells = platforms.map(|platform| match check.on(platform) {
-            Coverage::Yes => "yes".into(),
-            Coverage::With(..) => "yes, with `--ssh`".into(),
-            Coverage::Needless(reason) => format!("needless: {reason}"),
-            Coverage::No(reason) => format!("**no**: {reason}"),
-        });
-        rows.push(format!("| {} | {} |\n", check.subject(), cells.join(" | ")));
-    }
+    #[test]
+    fn the_manual_has_the_table_of_checks() {
+        const HEAD: &str = "|---|---|---|---|---|\n";
+        let platforms = [
+            Platform::Machines,
+            Platform::Pods,
+            Platform::PodsWithoutRollout,
+            Platform::ScyllaOperator,
+        ];
 
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/scylladb/safety-checks.md");
-    let page = std::fs::read_to_string(path).unwrap();
-    let (text, table) = page.split_once(HEAD).unwrap();
-    if std::env::var_os("UPDATE").is_some() {
-        std::fs::write(path, [text, HEAD, &rows.concat()].concat()).unwrap();
-    } else {
-        assert_eq!(table, rows.concat(), "run `make generate`");
+        let mut rows = Vec::new();
+        for check in Check::ALL {
+            let cells = platforms.map(|platform| match check.on(platform) {
+                Coverage::Yes => "yes".into(),
+                Coverage::With(..) => "yes, with `--ssh`".into(),
+                Coverage::Needless(reason) => format!("needless: {reason}"),
+                Coverage::No(reason) => format!("**no**: {reason}"),
+            });
+            rows.push(format!("| {} | {} |\n", check.subject(), cells.join(" | ")));
+        }
+
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/scylladb/safety-checks.md");
+        let page = std::fs::read_to_string(path).unwrap();
+        let (text, table) = page.split_once(HEAD).unwrap();
+        if std::env::var_os("UPDATE").is_some() {
+            std::fs::write(path, [text, HEAD, &rows.concat()].concat()).unwrap();
+        } else {
+            assert_eq!(table, rows.concat(), "run `make generate`");
+        }
     }
 }

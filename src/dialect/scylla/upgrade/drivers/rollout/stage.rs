@@ -70,27 +70,32 @@ impl Transition {
     }
 }
 
-#[test]
-fn the_architecture_has_every_transition() {
-    let page =
-        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/ARCHITECTURE.md")).unwrap();
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-    for stage in [
-        Stage::Idle,
-        Stage::MovePlanned,
-        Stage::MoveRolling,
-        Stage::Moving,
-        Stage::ChangePlanned,
-        Stage::ChangeRolling,
-    ] {
-        for (is_new_commit, commit) in [(false, "same"), (true, "new")] {
-            let cells = [Work::Nothing, Work::Move, Work::Change]
-                .map(|due| format!("{:?}", stage.transition(is_new_commit, due)));
-            let has_row = |commit| {
-                page.contains(&format!("| `{stage:?}` | {commit} | {} |", cells.join(" | ")))
-            };
+    #[test]
+    fn the_architecture_has_every_transition() {
+        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/ARCHITECTURE.md"))
+            .unwrap();
 
-            assert!(has_row(commit) || has_row("any"), "{stage:?}, {commit} commit: {cells:?}");
+        for stage in [
+            Stage::Idle,
+            Stage::MovePlanned,
+            Stage::MoveRolling,
+            Stage::Moving,
+            Stage::ChangePlanned,
+            Stage::ChangeRolling,
+        ] {
+            for (is_new_commit, commit) in [(false, "same"), (true, "new")] {
+                let cells = [Work::Nothing, Work::Move, Work::Change]
+                    .map(|due| format!("{:?}", stage.transition(is_new_commit, due)));
+                let has_row = |commit| {
+                    page.contains(&format!("| `{stage:?}` | {commit} | {} |", cells.join(" | ")))
+                };
+
+                assert!(has_row(commit) || has_row("any"), "{stage:?}, {commit} commit: {cells:?}");
+            }
         }
     }
 }
