@@ -40,7 +40,11 @@ class Records(Changed):
             self.write("record", stored.replace("198.18.1.", f"{net}."))
             self.machines[0].run(f"install -Dm 600 /etc/scylla/record /var/lib/group0/run-{host}.json")
             self.assertEqual(len(runs := self.runs()), count)
-        self.expect(0, "the change on 1 node", *shlex.split(runs[0]["resumeCommand"])[1:3], "--stop-after", "1", *self.yes)
+        resume = [*shlex.split(runs[0]["resumeCommand"])[1:3], "--stop-after", "1"]
+        self.expect(3, "--yes does not confirm", *resume, *self.yes)
+        line = [self.cluster.program, *resume, "--hosts", self.machines[0].address, *self.ssh]
+        text = subprocess.check_output(line, cwd=self.cluster.folder, input="yes\nyes\n", text=True, timeout=180)
+        self.assertIn("the change on 1 node", " ".join(text.split()))
         self.assertEqual(sum(b"compaction_static_shares: 100" in it for it in self.files()), 1)
         self.forget()
         self.expect(0, "is abandoned", "roll", "--abandon", *self.yes)
